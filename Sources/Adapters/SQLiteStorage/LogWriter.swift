@@ -60,7 +60,7 @@ struct LogWriter {
       for head in heads.values {
         try store(head)
       }
-      try connection.cached("COMMIT").run()
+      try connection.commit()
     } catch {
       // Storage stops after a failure, so a rollback that fails too loses nothing.
       try? connection.execute("ROLLBACK")

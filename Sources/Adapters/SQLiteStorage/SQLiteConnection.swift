@@ -20,17 +20,22 @@ package final class SQLiteConnection {
   /// The most statements kept compiled.
   package static let statementsMax = 64
 
+  /// Bytes of a commit that go to the kernel at once, at most.
+  private static let framesBytes = 256 << 10
+
   /// Sets SQLite up once for this process. It refuses when somebody else has begun to use it, which
   /// costs time and nothing else.
   private static let setup: Void = {
     _ = csqlite_disable_memory_statistics()
-    _ = csqlite_set_write(cplatform_write)
+    _ = csqlite_set_write(cplatform_frames_write)
   }()
 
   private let handle: OpaquePointer
   private let walPageCount: UnsafeMutablePointer<Int32>
   private var statements: [String: (statement: SQLiteStatement, use: UInt64)] = [:]
   private var uses: UInt64 = 0
+  /// Where the pages of a commit wait for each other; made by the first commit.
+  private var frames: UnsafeMutableRawPointer?
   /// The path of the file.
   package let path: String
 
@@ -74,6 +79,7 @@ package final class SQLiteConnection {
     _ = unsafe sqlite3_wal_hook(handle, nil, nil)
     _ = unsafe sqlite3_close_v2(handle)
     walPageCount.deallocate()
+    frames?.deallocate()
   }
 
   private func configureWriter() throws(SQLiteError) {
@@ -154,13 +160,30 @@ package final class SQLiteConnection {
     try cached("BEGIN IMMEDIATE").run()
     do throws(SQLiteError) {
       let result = try body()
-      try cached("COMMIT").run()
+      try commit()
       return result
     } catch {
       // Some failures have already rolled back; a second failure adds nothing to the first.
       _ = unsafe sqlite3_exec(handle, "ROLLBACK", nil, nil, nil)
       throw error
     }
+  }
+
+  /// Ends a transaction that has written. Its pages go to the kernel together: two calls for each
+  /// were a fifth of all that a busy node does.
+  func commit() throws(SQLiteError) {
+    let statement = try cached("COMMIT")
+    let room = frames ?? .allocate(byteCount: SQLiteConnection.framesBytes, alignment: 64)
+    frames = room
+    unsafe cplatform_frames_begin(room, SQLiteConnection.framesBytes)
+    do throws(SQLiteError) {
+      try statement.run()
+    } catch {
+      _ = cplatform_frames_end()
+      throw error
+    }
+    let left = cplatform_frames_end()
+    precondition(left == 0, "\(left) bytes of a commit to \(path) were not written")
   }
 
   /// What a checkpoint did.
