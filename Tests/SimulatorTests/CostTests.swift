@@ -4,11 +4,13 @@ import Testing
 /// What was won stays won: counts of what nodes do, in virtual time, so that they are the same on
 /// every machine.
 @Suite struct `The cost of writes` {
-  private func run(_ clients: String, seconds: Int) throws -> (Verdict, ReachBook) {
+  private func run(
+    _ clients: String, seconds: Int, nodes: Int = 4
+  ) throws -> (Verdict, ReachBook) {
     let scenario = try Scenario(
       name: "cost",
       parsing: """
-        nodes 4
+        nodes \(nodes)
         duration \(seconds)s
         network delay 1ms..1ms
         disk latency 1ms..1ms
@@ -32,6 +34,14 @@ import Testing
     #expect(reach.commits <= writes * 4 * 8)
     #expect(reach.agreements <= writes * 90)
     #expect(reach.messages <= writes * 60)
+  }
+
+  @Test func `does not have every node tell every other one`() throws {
+    let (verdict, reach) = try run("clients 1 rate 2/s patient", seconds: 10, nodes: 24)
+    let writes = UInt64(verdict.writes.submitted)
+    #expect(writes > 10)
+    // From every node to every other one would be 23 each.
+    #expect(reach.messages <= writes * 24 * 15)
   }
 
   @Test func `is shared by writes that come together`() throws {

@@ -62,7 +62,7 @@ extension BFT {
         now.instant
         + (statusSaid.times >= BFT.statusesUntilCalm
           ? configuration.calmInterval : configuration.statusInterval)
-      broadcast(.status(status), into: &effects)
+      tellStatus(into: &effects)
       for message in repeated { broadcast(message, into: &effects) }
       if isAmnesiac { broadcast(.memoryQuery(nonce: nonce, epoch: epoch), into: &effects) }
       if isEndingDue(at: now) { askForEnding(at: now, into: &effects) }
@@ -78,8 +78,33 @@ extension BFT {
     }
     if let retry = retryAt, now.instant >= retry {
       retryAt = now.instant + retryInterval
-      broadcast(.status(status), into: &effects)
-      for message in retryMessages { broadcast(message, into: &effects) }
+      tellStatus(into: &effects)
+      // Who only follows has nothing that a view waits for, and is helped when its status is heard.
+      if isValidator {
+        for message in retryMessages { tellValidators(message, into: &effects) }
+      }
+    }
+  }
+
+  /// Peers that hear a status in their turn.
+  private static let statusFanout = 3
+
+  /// Says where this node stands: a validator to all others, and anybody to a few more in turn.
+  ///
+  /// It is said when a view takes long, and who is ahead answers with certificates. From everybody
+  /// to everybody that would be what makes the next view take long.
+  private mutating func tellStatus(into effects: inout BFTEffects) {
+    let message = FinalityMessage.status(status)
+    if isValidator { tellValidators(message, into: &effects) }
+    var left = BFT.statusFanout
+    for _ in peers.indices where left > 0 {
+      statusToldTo = (statusToldTo + 1) % peers.count
+      let peer = peers[statusToldTo]
+      guard peer.isConnected, !isValidator || validators.index(of: peer.node) == nil else {
+        continue
+      }
+      effects.sends.append((peer.index, message))
+      left -= 1
     }
   }
 

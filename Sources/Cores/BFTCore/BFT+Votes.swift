@@ -88,15 +88,19 @@ extension BFT {
         broadcast(.proposal(proposal), into: &effects)
       } else {
         // Who only follows is told what the votes amount to.
-        for peer in peers where peer.isConnected && validators.index(of: peer.node) != nil {
-          effects.sends.append((peer.index, .vote(vote)))
-        }
+        tellValidators(.vote(vote), into: &effects)
       }
     }
   }
 
   func broadcast(_ message: FinalityMessage, into effects: inout BFTEffects) {
     for peer in peers where peer.isConnected { effects.sends.append((peer.index, message)) }
+  }
+
+  func tellValidators(_ message: FinalityMessage, into effects: inout BFTEffects) {
+    for peer in peers where peer.isConnected && validators.index(of: peer.node) != nil {
+      effects.sends.append((peer.index, message))
+    }
   }
 
   /// Counts a vote; a second, different one of its signer is evidence and does not count.

@@ -109,6 +109,8 @@ package struct BFT: ProtocolCore {
   var statusAt: Instant
   /// The last final view that it said, and how often in a row.
   var statusSaid: (view: UInt64, times: Int) = (0, 0)
+  /// The place in `peers` of who was the last to hear it in its turn.
+  var statusToldTo = 0
   /// Timeouts in a row since something was finalized.
   var timeouts = 0
   /// The latest view of this epoch in which each validator was heard.

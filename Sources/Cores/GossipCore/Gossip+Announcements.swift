@@ -21,9 +21,10 @@ extension Gossip {
     laneIndexes.entries.compactMap { progress(ofLane: $0.value) }
   }
 
-  /// Plans a digest unless one is planned.
+  /// Plans a digest unless one is planned sooner.
   mutating func scheduleDigest(at now: Moment) {
-    if digestDue == nil { digestDue = now.instant + limits.digestPeriod }
+    let due = now.instant + limits.digestPeriod
+    digestDue = min(digestDue ?? due, due)
   }
 
   /// Tells the nodes whose lanes became durable here, at once: their quorums wait for it.
@@ -42,21 +43,24 @@ extension Gossip {
     }
   }
 
-  /// Tells a few peers, by chance, what moved since they were last told.
+  /// Tells what moved to a few of the peers that were not told it yet, by chance.
   mutating func announceDelta(at now: Moment, into effects: inout GossipEffects) {
     var order = peers.indices.filter { peers[$0].isConnected }
     random.shuffle(&order)
     let whole = wholeProgress()
-    var isAnyoneBehind = false
-    for (rank, peerIndex) in order.enumerated() {
+    var left = limits.digestFanout
+    for peerIndex in order {
       let news = whole.filter { peers[peerIndex].told[$0.lane] != $0 }
-      if rank < limits.digestFanout {
-        tell(news, peerIndex, into: &effects)
-      } else if !news.isEmpty {
-        isAnyoneBehind = true
+      if news.isEmpty { continue }
+      guard left > 0 else {
+        // Whoever lacks a bundle has heard of it from some node by then. What the others learn is
+        // who holds it, and one digest tells them that of many.
+        digestDue = now.instant + limits.digestRestPeriod
+        return
       }
+      tell(news, peerIndex, into: &effects)
+      left -= 1
     }
-    if isAnyoneBehind { scheduleDigest(at: now) }
   }
 
   /// Tells one peer everything, the one named or one by chance: whatever was lost is made good.

@@ -4,6 +4,8 @@ package import Primitives
 package struct GossipLimits: Hashable, Sendable {
   /// How often a node tells others which lanes moved.
   package var digestPeriod = TimeSpan.milliseconds(50)
+  /// How often it goes on to those who have not heard yet, while nothing more moves.
+  package var digestRestPeriod = TimeSpan.milliseconds(150)
   /// How many peers hear each such digest.
   package var digestFanout = 3
   /// How often a node sends its whole frontier to one peer, so that lost digests do no harm.
