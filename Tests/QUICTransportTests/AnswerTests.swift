@@ -48,6 +48,23 @@ import Testing
     #expect(sender.counters.packetsOut >= sent + 5)
     try world.run("all are there") { receiver.consensus == (0...3).map(Self.frame) }
   }
+
+  @Test func `a datagram is acknowledged in the turn that reads it`() throws {
+    let world = try World()
+    let (sender, receiver) = (try world.node(1), try world.node(2))
+    try world.connect(sender, to: receiver)
+    let there = try #require(sender.connection(to: receiver))
+    // What opens the channels is acknowledged first, and may wait for that.
+    try world.run("nothing is under way") {
+      sender.transport.statistics(there).map { $0.bytesInFlight == 0 } == true
+    }
+    for count in 1...5 {
+      let sent = receiver.counters.packetsOut
+      #expect(sender.transport.send(datagram: [1], to: there) == .queued)
+      try world.run("it arrives") { receiver.datagrams.count == count }
+      #expect(receiver.counters.packetsOut > sent)
+    }
+  }
 }
 
 /// The way between a dialler and an acceptor. It can lose a frame, and hold what the acceptor sends

@@ -4,7 +4,8 @@ import CQUIC
 ///
 /// The library would send one an eighth of a round trip after each packet, which on a fast network
 /// is a datagram, and a turn at both ends, for each that carries something. What this node says in
-/// answer mostly follows within milliseconds, and takes the acknowledgement along.
+/// answer mostly follows within milliseconds, and takes the acknowledgement along. Not so after a
+/// datagram, which is answered in the same turn or never: to wait would only be one more turn.
 extension Connection {
   /// For how long it waits at most, in nanoseconds: well below the 25 ms that peers count with
   /// (RFC 9000, section 18.2).
@@ -20,7 +21,7 @@ extension Connection {
   /// Without one a flush sends nothing but what the packets have shown to be lost, and no timer
   /// need be near that would bring it.
   func mayAnswerLater(at now: UInt64) -> Bool {
-    hasOnlyHeard && unansweredBytes < Connection.unansweredBytesMax && isQuiet
+    hasOnlyHeard && hasUnansweredData && unansweredBytes < Connection.unansweredBytesMax && isQuiet
       && cquic_connection_expiry(library) <= now &+ Connection.libraryDelayMax
   }
 

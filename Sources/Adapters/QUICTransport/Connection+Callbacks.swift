@@ -46,6 +46,7 @@ extension Connection {
     stream number: Int64, finished: Bool, bytes: UnsafeRawBufferPointer
   ) -> Int32 {
     let stream = streams[number] ?? adopt(number)
+    hasUnansweredData = true
     var payload = bytes
     if let first = payload.first, !readKind(of: stream, first: first, payload: &payload) {
       return -1

@@ -64,6 +64,7 @@ extension Connection {
   /// Sends what there is, within this turn's share.
   func flush(at now: UInt64) -> FlushOutcome {
     unansweredBytes = 0
+    hasUnansweredData = false
     settle()
     unblockStreams()
     var outcome = FlushOutcome.hasMore
@@ -71,7 +72,12 @@ extension Connection {
       outcome = writeBurst(at: now)
       guard case .hasMore = outcome else { break }
     }
-    cquic_connection_sent(library, now)
+    // The pacer sets a timer whenever it is told, which would wake an idle node once more for each
+    // heartbeat and acknowledgement. It keeps count meanwhile.
+    if unpacedBytes >= QUICConfiguration.packetBytesMin {
+      unpacedBytes = 0
+      cquic_connection_sent(library, now)
+    }
     return outcome
   }
 
@@ -153,7 +159,8 @@ extension Connection {
     _ bytes: UnsafeMutablePointer<UInt8>, _ count: Int, _ segment: Int,
     to remote: UnsafeMutablePointer<UInt8>, _ remoteLength: UInt32
   ) -> Bool {
-    transport.send(
+    unpacedBytes += count
+    return transport.send(
       UnsafeRawBufferPointer(start: bytes, count: count), segmentBytes: segment, for: self,
       to: UnsafeRawBufferPointer(start: remote, count: Int(remoteLength)))
   }

@@ -44,6 +44,10 @@ final class Connection {
   var hasOnlyHeard = false
   /// Bytes that came since this side has last written.
   var unansweredBytes = 0
+  /// Whether some of them were of a stream.
+  var hasUnansweredData = false
+  /// Bytes that were sent since the pacer was last told.
+  var unpacedBytes = 0
   /// When what was put off is done at the latest; `nil` while nothing is.
   var answersAt: UInt64?
   /// A connection of another life of the same peer, which waits for a sign that this one lives.

@@ -27,7 +27,7 @@ package final class EventLoop {
   private var running = false
   private var registrations = SlotTable<(Readiness) -> Void>()
   private var timers = TimerQueue()
-  private var inboxes: [any Inbox] = []
+  private var inboxes: [(flag: MailFlag, inbox: any Inbox)] = []
   private var turnEndHooks: [() -> Void] = []
   private var wantsAnotherTurn = false
   /// The first of the hooks that are still to come in this turn; between turns there is none.
@@ -60,11 +60,11 @@ package final class EventLoop {
     let inbox = Mailbox<LoopHandle.Command>(limit: .max, waker: waker)
     handle = LoopHandle(mailbox: inbox)
     inboxes.append(
-      ReceivingInbox(mailbox: inbox) { [unowned self] commands in self.obey(commands) })
+      (inbox.flag, ReceivingInbox(mailbox: inbox) { [unowned self] in self.obey($0) }))
   }
 
   deinit {
-    for inbox in inboxes { inbox.close() }
+    for entry in inboxes { entry.inbox.close() }
     events.deallocate()
     _ = cplatform_close(poll)
   }
@@ -170,7 +170,7 @@ package final class EventLoop {
   ) -> Mailbox<Message> {
     requireOwnThread()
     let mailbox = Mailbox<Message>(limit: limit, waker: waker)
-    inboxes.append(ReceivingInbox(mailbox: mailbox, receive: receive))
+    inboxes.append((mailbox.flag, ReceivingInbox(mailbox: mailbox, receive: receive)))
     return mailbox
   }
 
@@ -260,7 +260,7 @@ package final class EventLoop {
   private func dispatch(_ event: cplatform_event) {
     if event.tag == EventLoop.wakeTag {
       waker.drain()
-      for inbox in inboxes { inbox.deliver() }
+      for entry in inboxes where entry.flag.lower() { entry.inbox.deliver() }
       return
     }
     // A handler called earlier in this turn may have removed this registration (I3).

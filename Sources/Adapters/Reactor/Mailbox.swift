@@ -24,6 +24,7 @@ package final class Mailbox<Message: Sendable>: Sendable {
 
   private let state = Mutex(State())
   private let waker: Waker
+  let flag = MailFlag()
   /// The most messages held between two turns of the loop.
   package let limit: Int
 
@@ -35,22 +36,29 @@ package final class Mailbox<Message: Sendable>: Sendable {
 
   /// Hands over one message.
   package func post(_ message: Message) -> PostResult {
-    post(contentsOf: CollectionOfOne(message))
+    post(count: 1) { $0.append(message) }
   }
 
   /// Hands over all messages, or none when they do not fit.
   package func post(contentsOf batch: some Collection<Message>) -> PostResult {
+    post(count: batch.count) { $0.append(contentsOf: batch) }
+  }
+
+  private func post(count: Int, _ add: (inout [Message]) -> Void) -> PostResult {
     let outcome = state.withLock { state -> (result: PostResult, wake: Bool) in
       if state.closed { return (.closed, false) }
-      if batch.count > limit - state.messages.count {
-        state.refused += UInt64(batch.count)
+      if count > limit - state.messages.count {
+        state.refused += UInt64(count)
         return (.full, false)
       }
       let wasEmpty = state.messages.isEmpty
-      state.messages.append(contentsOf: batch)
-      return (.accepted, wasEmpty && !state.messages.isEmpty)
+      add(&state.messages)
+      return (.accepted, wasEmpty && count > 0)
     }
-    if outcome.wake { waker.wake() }
+    if outcome.wake {
+      flag.raise()
+      waker.wake()
+    }
     return outcome.result
   }
 
@@ -71,6 +79,17 @@ package final class Mailbox<Message: Sendable>: Sendable {
       state.messages = []
     }
   }
+}
+
+/// Says that something came into an empty mailbox. A loop has a dozen of them and is woken for one:
+/// looking into a generic type of another module takes many times as long.
+final class MailFlag: Sendable {
+  private let isRaised = Atomic(false)
+
+  func raise() { isRaised.store(true, ordering: .sequentiallyConsistent) }
+
+  /// Whether it was raised; to be called before the messages are taken.
+  func lower() -> Bool { isRaised.exchange(false, ordering: .sequentiallyConsistent) }
 }
 
 /// A loop's end of a mailbox, whatever its messages are.

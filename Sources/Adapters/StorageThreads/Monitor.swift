@@ -41,8 +41,9 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
   package func update<Result: Sendable>(_ body: (inout State) -> Result) -> Result {
     lock()
     defer {
-      _ = unsafe pthread_cond_broadcast(condition)
+      // In this order: who is woken often runs at once, and would find the lock taken.
       unlock()
+      _ = unsafe pthread_cond_broadcast(condition)
     }
     return body(&state)
   }
