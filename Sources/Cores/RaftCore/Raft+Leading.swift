@@ -145,6 +145,8 @@ extension Raft {
   /// Sends to every member what it lacks.
   mutating func replicate(at now: Instant, into effects: inout RaftEffects) {
     var shared = Batch()
+    let noticeAt = timers.commitNotice ?? now + settings.commitNoticeDelay
+    timers.commitNotice = nil
     for place in progress.indices {
       switch progress[place].state {
       case .probe:
@@ -153,7 +155,7 @@ extension Raft {
           progress[place].isPaused = true
         }
       case .replicate:
-        stream(place, &shared, at: now, into: &effects)
+        stream(place, &shared, tellingCommitAt: noticeAt, at: now, into: &effects)
       case .snapshot:
         sendChunks(place, at: now, into: &effects)
       }
@@ -162,7 +164,7 @@ extension Raft {
   }
 
   private mutating func stream(
-    _ place: Int, _ shared: inout Batch, at now: Instant,
+    _ place: Int, _ shared: inout Batch, tellingCommitAt noticeAt: Instant, at now: Instant,
     into effects: inout RaftEffects
   ) {
     var isToldAll = false
@@ -173,9 +175,15 @@ extension Raft {
       isToldAll = true
     }
     if isToldAll || progress[place].state != .replicate { return }
-    let news = min(commit, progress[place].next - 1)
-    if progress[place].isProbeDue || news > progress[place].commitTold {
+    let told = progress[place].commitTold
+    let hasNews = min(commit, progress[place].next - 1) > told
+    // A message for that alone, and its answer, would be half of what a lone command costs, and in
+    // the way of the next one.
+    let isUrgent = progress[place].awaited > told || noticeAt <= now
+    if progress[place].isProbeDue || hasNews && isUrgent {
       sendEmpty(place, at: now, into: &effects)
+    } else if hasNews {
+      timers.commitNotice = noticeAt
     }
   }
 

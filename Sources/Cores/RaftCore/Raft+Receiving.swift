@@ -97,6 +97,7 @@ extension Raft {
     case .probe:
       progress[place].isBeatDue = true
     case .readIndex(let context):
+      progress[place].awaited = log.lastIndex
       reads.gather(context, from: message.from, settings)
     case .snapshotPull(let index, let entryTerm, let chunk):
       pulled(place, (index, entryTerm), chunk, at: now)

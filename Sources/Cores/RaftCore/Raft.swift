@@ -151,6 +151,8 @@ package struct Raft: ProtocolCore {
       receive(message, at: now, into: &effects)
     case .propose(let command, let ticket):
       propose(command, ticket, at: now, into: &effects)
+    case .awaited(let peer):
+      if let place = place(of: peer) { progress[place].awaited = log.lastIndex }
     case .read(let ticket):
       read(ticket, at: now, into: &effects)
     case .changeConfiguration(let change, let ticket):

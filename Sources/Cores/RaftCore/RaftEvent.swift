@@ -18,6 +18,8 @@ package enum RaftEvent: Sendable {
   case received(RaftMessage)
   /// A command is to be appended, if this node leads.
   case propose([UInt8], ticket: UInt64)
+  /// A member waits until what was appended so far is committed: it has handed over a command.
+  case awaited(by: RaftID)
   /// Somebody wants to read: how far must this node have applied? Any member may ask.
   case read(ticket: UInt64)
   /// The members are to change, if this node leads.

@@ -28,6 +28,8 @@ package struct RaftProgress: Sendable {
   var round: UInt64 = 0
   /// The highest commit it was told with entries.
   var commitTold: UInt64 = 0
+  /// The last entry whose commit somebody waits for at the member.
+  var awaited: UInt64 = 0
   /// While probing: a message is on its way.
   var isPaused = false
   /// It may lack what was sent: send something, if only to hear that.

@@ -9,6 +9,8 @@ package struct RaftSettings: Hashable, Sendable {
   /// How often a leader shows itself to learners, who wait for nobody's death: what is committed
   /// they are told at once. Not more often than to voters.
   package var heartbeatLearner = TimeSpan.milliseconds(250)
+  /// How long news of a commit waits for entries to go with, unless the member waits for it.
+  package var commitNoticeDelay = TimeSpan.milliseconds(1)
   /// How long after the last proposal there still counts as being work.
   package var activeSpan = TimeSpan.seconds(1)
   /// How long a voter waits for its leader before it asks for another, at least; also how long a

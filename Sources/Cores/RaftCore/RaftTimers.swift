@@ -23,6 +23,8 @@ struct RaftTimers: Sendable {
   var heartbeat = Instant.origin
   /// The next heartbeat to learners.
   var learnerHeartbeat = Instant.origin
+  /// When members are told what is committed although there are no entries to send.
+  var commitNotice: Instant?
   /// When a leader looks again whether a quorum is heard.
   var quorum = Instant.origin
   /// When there was last something to do.
@@ -38,6 +40,7 @@ extension Raft {
     case .leader:
       next = earlier(next, timers.quorum)
       if !progress.isEmpty { next = earlier(next, timers.heartbeat) }
+      next = earlier(next, timers.commitNotice)
       next = earlier(next, transfer?.deadline)
       for peer in progress where peer.state == .snapshot {
         next = earlier(next, peer.snapshotActivity + settings.snapshotTimeout)

@@ -17,6 +17,8 @@ struct Rig {
   ) throws {
     self.number = number
     var settings = RaftSettings(seed: 7)
+    // Steps by hand let no time pass.
+    settings.commitNoticeDelay = .zero
     change(&settings)
     disk = Disk(recovery ?? ControlRecovery(life: 0))
     raft = try Raft(

@@ -275,6 +275,9 @@ extension ControlPlane {
     raft.handle(
       .propose(forward.command, ticket: Ticket.foreign(number).value), at: now,
       into: &raftEffects)
+    if let sender = peers[Int(peer.value)].member {
+      raft.handle(.awaited(by: sender.id), at: now, into: &raftEffects)
+    }
   }
 
   mutating func answerForeign(
