@@ -103,9 +103,10 @@ import Testing
   @Test func `the oldest heights are forgotten, and no height is made up`() throws {
     var run = try Run(seed: 99)
     let extra = 9
+    var forgotten = LedgerHistory.Forgotten()
     for _ in 0..<(LedgerHistory.heightsMax + extra) {
       try run.step(isEmpty: run.random.next() % 2 == 0)
-      run.memory.trim()
+      run.memory.trim(into: &forgotten)
     }
     #expect(run.memory.first == UInt64(extra))
     let last = run.history.ledger.height
@@ -127,14 +128,17 @@ import Testing
     var run = try Run(seed: 17)
     for _ in 0..<30 { try run.step() }
     let bytes = run.memory.byteCount
-    run.memory.trim(toBytes: bytes)
+    let rows = run.memory.rowCount
+    var forgotten = LedgerHistory.Forgotten()
+    run.memory.trim(toBytes: bytes, into: &forgotten)
     #expect(run.memory.first == 0)
-    run.memory.trim(toBytes: bytes / 2)
+    run.memory.trim(toBytes: bytes / 2, into: &forgotten)
+    #expect(forgotten.rowCount > 0 && forgotten.rowCount + run.memory.rowCount == rows)
     #expect(run.memory.byteCount <= bytes / 2)
     let last = run.history.ledger.height
     #expect(run.memory.first > 0 && run.memory.first < last - 1)
     for height in run.memory.first...last { try run.check(height: height) }
-    run.memory.trim(toBytes: 0)
+    run.memory.trim(toBytes: 0, into: &forgotten)
     #expect(run.memory.first == last - 1)
     run.memory.forget(at: run.history.ledger)
     #expect(run.memory.byteCount == 0)

@@ -184,8 +184,8 @@ struct JournalDisk: Sendable {
   }
 }
 
-/// Measures how long the disk takes; no decision depends on it.
-private enum SyncClock {
+/// Measures how long the disk takes, and how long a mark has waited.
+enum SyncClock {
   static func nanoseconds() -> UInt64 {
     var time = timespec()
     _ = unsafe clock_gettime(CLOCK_MONOTONIC, &time)

@@ -49,6 +49,10 @@ struct VoteWriter: Sendable {
   let onFailure: @Sendable (ControlStorageFailure) -> Void
   let logger: Logger
 
+  /// For how long frames are without their mark, in nanoseconds. A mark behind each would double
+  /// the syncs of a block, and the next vote would wait for it.
+  private static let markDelay: UInt64 = 100_000_000
+
   private enum Turn {
     case group([VoteStep])
     case idle
@@ -59,9 +63,11 @@ struct VoteWriter: Sendable {
   /// Writes until the queue is drained and closed, stopped, or an operation fails.
   func run(_ initial: JournalDisk) {
     var disk = initial
+    var markDue: UInt64?
     do throws(ControlStorageFailure) {
       while true {
-        switch nextTurn(mayIdle: disk.hasIdleWork) {
+        markDue = disk.hasIdleWork ? markDue ?? SyncClock.nanoseconds() + VoteWriter.markDelay : nil
+        switch nextTurn(idlingAt: markDue) {
         case .group(let steps): try write(steps, to: &disk)
         case .idle: try disk.idle()
         case .finish:
@@ -75,13 +81,15 @@ struct VoteWriter: Sendable {
     }
   }
 
-  private func nextTurn(mayIdle: Bool) -> Turn {
-    queue.wait { queue in
+  private func nextTurn(idlingAt due: UInt64?) -> Turn {
+    func work(_ queue: inout VoteQueue) -> Turn? {
       if case .stopped = queue.phase { return .end }
       if !queue.steps.isEmpty { return .group(queue.takeAll()) }
       if case .draining = queue.phase { return .finish }
-      return mayIdle ? .idle : nil
+      return nil
     }
+    guard let due else { return queue.wait(work) }
+    return queue.wait(nanoseconds: due - min(due, SyncClock.nanoseconds()), work) ?? .idle
   }
 
   private func write(

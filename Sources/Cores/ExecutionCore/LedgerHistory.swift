@@ -39,8 +39,18 @@ package struct LedgerHistory: Sendable {
     }
   }
 
+  /// Heights that were let go of. Their memory is freed with this value, which takes long.
+  package struct Forgotten: Sendable {
+    fileprivate var steps: [Step] = []
+    /// Their rows.
+    package fileprivate(set) var rowCount = 0
+
+    /// Holds nothing.
+    package init() {}
+  }
+
   /// What one block replaced.
-  private struct Step: Sendable {
+  fileprivate struct Step: Sendable {
     /// The state before the block.
     let before: Roots
     /// The tree before the block.
@@ -65,7 +75,7 @@ package struct LedgerHistory: Sendable {
   }
 
   /// A row that a block wrote.
-  private struct RowChange: Sendable {
+  fileprivate struct RowChange: Sendable {
     let key: Digest
     /// The row before; `nil` when there was none.
     let before: Row?
@@ -157,15 +167,19 @@ extension LedgerHistory {
   }
 
   /// Forgets the earliest heights beyond the bounds; called when what was executed is stored.
-  package mutating func trim(toBytes bytesMax: Int = LedgerHistory.bytesMax) {
+  package mutating func trim(
+    toBytes bytesMax: Int = LedgerHistory.bytesMax, into forgotten: inout Forgotten
+  ) {
     var count = 0
     while steps.count - count > LedgerHistory.heightsMax
       || (rowCount > LedgerHistory.rowsMax || byteCount > bytesMax) && steps.count - count > 1
     {
       rowCount -= steps[count].rows.count
       byteCount -= steps[count].byteCount
+      forgotten.rowCount += steps[count].rows.count
       count += 1
     }
+    forgotten.steps += steps[..<count]
     steps.removeFirst(count)
   }
 

@@ -120,6 +120,7 @@ struct FinalityBench {
     return FinalityFigures(
       answers: figures, blocksPerSecond: Double(blocks) / outcome.seconds,
       bundlesPerBlock: Double(bundles) / Double(max(1, blocks)),
+      snapshots: after.snapshots - min(after.snapshots, before.snapshots),
       settleMilliseconds: settled.milliseconds)
   }
 

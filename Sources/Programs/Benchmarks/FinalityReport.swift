@@ -8,6 +8,8 @@ struct FinalityFigures: Sendable {
   let blocksPerSecond: Double
   /// Bundles in one of them.
   let bundlesPerBlock: Double
+  /// Snapshots that the first node finished meanwhile.
+  let snapshots: UInt64
   /// How long after the last answer everything was executed everywhere, in milliseconds.
   let settleMilliseconds: Int
 }
@@ -58,6 +60,7 @@ struct FinalityReport: Sendable {
     Measured("maxMilliseconds", "MAX MS", 1) { $0.answers.maxMilliseconds },
     Measured("blocksPerSecond", "BLOCKS/S", 1) { $0.blocksPerSecond },
     Measured("bundlesPerBlock", "BUNDLES/BLOCK", 1) { $0.bundlesPerBlock },
+    Measured("snapshots", "SNAPSHOTS", 0) { Double($0.snapshots) },
     Measured("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) {
       $0.answers.nodeMicrosecondsPerOperation
     },

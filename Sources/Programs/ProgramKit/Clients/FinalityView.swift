@@ -17,6 +17,8 @@ package struct FinalityView: Hashable, Sendable {
   package var joinedHeight: UInt64 = 0
   /// Whether the node is writing a snapshot.
   package var isWritingSnapshot = false
+  /// Snapshots that this run of the node has written.
+  package var snapshots: UInt64 = 0
   /// The longest turn of the node's loop.
   package var longestTurnNanoseconds: UInt64 = 0
   /// Whether the node has seen a contradiction and votes no more.
@@ -49,6 +51,7 @@ package struct FinalityView: Hashable, Sendable {
     self.bundles = bundles
     self.standsStill = standsStill != 0
     isWritingSnapshot = (values["swarmoracle_snapshot_in_progress"] ?? 0) != 0
+    snapshots = values["swarmoracle_snapshots_written_total"] ?? 0
     joinedHeight = values["swarmoracle_snapshot_joined_height"] ?? 0
     longestTurnNanoseconds = values["swarmoracle_loop_turn_longest_nanoseconds"] ?? 0
   }

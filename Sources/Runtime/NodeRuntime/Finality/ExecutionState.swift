@@ -7,6 +7,7 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 internal import SQLiteStorage
+internal import StorageThreads
 internal import Telemetry
 internal import Wire
 
@@ -53,10 +54,15 @@ struct ExecutionState {
   static let blocksPerCommit = 64
   /// Bytes of bundles after which no more blocks join a transaction.
   private static let bytesPerCommit = 32 << 20
+  /// Rows of earlier heights that are freed at once, at least.
+  private static let sweptRowsMin = 256
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
   private(set) var history: LedgerHistory
+  /// Heights that have left it, until they are worth waking the thread that frees them.
+  private var forgotten: LedgerHistory.Forgotten?
+  private let sweeper = Sweeper(weightMax: LedgerHistory.rowsMax)
   /// How the validators followed each other.
   private(set) var handovers = HandoverHistory()
   /// An epoch up to which there is a certificate of every end.
@@ -330,8 +336,18 @@ struct ExecutionState {
   private mutating func noteStored(_ transaction: LedgerTransaction) throws {
     if isHistoryTorn { history.forget(at: ledger) }
     isHistoryTorn = false
-    history.trim()
+    trimHistory()
     if !transaction.epochs.isEmpty { try handovers.update(from: database.reads) }
+  }
+
+  /// Lets go of earlier heights. Freeing those of large blocks here would hold up the small ones
+  /// that follow them by 64.
+  private mutating func trimHistory() {
+    var gathered = forgotten.take() ?? LedgerHistory.Forgotten()
+    history.trim(into: &gathered)
+    let count = gathered.rowCount
+    forgotten = consume gathered
+    if count >= ExecutionState.sweptRowsMin { sweeper.take(&forgotten, weight: count) }
   }
 
   // MARK: The end of an epoch
