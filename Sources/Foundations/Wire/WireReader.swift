@@ -96,8 +96,12 @@ package struct WireCursor: Sendable {
     guard count <= span.byteCount - offset else { throw .truncated }
     let start = offset
     offset += count
-    let text = span.withUnsafeBytes { bytes in
-      String(validating: bytes[start..<(start + count)], as: UTF8.self)
+    let text = span.withUnsafeBytes { bytes -> String? in
+      let part = UnsafeRawBufferPointer(rebasing: bytes[start..<(start + count)])
+      let units = part.assumingMemoryBound(to: UInt8.self)
+      // Its one error is that this is no UTF-8. `String(validating:)` looks up types each time.
+      guard let valid = try? UTF8Span(validating: units.span) else { return nil }
+      return String(copying: valid)
     }
     guard let text else { throw .notUTF8 }
     return text

@@ -167,7 +167,12 @@ struct NameList<Kind>: ColumnCoded {
   var list: [Identifier<Kind>] = []
 
   static var columnType: ColumnType { .bytes }
-  var column: ColumnValue { .bytes(list.flatMap(\.bytes)) }
+  var column: ColumnValue {
+    // No key path: that of a generic type is made anew each time.
+    var bytes: [UInt8] = []
+    for name in list { name.append(to: &bytes) }
+    return .bytes(bytes)
+  }
 }
 
 /// Keys of answers.

@@ -27,7 +27,20 @@ package enum Eventual<Value> {
   package func map<Next>(
     _ make: @escaping (Value) throws(APIProblem) -> Next
   ) throws(APIProblem) -> Eventual<Next> {
-    try then { value throws(APIProblem) in .now(try make(value)) }
+    // Not by `then`: a request passes five of these, and each step is looked up and allocated.
+    switch self {
+    case .now(let value): return .now(try make(value))
+    case .later(let begin):
+      return .later { done in
+        begin { result in
+          do throws(APIProblem) {
+            done(.success(try make(try result.get())))
+          } catch {
+            done(.failure(error))
+          }
+        }
+      }
+    }
   }
 
   private static func run(
