@@ -212,6 +212,24 @@ struct HolderTests {
     #expect(try other.library.recall("true", in: .own(of: Scribe.ann)).count == 1)
   }
 
+  @Test func `of a parcel with many spaces each holder gets its own`() throws {
+    let library = try Shelf(1, of: 7).library
+    let spaces = (1...20).map { SpaceID(high: 3, low: $0) }
+    var parcel = Parcel()
+    parcel.keys = spaces.map { Parcel.Key(space: $0, seed: .zero) }
+    parcel.texts = spaces.map {
+      SealedText(memory: MemoryID(high: 0, low: 1), space: $0, bytes: [])
+    }
+    let shares = library.shares(of: parcel)
+    #expect(shares[Shelf.node(1)] == nil)
+    for node in (2...7).map(Shelf.node) {
+      let held = spaces.filter { library.holders(of: $0).contains(node) }
+      #expect(held.count < spaces.count)
+      #expect(shares[node]?.keys.map(\.space) ?? [] == held)
+      #expect(shares[node]?.texts.map(\.space) ?? [] == held)
+    }
+  }
+
   @Test func `nobody gives keys to a node that does not hold the space`() throws {
     let shelf = try Shelf()
     var scribe = Scribe()

@@ -61,6 +61,21 @@ struct MemoryStoreTests {
     #expect(try store.missingCount() == 0)
   }
 
+  @Test func `secrets that were kept together are told as they are on the disk`() throws {
+    let place = try Place()
+    let store = try place.open()
+    let secrets = (1...3).map { SpaceSecret(seed: Digest(words: $0, 0, 0, 0)) }
+    #expect(try store.secrets(of: Self.space).isEmpty)
+    try store.keep([(secrets[0], Self.space), (secrets[1], Self.other), (secrets[2], Self.space)])
+    try store.keep(secrets[1], of: Self.other)
+    let anew = try place.open()
+    for (space, count) in [(Self.space, 2), (Self.other, 1)] {
+      let seeds = try anew.secrets(of: space).map(\.seed)
+      #expect(seeds.count == count)
+      #expect(try store.secrets(of: space).map(\.seed) == seeds)
+    }
+  }
+
   @Test func `erasing a space leaves the others`() throws {
     let store = try Place().open()
     try store.keep([text(1), text(3, in: Self.other)])

@@ -36,12 +36,17 @@ package final class MemoryStore {
   private static let keysFile = "keys.db"
   /// Pages in a write-ahead log from which on it is moved into its database.
   private static let checkpointPages = 4_096
+  /// Spaces whose secrets are at hand, at most.
+  private static let secretsKnownMax = 16_384
 
   private let texts: SQLiteConnection
   private let keys: SQLiteConnection
   private let reserve: DiskReserve?
   /// Seals the secrets of spaces: a copy of the file alone opens nothing.
   private let ownSecret: SpaceSecret
+  /// What `keys` holds of some spaces: deriving a public half takes longer than all else that is
+  /// done for a request.
+  private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
   /// Whether no text that somebody relies on has yet to come to the disk.
   package private(set) var isSynced = true
   /// Why nothing more is taken.
@@ -321,16 +326,42 @@ extension MemoryStore {
 extension MemoryStore {
   /// Keeps a secret of a space.
   package func keep(_ secret: SpaceSecret, of space: SpaceID) throws(SQLiteError) {
-    let sealed = ownSecret.seal(secret.seed.bytes, context: space.bytes)
+    try keep([(secret, space)])
+  }
+
+  /// Keeps secrets, with one sync for all. One that is here stays as it is.
+  package func keep(_ list: [(secret: SpaceSecret, space: SpaceID)]) throws(SQLiteError) {
+    guard !list.isEmpty else { return }
+    // Of spaces that then have no other one nothing need be read.
+    var sole: [SpaceID: SpaceSecret] = [:]
     try change(keys) { () throws(SQLiteError) in
-      try keys.cached("INSERT INTO secret VALUES (?, ?, ?) ON CONFLICT DO NOTHING").run([
-        .bytes(space.bytes), .bytes(secret.publicKey.bytes), .bytes(sealed),
-      ])
+      let insert = try keys.cached("INSERT INTO secret VALUES (?, ?, ?) ON CONFLICT DO NOTHING")
+      for (secret, space) in list {
+        let name = ColumnValue.bytes(space.bytes)
+        let sealed = ownSecret.seal(secret.seed.bytes, context: space.bytes)
+        secretsKnown[space] = nil
+        let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
+        sole[space] = isFirst ? secret : nil
+        try insert.run([name, .bytes(secret.publicKey.bytes), .bytes(sealed)])
+      }
     }
+    for (space, secret) in sole { note([secret], of: space) }
+  }
+
+  private func note(_ secrets: [SpaceSecret], of space: SpaceID) {
+    if secretsKnown.count >= MemoryStore.secretsKnownMax { secretsKnown.removeAll() }
+    secretsKnown[space] = secrets
   }
 
   /// The secrets of a space that are here, in the order of their public halves.
   package func secrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
+    if let known = secretsKnown[space] { return known }
+    let found = try readSecrets(of: space)
+    note(found, of: space)
+    return found
+  }
+
+  private func readSecrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
     let statement = try keys.cached("SELECT sealed FROM secret WHERE space = ? ORDER BY public")
     return try statement.withBound([.bytes(space.bytes)]) { () throws(SQLiteError) in
       var found: [SpaceSecret] = []
@@ -347,6 +378,7 @@ extension MemoryStore {
   /// write-ahead log, also of what was deleted before; whether there was anything.
   package func erase(_ space: SpaceID) throws(SQLiteError) -> Bool {
     let name = [ColumnValue.bytes(space.bytes)]
+    secretsKnown[space] = nil
     let hadKey = try keys.integer("SELECT 1 FROM secret WHERE space = ? LIMIT 1", name) != nil
     if hadKey {
       try change(keys) { () throws(SQLiteError) in

@@ -2,7 +2,7 @@ internal import Crypto
 internal import MemoryCore
 internal import MemoryStorage
 internal import OperationCore
-internal import Primitives
+package import Primitives
 package import Records
 
 /// Moving: every holder of a space gets its keys and texts, and who is none lets them go.
@@ -137,21 +137,34 @@ extension Library {
     return parcel
   }
 
+  /// What other holders are to have of a parcel: each what is of its spaces, and nothing else.
+  package func shares(of parcel: Parcel) -> SortedMap<NodeID, Parcel> {
+    var shares = SortedMap<NodeID, Parcel>()
+    for key in parcel.keys {
+      for node in holders(of: key.space) { shares[node, default: Parcel()].keys.append(key) }
+    }
+    for text in parcel.texts {
+      for node in holders(of: text.space) { shares[node, default: Parcel()].texts.append(text) }
+    }
+    shares[holders.own] = nil
+    return shares
+  }
+
   /// Keeps what came from another node, and says whether any of it is new. Texts of which the cards
   /// say something else are refused.
   @discardableResult
   package func take(_ parcel: Parcel) throws -> Bool {
     try follow()
-    var isNew = false
+    var secrets: [(secret: SpaceSecret, space: SpaceID)] = []
     for key in parcel.keys where !directory.isForgotten(key.space) {
       let secret = SpaceSecret(seed: key.seed)
       chores.unchecked.insert(key.space)
       let known = try store.secrets(of: key.space).map(\.publicKey)
       if known.contains(secret.publicKey) { continue }
-      isNew = true
-      try store.keep(secret, of: key.space)
+      secrets.append((secret, key.space))
       close(key.space)
     }
+    try store.keep(secrets)
     var texts: [SealedText] = []
     for text in parcel.texts where !directory.isForgotten(text.space) {
       let card = try contents(of: text.space).memory(text.memory)
@@ -165,7 +178,7 @@ extension Library {
     }
     try store.keep(texts)
     for text in texts { try refresh(text.memory, in: text.space) }
-    return isNew || !texts.isEmpty
+    return !secrets.isEmpty || !texts.isEmpty
   }
 
   /// Texts and keys of a space that others are to hold in the place of this node, with those nodes;

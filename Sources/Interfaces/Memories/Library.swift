@@ -87,6 +87,7 @@ package final class Library {
   /// The last rows that were taken.
   private var spaceRow: Int64 = 0
   private var memoryRow: Int64
+  private var followedChanges: UInt64?
   // For lookup alone.
   private var spaces: [SpaceID: OpenSpace] = [:]
   /// What they take in memory, as of the last use of each.
@@ -124,6 +125,14 @@ package final class Library {
   package func close() throws { try store.emptyLogs() }
 
   // MARK: Following the lanes
+
+  /// Takes what has come to the disk, unless its owner has counted as many changes there as the
+  /// last time: to find nothing takes longer than most requests.
+  package func follow(afterChanges count: UInt64) throws {
+    guard count != followedChanges else { return }
+    try follow()
+    followedChanges = count
+  }
 
   /// Takes what has come to the disk since the last time.
   package func follow() throws {

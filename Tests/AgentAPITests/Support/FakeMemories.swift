@@ -72,6 +72,8 @@ final class FakeMemories: MemoryBackend {
     node.later { [areOthersThere] in completion(areOthersThere) }
   }
 
+  func pass(_ parcel: Parcel) { handed.append(parcel) }
+
   func embed(_ texts: [String], completion: @escaping ([[Int8]]) -> Void) {
     let vectors = vector.isEmpty ? [] : texts.map { _ in vector }
     node.later { completion(vectors) }

@@ -227,7 +227,7 @@ extension Call {
   func spread(_ parcel: Parcel) throws(APIProblem) -> Eventual<Void> {
     let memories = try memoryBackend()
     guard options.level > .local else {
-      memories.hand(parcel, until: deadline) { _ in }
+      memories.pass(parcel)
       return .now(())
     }
     let given: Eventual<Bool> = .later { done in

@@ -31,6 +31,8 @@ package protocol MemoryBackend: AnyObject {
   /// each space had it on their disks before the deadline.
   func hand(
     _ parcel: Parcel, until deadline: Instant, completion: @escaping (Bool) -> Void)
+  /// Gives it to them soon, when nobody waits for that.
+  func pass(_ parcel: Parcel)
   /// The model that says what texts mean beside the table that every node has; `nil` without one.
   var embeddingModel: String? { get }
   /// Has the model say what texts mean; completes with none when it does not answer.

@@ -22,6 +22,7 @@ internal import Telemetry
 /// agents ── consult, ask ──► LibraryThread ──► what this node holds
 ///                 └────────► other holders     (request 6)
 /// what must survive ── hand ──► other holders  (request 4), acknowledged once it is on their disks
+/// what nobody waits for ─ pass ► other holders (request 4), several texts together
 /// what is lacking ─── fetch ──► any member     (request 5)
 /// ```
 final class MemoryOffice: NodePart, MemoryBackend {
@@ -44,6 +45,11 @@ final class MemoryOffice: NodePart, MemoryBackend {
   var isTending = false
   /// Where fetching goes on.
   var fetching = Fetching()
+  /// What is yet to go to other holders.
+  var passing = Passing()
+  private(set) lazy var passingTimer = loop.makeTimer { [unowned self] in passOn() }
+  /// How often something about memories has come to the disk.
+  private var changeCount: UInt64 = 0
   var counters = MemoryCounters()
 
   init(of node: NodeHost, reserve: DiskReserve) throws {
@@ -74,11 +80,18 @@ final class MemoryOffice: NodePart, MemoryBackend {
 
   func stop() {
     loop.disarm(timer)
+    loop.disarm(passingTimer)
     embedder?.stop()
     thread.stop()
   }
 
-  /// Has the duties done soon, whatever comes until then: something about memories is on the disk.
+  /// Takes note that something about memories is on the disk.
+  func noteChange() {
+    changeCount += 1
+    look()
+  }
+
+  /// Has the duties done soon, whatever comes until then.
   func look(after span: TimeSpan = .milliseconds(100)) {
     let time = loop.now() + span.nanoseconds
     if let lookTime, lookTime <= time { return }
@@ -96,11 +109,11 @@ final class MemoryOffice: NodePart, MemoryBackend {
     let handle = loop.handle
     let host = LoopBound(node)
     let now = node.wallMilliseconds
-    let isTaken = thread.submit { library in
+    let isTaken = thread.submit { [changeCount] library in
       let result = Result {
         let library = try library.get()
         library.now = now
-        try library.follow()
+        try library.follow(afterChanges: changeCount)
         return try work(library)
       }.mapError(MemoryFault.init)
       return { failure in

@@ -117,7 +117,7 @@ final class SwarmHost: NodePart {
       for head in first.heads { durableHeads[head.lane] = head }
       if !first.rowSet.isEmpty { durableRowSet = first.rowSet }
       if !first.bundles.isEmpty { feedWatch?.becameDurable(first.bundles) }
-      if first.hasMemories { node.memories?.look() }
+      if first.hasMemories { node.memories?.noteChange() }
       batchesInFlight.removeFirst()
     }
     if batchesInFlight.isEmpty { rowCache.rowsRest() }
