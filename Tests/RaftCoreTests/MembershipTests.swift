@@ -54,7 +54,7 @@ import Testing
   }
 
   @Test func `go through a joint configuration that both halves must carry`() throws {
-    var rig = try Rig.establishedLeader()
+    var rig = try Rig.establishedLeader { $0.commitNoticeDelay = .milliseconds(1) }
     rig.step(.changeConfiguration(Name.change(voters: [0, 3, 4]), ticket: 1))
     #expect(
       rig.raft.configuration == Name.configuration(voters: [0, 3, 4], outgoing: [0, 1, 2]))

@@ -178,8 +178,9 @@ extension Raft {
     let told = progress[place].commitTold
     let hasNews = min(commit, progress[place].next - 1) > told
     // A message for that alone, and its answer, would be half of what a lone command costs, and in
-    // the way of the next one.
-    let isUrgent = progress[place].awaited > told || noticeAt <= now
+    // the way of the next one. After a change of members this may be the last chance to send one.
+    let isChanged = told < configurationIndex && configurationIndex <= commit
+    let isUrgent = isChanged || progress[place].awaited > told || noticeAt <= now
     if progress[place].isProbeDue || hasNews && isUrgent {
       sendEmpty(place, at: now, into: &effects)
     } else if hasNews {

@@ -7,7 +7,7 @@ package struct RaftSettings: Hashable, Sendable {
   /// How often a leader shows itself when idle.
   package var heartbeatIdle = TimeSpan.milliseconds(75)
   /// How often a leader shows itself to learners, who wait for nobody's death: what is committed
-  /// they are told at once. Not more often than to voters.
+  /// they are told apart from that. Not more often than to voters.
   package var heartbeatLearner = TimeSpan.milliseconds(250)
   /// How long news of a commit waits for entries to go with, unless the member waits for it.
   package var commitNoticeDelay = TimeSpan.milliseconds(1)
