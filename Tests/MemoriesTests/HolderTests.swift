@@ -212,6 +212,17 @@ struct HolderTests {
     #expect(try other.library.recall("true", in: .own(of: Scribe.ann)).count == 1)
   }
 
+  @Test func `a holder that has taken a text can open it, whatever else was lost`() throws {
+    let (home, holder) = (try Shelf(1, of: 2), try Shelf(2, of: 2))
+    var scribe = Scribe()
+    try scribe.remember(["the first one never arrives"], at: home)
+    let second = try scribe.remember(["green tea"], at: home, from: 2)
+    try holder.apply(scribe.facts)
+    try holder.library.take(second.parcel)
+    #expect(
+      try holder.library.recall("tea", in: .own(of: Scribe.ann)) == [MemoryID(high: 5, low: 2)])
+  }
+
   @Test func `of a parcel with many spaces each holder gets its own`() throws {
     let library = try Shelf(1, of: 7).library
     let spaces = (1...20).map { SpaceID(high: 3, low: $0) }

@@ -157,11 +157,9 @@ extension Library {
     try follow()
     var secrets: [(secret: SpaceSecret, space: SpaceID)] = []
     for key in parcel.keys where !directory.isForgotten(key.space) {
-      let secret = SpaceSecret(seed: key.seed)
       chores.unchecked.insert(key.space)
-      let known = try store.secrets(of: key.space).map(\.publicKey)
-      if known.contains(secret.publicKey) { continue }
-      secrets.append((secret, key.space))
+      if try store.secrets(of: key.space).contains(where: { $0.seed == key.seed }) { continue }
+      secrets.append((SpaceSecret(seed: key.seed), key.space))
       close(key.space)
     }
     try store.keep(secrets)

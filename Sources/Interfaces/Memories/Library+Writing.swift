@@ -92,7 +92,6 @@ extension Library {
     if known == nil {
       let made = try secret ?? makeSecret(of: space)
       secret = made
-      kept.parcel.keys = [Parcel.Key(space: space, seed: made.seed)]
       kept.operations = [
         .describe(
           SpaceDescription(
@@ -100,6 +99,8 @@ extension Library {
             readers: space == .common ? .swarm : .owner, key: made.publicKey))
       ]
     }
+    // Each time: nobody may have waited for the key, and a holder's word for a text covers it.
+    if let secret { kept.parcel.keys = [Parcel.Key(space: space, seed: secret.seed)] }
     for new in list {
       // The request is repeated, and the text is still on its way here.
       if contents.memory(new.memory) != nil, try store.text(of: new.memory) == nil { continue }
