@@ -44,6 +44,8 @@ package struct LedgerHistory: Sendable {
     fileprivate var steps: [Step] = []
     /// Their rows.
     package fileprivate(set) var rowCount = 0
+    /// Bytes of these rows.
+    package fileprivate(set) var byteCount = 0
 
     /// Holds nothing.
     package init() {}
@@ -175,8 +177,10 @@ extension LedgerHistory {
       || (rowCount > LedgerHistory.rowsMax || byteCount > bytesMax) && steps.count - count > 1
     {
       rowCount -= steps[count].rows.count
-      byteCount -= steps[count].byteCount
+      let bytes = steps[count].byteCount
+      byteCount -= bytes
       forgotten.rowCount += steps[count].rows.count
+      forgotten.byteCount += bytes
       count += 1
     }
     forgotten.steps += steps[..<count]

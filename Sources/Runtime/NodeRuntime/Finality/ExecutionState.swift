@@ -54,15 +54,17 @@ struct ExecutionState {
   static let blocksPerCommit = 64
   /// Bytes of bundles after which no more blocks join a transaction.
   private static let bytesPerCommit = 32 << 20
-  /// Rows of earlier heights that are freed at once, at least.
-  private static let sweptRowsMin = 256
+  /// Bytes that a row of an earlier height takes beside its own, with its way in the tree.
+  private static let rowWeight = 1_024
+  /// Bytes of earlier heights that are freed at once, at least.
+  private static let sweptWeightMin = 256 << 10
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
   private(set) var history: LedgerHistory
   /// Heights that have left it, until they are worth waking the thread that frees them.
   private var forgotten: LedgerHistory.Forgotten?
-  private let sweeper = Sweeper(weightMax: LedgerHistory.rowsMax)
+  private let sweeper = Sweeper(weightMax: LedgerHistory.bytesMax)
   /// How the validators followed each other.
   private(set) var handovers = HandoverHistory()
   /// An epoch up to which there is a certificate of every end.
@@ -345,9 +347,10 @@ struct ExecutionState {
   private mutating func trimHistory() {
     var gathered = forgotten.take() ?? LedgerHistory.Forgotten()
     history.trim(into: &gathered)
-    let count = gathered.rowCount
+    // Every block writes a row, so that this bounds the heights, too.
+    let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowWeight
     forgotten = consume gathered
-    if count >= ExecutionState.sweptRowsMin { sweeper.take(&forgotten, weight: count) }
+    if weight >= ExecutionState.sweptWeightMin { sweeper.take(&forgotten, weight: weight) }
   }
 
   // MARK: The end of an epoch
