@@ -14,6 +14,7 @@ struct ScaleBench {
 
   let counts: [ScaleAxis: [Int]]
   let seconds: Int
+  let rounds: Int
   let launcher: NodeLauncher
   let console: Console
 
@@ -56,10 +57,10 @@ struct ScaleBench {
 
   private func measure(_ axis: ScaleAxis, _ count: Int, _ state: ScaleState) throws -> ScalePoint {
     let round = LoadRound(clients: 1, seconds: seconds)
-    let write = try round.measure(state.load(isWriting: true))
-    let read = try round.measure(state.load(isWriting: false))
-    return ScalePoint(
-      axis: axis, count: count, write: write, read: read, residentBytes: read.residentBytes)
+    var (writes, reads) = (LoadRounds(), LoadRounds())
+    for _ in 0..<rounds { writes.rounds.append(try round.measure(state.load(isWriting: true))) }
+    for _ in 0..<rounds { reads.rounds.append(try round.measure(state.load(isWriting: false))) }
+    return ScalePoint(axis: axis, count: count, writes: writes, reads: reads)
   }
 }
 

@@ -23,18 +23,21 @@ enum ScaleBenchVerb {
         """,
       options: [
         .value("out", "DIR", "where the files go (default: the current directory)"),
-        .value("seconds", "S", "measure S seconds each time (default: 3)"),
+        .value("seconds", "S", "measure S seconds in each round (default: 2)"),
+        .value("rounds", "N", "measure N times and show medians (default: 3)"),
       ] + lists + [.output],
       examples: [
         Verb.Example("bench scale", "about ten minutes"),
         Verb.Example("bench scale --agents 0 --answers 0 --history 0", "the nodes alone"),
       ]
     ) { arguments, console in
-      let seconds = try arguments.integer("seconds", in: 1...3_600, default: 3)
+      let seconds = try arguments.integer("seconds", in: 1...3_600, default: 2)
+      let rounds = try arguments.integer("rounds", in: 1...100, default: 3)
       let directory = try Files.absolute(arguments.value("out") ?? ".")
       let sync = try DiskSync.measure(console)
       let bench = ScaleBench(
-        counts: try counts(arguments), seconds: seconds, launcher: launcher, console: console)
+        counts: try counts(arguments), seconds: seconds, rounds: rounds, launcher: launcher,
+        console: console)
       try Files.makeDirectory(directory)
       guard access(directory, W_OK) == 0 else {
         throw FileError(operation: "write to", path: directory, code: errno)
@@ -58,7 +61,7 @@ enum ScaleBenchVerb {
 
   /// Writes the table and the picture, so that what was measured stays when a later step fails.
   private static func save(_ points: [ScalePoint], in directory: String) throws {
-    let chart = CurveChart(points, keys: ScalePoint.figures.dropFirst(2).map(\.key))
+    let chart = CurveChart(points, keys: ScalePoint.curves.map(\.key))
     for (name, text) in [("scale.csv", ScalePoint.table(points)), ("scale.svg", chart.text)] {
       try Files.replace(Files.resolve(name, in: directory), with: Array(text.utf8))
     }

@@ -33,21 +33,32 @@ enum ScaleAxis: String, CaseIterable, Sendable {
 struct ScalePoint: Sendable {
   let axis: ScaleAxis
   let count: Int
-  let write: LoadFigures
-  let read: LoadFigures
-  /// Memory of all nodes, in bytes.
-  let residentBytes: Int
+  let writes: LoadRounds
+  let reads: LoadRounds
 
-  /// The figures, each a curve of its own.
-  static let figures: [Figure<ScalePoint>] = [
-    Figure("axis", "AXIS", .left) { .text($0.axis.rawValue) },
-    Figure("count", "COUNT") { .number($0.count) },
+  /// The medians over the rounds.
+  var write: LoadFigures { writes.medians }
+  var read: LoadFigures { reads.medians }
+
+  /// Where it is, its curves, and by how much its rounds differ.
+  static let figures: [Figure<ScalePoint>] =
+    [
+      Figure("axis", "AXIS", .left) { .text($0.axis.rawValue) },
+      Figure("count", "COUNT") { .number($0.count) },
+    ] + curves + [
+      Figure("writeSpreadPercent", "WRITE ± %") { .number($0.writes.rate.percent / 2) },
+      Figure("readSpreadPercent", "READ ± %") { .number($0.reads.rate.percent / 2) },
+    ]
+
+  /// The figures that are drawn.
+  static let curves: [Figure<ScalePoint>] = [
     Figure("writeP50Microseconds", "WRITE P50 µS") { .number($0.write.medianMicroseconds) },
     Figure("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.processorMicroseconds) },
     Figure("readP50Microseconds", "READ P50 µS") { .number($0.read.medianMicroseconds) },
     Figure("readCPUMicroseconds", "READ CPU µS") { .number($0.read.processorMicroseconds) },
     Figure("megabytesPerNode", "MB/NODE") {
-      .number($0.residentBytes / max($0.write.nodeMicrosecondsPerOperation.count, 1) / 1_000_000)
+      .number(
+        $0.read.residentBytes / max($0.read.nodeMicrosecondsPerOperation.count, 1) / 1_000_000)
     },
   ]
 
