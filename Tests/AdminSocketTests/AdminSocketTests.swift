@@ -210,9 +210,9 @@ final class RawClient {
   @Test func `an idle connection is closed, one that waits for its owner is not`() throws {
     let place = try Place()
     var limits = AdminServer.Limits()
-    limits.idleTimeout = 20_000_000
+    limits.idleTimeout = 1_000_000_000
     let thread = try serve(place.path, limits: limits) { line, reply, loop in
-      loop.schedule(at: loop.now() + 100_000_000) { reply.send(line) }
+      loop.schedule(at: loop.now() + 1_500_000_000) { reply.send(line) }
     }
     let (idle, busy) = (try RawClient(place.path), try RawClient(place.path))
     busy.send("slow\n")

@@ -27,10 +27,15 @@ struct LogOutputTests {
     for _ in 0..<2_000 { logger.log(.info, "filler", [LogField("text", filler)]) }
     let lost = output.droppedCount
     #expect(lost > 0)
-    #expect(read(ends[0]) { $0.utf8.count > 200_000 }.contains("Z INFO filler text=xxx"))
+    let first = read(ends[0]) { $0.utf8.count > 200_000 }
+    #expect(first.contains("Z INFO filler text=xxx"))
     logger.log(.info, "last words")
     let rest = read(ends[0]) { $0.contains("last words") }
-    #expect(rest.contains("WARN lines of this log are lost: its reader was too slow lines=\(lost)"))
+    // A writer that begins late makes room once in between, and so it may be said twice.
+    let told = (first + rest).split(separator: "\n")
+      .filter { $0.contains("WARN lines of this log are lost: its reader was too slow lines=") }
+      .compactMap { $0.split(separator: "=").last.flatMap { UInt64($0) } }
+    #expect(told.reduce(0, +) == UInt64(lost))
   }
 
   @Test func `an output that is gone loses lines and nothing else`() throws {

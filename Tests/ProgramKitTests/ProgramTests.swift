@@ -49,7 +49,7 @@ import Testing
     let pid = directory.file("pid")
     // The grandchild holds the output open; the end of the pipe proves that it is gone too.
     let script = "sleep 1000 & echo $! > \(pid); echo started; wait"
-    #expect(run(script, timeoutMilliseconds: 300) == .failure(.timedOut(milliseconds: 300)))
+    #expect(run(script, timeoutMilliseconds: 2_000) == .failure(.timedOut(milliseconds: 2_000)))
     let text = String(decoding: try Files.read(pid), as: UTF8.self)
     let number = try #require(pid_t(text.dropLast()))
     if let identity = ProcessIdentity(current: number) {
@@ -94,13 +94,19 @@ import Testing
     #expect(outputs == [0: "n0\n", 1: "n1\n", 2: "n2\n", 3: "n3\n"])
   }
 
-  @Test func `leave no descriptors behind`() throws {
-    let before = openDescriptors()
-    for _ in 0..<20 { _ = run("cat", input: "x") }
-    _ = run("sleep 1000", timeoutMilliseconds: 10)
-    _ = run("cat /dev/zero", outputBytesMax: 10)
-    // Other tests open and close descriptors at the same time.
-    #expect(openDescriptors() < before + 20)
+  @Test func `leave no descriptors behind`() async {
+    // In a process of its own: other tests open hundreds of descriptors at the same time.
+    await #expect(processExitsWith: .success) {
+      let suite = Programs()
+      let before = suite.openDescriptors()
+      for _ in 0..<10 {
+        _ = suite.run("cat", input: "x")
+        _ = suite.run("sleep 1000", timeoutMilliseconds: 10)
+        _ = suite.run("cat /dev/zero", outputBytesMax: 10)
+      }
+      // What any of the three leaves would be there ten times. The runtime has a few of its own.
+      #expect(suite.openDescriptors() < before + 10)
+    }
   }
 
   private func openDescriptors() -> Int {

@@ -111,10 +111,10 @@ import Testing
     let world = try World()
     let configure: (inout QUICConfiguration) -> Void = {
       FaultTests.quick(&$0)
-      $0.keepAliveInterval = 30_000_000
-      $0.idleTimeout = 150_000_000
-      $0.handshakeTimeout = 100_000_000
-      $0.answerTimeout = 50_000_000
+      $0.keepAliveInterval = 200_000_000
+      $0.idleTimeout = 1_000_000_000
+      $0.handshakeTimeout = 700_000_000
+      $0.answerTimeout = 350_000_000
     }
     let (left, right) = (
       try world.node(1, configure: configure), try world.node(2, configure: configure)

@@ -49,16 +49,18 @@ import Testing
 
   @Test func `a stranger is not let in, and nobody is no failure`() throws {
     let world = try World()
-    let (dialler, stranger) = (
-      try world.node(1) { $0.answerTimeout = 20_000_000 }, try world.node(2)
-    )
+    let (dialler, stranger) = (try world.node(1), try world.node(2))
     dialler.accepts = { _ in false }
     dialler.transport.knock(at: stranger.address)
     try world.run("the stranger is refused") { dialler.counters.handshakesRefused == 1 }
-    dialler.transport.knock(at: try world.tap().address)
-    try world.run("the silence is given up") { dialler.counters.handshakesFailed == 1 }
-    #expect(dialler.connected.isEmpty && dialler.failures.isEmpty)
-    #expect(dialler.counters.connections == 0)
+    // Another one: a stranger that is slow to answer would be given up, too.
+    let hasty = try world.node(3) { $0.answerTimeout = 20_000_000 }
+    hasty.transport.knock(at: try world.tap().address)
+    try world.run("the silence is given up") { hasty.counters.handshakesFailed == 1 }
+    for node in [dialler, hasty] {
+      #expect(node.connected.isEmpty && node.failures.isEmpty)
+      #expect(node.counters.connections == 0)
+    }
   }
 
   @Test func `a node that meets itself does not knock there again`() throws {

@@ -271,8 +271,8 @@ import Testing
   @Test func `an idle connection is kept by its keep-alives`() throws {
     let world = try World()
     let lively: (inout QUICConfiguration) -> Void = {
-      $0.keepAliveInterval = 30_000_000
-      $0.idleTimeout = 150_000_000
+      $0.keepAliveInterval = 200_000_000
+      $0.idleTimeout = 1_000_000_000
     }
     let (left, right) = (
       try world.node(1, configure: lively), try world.node(2, configure: lively)

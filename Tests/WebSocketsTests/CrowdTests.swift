@@ -82,12 +82,15 @@ struct CrowdTests {
       pending += 1
     }
     // What waits for it is dropped. Nothing tells the owner so: another client makes the loop turn.
-    let (other, _, _) = try owner.connect()
-    for isFull in [true, false] {
-      try owner.turn {
-        other.send("turn")
-        return (owner.server.queuedBytes > 40_000) == isFull
-      }
+    let (other, otherSocket, _) = try owner.connect()
+    // Behind the first of these all that was sent waits, and behind the second it is counted.
+    for count in 1...2 {
+      otherSocket.send([46])
+      try owner.turn { other.messages.count == count }
+    }
+    try owner.turn {
+      other.send("turn")
+      return owner.server.queuedBytes <= 40_000
     }
     #expect(!record.isEnded)
     try client.read(true)

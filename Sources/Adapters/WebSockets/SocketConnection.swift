@@ -223,9 +223,11 @@ final class SocketConnection {
       if !hasSpoken, openedAt + limits.firstTextMilliseconds * 1_000_000 <= now {
         return close(silenceCode, "no message came in time", as: .silent)
       }
-      if heardAt + 2 * patience <= now { return end(.silent) }
+      // Only who was asked: it may have been this thread that was away for so long.
+      if isAsked, heardAt + 2 * patience <= now { return end(.silent) }
       if heardAt + patience <= now, !isAsked {
         isAsked = true
+        heardAt = now - patience
         output.append(Frame.ping)
         write()
       }
