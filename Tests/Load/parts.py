@@ -28,8 +28,8 @@ PARTS = {
     "live tables": r"LiveTables|AnswerForm|Decision",
     "agreement on blocks": r"BFT|Finality(Plane|Gate|Door|Message)|CutBuilder|VoteWriter|JournalDisk",
     "final ledger": r"Ledger|ExecutionWorker|SparseMerkleTrie|TrieEditor",
-    "control log": r"Raft|Control(Plane|State|Storage|Log)",
-    "lanes on disk": r"SwarmStorage|WriterCore|StateWriter|RowUpserts|Writer\.run|Checkpointer|LogMover",
+    "control log": r"Raft|Control(Plane|State|Storage|Log|Disk)|StepWriter|SyncMeter",
+    "lanes on disk": r"SwarmStorage|WriterCore|StateWriter|RowUpserts|\bWriter\.run|Checkpointer|LogMover",
     "gossip, signatures": r"Gossip|BundleVerifier|Verified|SignedBundle|Membership",
     "turns of the loop": r"EventLoop|NodeHost|NodeMachine|SwarmMachine|SwarmHost|Mailbox",
 }
@@ -37,6 +37,14 @@ PARTS = {
 LIBRARIES = {
     "microhttpd": "clients' sockets, HTTP", "ngtcp2": "peers (QUIC)", "gnutls": "peers (QUIC)",
     "nettle": "peers (QUIC)", "sodium": "hashes, signatures", "sqlite3": "SQLite",
+}
+# What has neither, because the C library has no frames either: by what is called there.
+CALLS = {
+    "syncs of files": r"fdatasync|fsync|sync_file_range",
+    "reading and locking files": r"pread|pwrite|fcntl",
+    "clients' sockets, HTTP": r"sendmsg|recv|epoll_ctl",
+    "waking threads": r"futex|pthread_cond|sem_",
+    "memory": r"malloc|_int_free|mprotect|memmove|memset|page_fault",
 }
 PATHS = {
     "read": ("GET", "/v1/questions/{question}", None),
@@ -87,7 +95,10 @@ def divide(recording):
         part = next((found[name] for name, _ in stack if found.get(name)), None)
         if part is None:
             libraries = " ".join(library for _, library in stack)
-            part = next((part for name, part in LIBRARIES.items() if name in libraries), "the rest")
+            part = next((part for name, part in LIBRARIES.items() if name in libraries), None)
+        if part is None:
+            calls = " ".join(name for name, _ in stack)
+            part = next((part for part, pattern in CALLS.items() if re.search(pattern, calls)), "the rest")
         shares[part] += 1
     return {part: count / sum(shares.values()) for part, count in shares.most_common()}
 
@@ -155,7 +166,9 @@ def main():
         finally:
             subprocess.run(
                 [options.program, "cluster", "down", "--dir", cluster], stdout=subprocess.DEVNULL)
-    parts = sorted({part for _, _, shares in results.values() for part in shares})
+    parts = sorted(
+        {part for _, _, shares in results.values() for part in shares},
+        key=lambda part: (part == "the rest", part.lower()))
     print("| µs of all nodes | " + " | ".join(results) + " |")
     print("|---|" + "---|" * len(results))
     for part in parts:
