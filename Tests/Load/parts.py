@@ -44,7 +44,7 @@ CALLS = {
     "reading and locking files": r"pread|pwrite|fcntl",
     "clients' sockets, HTTP": r"sendmsg|recv|epoll_ctl",
     "waking threads": r"futex|pthread_cond|sem_",
-    "memory": r"malloc|_int_free|mprotect|memmove|memset|page_fault",
+    "allocating and copying": r"malloc|_int_free|mprotect|memmove|memset|page_fault",
 }
 PATHS = {
     "read": ("GET", "/v1/questions/{question}", None),
