@@ -5,13 +5,17 @@ internal import ProgramKit
 
 /// The verb that draws what things cost while something grows.
 enum ScaleBenchVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    let lists = ScaleAxis.allCases.map { axis in
+  /// An option for each axis.
+  private static var lists: [Option] {
+    ScaleAxis.allCases.map { axis in
       Option.value(
         axis.rawValue, "N,N",
         "\(axis.title) (default: \(axis.counts.map { "\($0)" }.joined(separator: ","))); 0: none")
     }
-    return Verb(
+  }
+
+  static func verb(_ launcher: NodeLauncher) -> Verb {
+    Verb(
       "bench scale", group: .check,
       summary: "Measure what a write and a read cost while something grows",
       details: """
