@@ -6,8 +6,8 @@
 //
 // A frame counts for nothing, to readers and after a crash, until one behind it says that it ends a
 // transaction (https://www.sqlite.org/fileformat2.html, section 4). So frames that do not say it
-// may wait here. Every other write goes out at once, behind all that waits, and fails when that
-// does.
+// may wait here, until the one that does. Every other write goes out at once, behind all that
+// waits, and fails when that does.
 #include "CPlatform.h"
 
 #include <errno.h>
@@ -74,6 +74,10 @@ int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, 
   memcpy(run.bytes + run.count, data, length);
   run.count += length;
   run.lacks_page = is_header;
-  if (is_header && ends_transaction(data) && !flush()) return -1;
-  return (int64_t)length;
+  if (!is_header || !ends_transaction(data)) return (int64_t)length;
+  // Nothing waits from here on: what is left of a page that a full disk took in part may have the
+  // length of a header.
+  bool is_written = flush();
+  run.bytes = NULL;
+  return is_written ? (int64_t)length : -1;
 }
