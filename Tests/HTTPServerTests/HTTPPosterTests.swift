@@ -143,7 +143,7 @@ struct HTTPPosterTests {
     defer { harness.stop() }
     let poster = try poster()
     poster.post(post(1, to: harness.port))
-    #expect(harness.wait { $0.connectionsNow == 1 })
+    #expect(harness.wait { $0.parkedNow == 1 })
     poster.stop()
     // Who waits learns only when answering that nobody is there any more.
     _ = harness.onLoop { _ in
