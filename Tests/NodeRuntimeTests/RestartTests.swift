@@ -89,8 +89,8 @@ struct RestartTests {
     for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 6 } }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
-    #expect(nodes[0].line(containing: "a peer's program is too old", "0.7.0") != nil)
-    #expect(nodes[1].line(containing: "this cluster needs swarmoracle 0.7.0 or later") != nil)
+    #expect(nodes[0].line(containing: "a peer's program is too old", "0.8.0") != nil)
+    #expect(nodes[1].line(containing: "this cluster needs swarmoracle 0.8.0 or later") != nil)
   }
 
   @Test func `SIGTERM ends a node cleanly, and requests under way get their answer`() throws {

@@ -25,7 +25,7 @@ struct StartError: Error, CustomStringConvertible {
 /// One node's process: opens what is stored, brings up its doors and runs until it is told to stop.
 package enum NodeProgram {
   /// The version of the program.
-  package static let version = "0.7.0"
+  package static let version = "0.8.0"
   /// The swarm that every node hosts.
   package static let swarmName = Genesis.swarmName
   /// Findings of the verifier that may wait for the loop.
