@@ -27,6 +27,7 @@ extension FinalityPlaneEvent {
     case .unconfirmed(let end): 0x309 + (end?.epoch ?? 0) << 16
     case .proposeChange(let added, let removed):
       (added + removed).reduce(0x304) { $0 &* 31 ^ $1.key.words.0 }
+    case .resumeVoting: 0x30a
     }
   }
 
@@ -54,6 +55,7 @@ extension FinalityPlaneEvent {
         ?? "knows how every epoch ended"
     case .proposeChange(let added, let removed):
       "consents to \(added.count) more and \(removed.count) fewer validators"
+    case .resumeVoting: "is told to nullify its doubtful views"
     }
   }
 }

@@ -11,8 +11,11 @@ struct Four {
   static let keys = (1...4).map { SigningKey(seed: Digest(words: UInt64($0), 0, 0, 0)) }
     .sorted { $0.publicKey < $1.publicKey }
 
-  static func configuration(_ index: Int, epochLength: UInt64 = 1_000) -> BFTConfiguration {
-    guard let genesis = ValidatorSet(keys.map { NodeID(key: $0.publicKey) }) else {
+  static func configuration(_ index: Int, epochLength: UInt64 = 1_000, validators: Int = 4)
+    -> BFTConfiguration
+  {
+    guard let genesis = ValidatorSet(keys.prefix(validators).map { NodeID(key: $0.publicKey) })
+    else {
       preconditionFailure("four keys are no set")
     }
     var configuration = BFTConfiguration(chain: chain, genesis: genesis, key: keys[index])
@@ -51,14 +54,20 @@ struct Four {
   /// Engines whose final blocks are not executed by themselves, and those blocks.
   var slow: Set<Int> = []
   var unexecuted: [[FinalizedBlock]] = [[], [], [], []]
+  /// Engines whose journal was lost, until a step ends that.
+  var amnesiac: Set<Int> = []
+  /// The settings with which each engine began.
+  let configurations: [BFTConfiguration]
 
-  init(epochLength: UInt64 = 1_000) throws {
-    let first = Four.configuration(0)
+  /// Starts four engines, of which the first `validators` vote.
+  init(epochLength: UInt64 = 1_000, validators: Int = 4) throws {
+    configurations = (0..<4).map {
+      Four.configuration($0, epochLength: epochLength, validators: validators)
+    }
+    let first = configurations[0]
     door.learn(first.genesis, epoch: 1)
     for index in 0..<4 {
-      engines.append(
-        try BFT(
-          Four.configuration(index, epochLength: epochLength), recovery: BFTRecovery(), at: now))
+      engines.append(try BFT(configurations[index], recovery: BFTRecovery(), at: now))
     }
     connect()
   }
@@ -90,6 +99,7 @@ struct Four {
     if let step = effects.journal {
       journals[index] = step.isCheckpoint ? step.records : journals[index] + step.records
       unconfirmed[index] = step.sequence
+      if step.endsAmnesia { amnesiac.remove(index) }
     }
     notices += effects.notices
     for case .epochBegan(let epoch, let set) in effects.notices { door.learn(set, epoch: epoch) }
@@ -184,6 +194,7 @@ struct Four {
     let blocks = finalized[index]
     var recovery = BFTRecovery()
     recovery.journal = journals[index]
+    recovery.isAmnesiac = amnesiac.contains(index)
     recovery.recent = Array(blocks.suffix(remembered))
     recovery.changeHeight =
       blocks.first { final in
@@ -200,10 +211,19 @@ struct Four {
       recovery.earlierRoots =
         [(0, .zero)] + (1..<max(height, 1)).map { (height: $0, root: Four.root($0)) }
     }
-    engines[index] = try BFT(Four.configuration(index), recovery: recovery, at: now)
+    engines[index] = try BFT(configurations[index], recovery: recovery, at: now)
     unconfirmed[index] = nil
     unexecuted[index] = []
     queue.removeAll { $0.from == index || $0.to == index }
+  }
+
+  /// Starts an engine again without its journal and its blocks.
+  mutating func replaceDisk(_ index: Int) throws {
+    journals[index] = []
+    finalized[index] = []
+    amnesiac.insert(index)
+    try restartWithBlocks(index)
+    connect(index)
   }
 
   /// Starts an engine again from its journal alone.

@@ -150,7 +150,10 @@ import Testing
     #expect(!Files.exists(place))
   }
 
-  @Test(arguments: [(1, ""), (2, "of 2 founders none may fail"), (3, "nothing becomes final")])
+  @Test(arguments: [
+    (1, "restore it from a backup"), (2, "must be restored from a backup"), (3, "needs all three"),
+    (4, ""),
+  ])
   func `warns of too few founders`(count: Int, words: String) {
     let hosts = (1...count).map { "192.0.2.\($0)" }
     let transcript = Transcript()

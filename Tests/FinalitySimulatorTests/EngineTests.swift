@@ -22,6 +22,7 @@ typealias Kill = (
     (.skipLeaderCheck, "usurper", 4, 1, .leadership),
     (.pruneAboveFloor, "hailstorm", 4, 4, .voteExclusivity),
     (.naiveAmnesia, "lost-journal", 4, 1, .voteExclusivity),
+    (.nullifyInDoubt, "late-votes", 4, 1, .voteExclusivity),
     (.ignoreBreach, "two-chains", 4, 1, .breachIsFound),
   ]
 
@@ -37,6 +38,17 @@ typealias Kill = (
   func `the engine keeps every rule`(name: String, validators: Int, seed: UInt64) throws {
     let scenario = try #require(FinalityScenario.named(name))
     let row = Campaign.scenario(scenario, validators: validators, seeds: seed...seed)
+    #expect(row.isPassed, "\(FinalityRow.table([row]))")
+  }
+
+  @Test(arguments: ["replaced-disks-idle", "replaced-disks-busy"], 3...7)
+  func `finality resumes after every disk was replaced in turn`(name: String, validators: Int)
+    throws
+  {
+    let scenario = try #require(FinalityScenario.named(name))
+    // Three validators have rules of their own, and their runs are the cheapest.
+    let row = Campaign.scenario(
+      scenario, validators: validators, seeds: validators == 3 ? 1...12 : 2...3)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 

@@ -81,6 +81,8 @@ struct TextbookEngine: FinalityEngine {
     views[vote.statement.view, default: View()].votes.append(vote)
   }
 
+  var isRecovering: Bool { isMute }
+  var lastDoubtfulView: UInt64? { nil }
   var brokenInvariant: String? { nil }
   var nextDeadline: Instant? { isActive ? min(timer, retry) : retry }
   var timer: Instant {
@@ -113,7 +115,7 @@ struct TextbookEngine: FinalityEngine {
       roots[height] = root
     case .blocksLoaded(_, let blocks, let certificate, _, let peer):
       if let certificate { effects.sends.append((peer, .segment(blocks, certificate))) }
-    case .proposeChange, .consentToRules, .compared, .unconfirmed: break
+    case .proposeChange, .consentToRules, .resumeVoting, .compared, .unconfirmed: break
     case .deadline: tick(now, &effects)
     case .turnEnded: advance(now, &effects)
     }

@@ -151,7 +151,7 @@ import Testing
     ("", "no JSON"), ("[]", "no JSON object"), ("{}", "command must be a string"),
     (
       #"{"command":"explode"}"#,
-      "there are backup, consent, faults, heal, scrub, status and transfer"
+      "there are backup, consent, faults, heal, resume-voting, scrub, status and transfer"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),

@@ -30,6 +30,9 @@ package enum Adversary: String, CaseIterable, Sendable {
   /// As leader shows its block to one node only, and another block of that view when the node comes
   /// back.
   case turncoat
+  /// Tells a node that lost its journal that nothing has happened, and nullifies and finalizes
+  /// everything.
+  case accomplice
   /// Any of these at any time.
   case chaos
 }
@@ -56,7 +59,7 @@ struct AdversaryState: Sendable {
     switch kind {
     case .chaos: return apply(chaosKind(), message, receiver)
     case .equivocator, .conflicter, .nuller, .silent, .withholder, .impersonator, .outdated,
-      .replayer, .selective, .usurper, .skipper, .turncoat:
+      .replayer, .selective, .usurper, .skipper, .turncoat, .accomplice:
       return apply(kind, message, receiver)
     }
   }
@@ -100,6 +103,7 @@ struct AdversaryState: Sendable {
     case .usurper: usurp(message)
     case .skipper: skip(message)
     case .turncoat: deceive(message, receiver)
+    case .accomplice: understate(message)
     case .chaos: [message]
     }
   }

@@ -20,6 +20,8 @@ package struct FinalityObserver: Sendable {
   }
 
   struct Signed: Sendable {
+    /// How many journals the signer had lost when it first voted in the view.
+    let lostJournals: Int
     var notarized: Digest?
     var finalized: Digest?
     var isNullified = false
@@ -43,6 +45,7 @@ package struct FinalityObserver: Sendable {
   private var sets = SortedMap<UInt64, ValidatorSet>()
   private var memo = SignatureMemo()
   var signed: [SignerKey: Signed] = [:]
+  private var lostJournals: [NodeID: Int] = [:]
   var tallies: [Statement: UInt64] = [:]
   var certified: [ViewKey: Certified] = [:]
   var headers: [Digest: BlockHeader] = [:]
@@ -87,13 +90,21 @@ package struct FinalityObserver: Sendable {
     sets[epoch] = set
   }
 
-  /// Looks at a vote that somebody let go of.
-  package mutating func saw(_ vote: Vote) {
+  /// Takes note that a node's journal is gone; what its key has signed still binds it.
+  mutating func lostJournal(of node: NodeID) { lostJournals[node, default: 0] += 1 }
+
+  /// Looks at a vote that a node let go of.
+  package mutating func saw(_ vote: Vote, from sender: NodeID) {
     let statement = vote.statement
     guard statement.chain == chain, let set = sets[statement.epoch],
       Int(vote.signer) < set.count, isGenuine(vote, in: set)
     else { return }
-    record(statement, by: set.members[Int(vote.signer)])
+    let signer = set.members[Int(vote.signer)]
+    record(statement, by: signer)
+    if signer == sender, honest.contains(signer), FinalityObserver.quorum(of: set.count) < set.count
+    {
+      checkAbstention(from: statement, of: signer)
+    }
     let mask = tallies[statement, default: 0] | (1 << UInt64(vote.signer))
     guard mask != tallies[statement] else { return }
     tallies[statement] = mask
@@ -152,10 +163,18 @@ package struct FinalityObserver: Sendable {
           signature: vote.signature))
   }
 
+  private mutating func checkAbstention(from statement: Statement, of signer: NodeID) {
+    let place = ViewKey(epoch: statement.epoch, view: statement.view)
+    guard let first = signed[SignerKey(signer: signer, place: place)],
+      first.lostJournals < lostJournals[signer] ?? 0
+    else { return }
+    report(.abstention, "\(signer.key.short) votes in view \(place.view) before and after a wipe")
+  }
+
   private mutating func record(_ statement: Statement, by signer: NodeID) {
     let place = ViewKey(epoch: statement.epoch, view: statement.view)
     let key = SignerKey(signer: signer, place: place)
-    var before = signed[key] ?? Signed()
+    var before = signed[key] ?? Signed(lostJournals: lostJournals[signer] ?? 0)
     var clash: String?
     switch statement.kind {
     case .notarize:

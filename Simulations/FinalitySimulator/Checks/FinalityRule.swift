@@ -14,6 +14,9 @@ package enum FinalityRule: String, CaseIterable, Sendable {
   case justification
   /// An honest key signs one block per view, and never both to nullify and to finalize.
   case voteExclusivity
+  /// Where a quorum can do without it, an honest key signs nothing more in a view in which it voted
+  /// before it lost its journal.
+  case abstention
   /// Final blocks follow each other without gaps.
   case hashChain
   /// Equal heights have equal roots.

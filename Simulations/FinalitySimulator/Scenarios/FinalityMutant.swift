@@ -23,6 +23,8 @@ package enum FinalityMutant: String, CaseIterable, Sendable {
   case pruneAboveFloor
   /// A node that lost its journal is not told so.
   case naiveAmnesia
+  /// A node that lost its journal helps to nullify the views in which it may have voted.
+  case nullifyInDoubt
   /// A node does not report that too many validators lie.
   case ignoreBreach
 }
@@ -41,6 +43,7 @@ extension FinalityMutant {
     case .skipLeaderCheck: ["usurper"]
     case .pruneAboveFloor: ["hailstorm", "all-crash", "crash-points"]
     case .naiveAmnesia: ["lost-journal", "lost-journal-and-twins"]
+    case .nullifyInDoubt: ["late-votes"]
     case .ignoreBreach: ["two-chains"]
     }
   }

@@ -18,6 +18,8 @@ package enum FinalityRuns {
   ) -> FinalityReport? {
     typealias Campaign = FinalityCampaign<BFT>
     typealias Twins = TwinsCampaign<BFT>
+    // Every campaign has a Byzantine validator.
+    if validators < 4, campaigns.contains(name) { return nil }
     switch name {
     case "matrix":
       return FinalityReport(

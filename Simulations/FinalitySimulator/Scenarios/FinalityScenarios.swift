@@ -26,7 +26,7 @@ package struct FinalityScenario: Sendable {
   }
 
   /// Every scenario by name, in the order of the table.
-  package static let all = network + liars + crashes + chain
+  package static let all = network + liars + crashes + replacements + chain
 
   /// Scenarios that take much longer than the others.
   package static let long = [

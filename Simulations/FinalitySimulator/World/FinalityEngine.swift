@@ -11,6 +11,10 @@ package protocol FinalityEngine: ProtocolCore where Event == BFTEvent, Effects =
   var view: UInt64 { get }
   /// The place of the validator that leads a view.
   func leader(of view: UInt64) -> UInt16
+  /// Whether the node lost its journal and has not recovered yet.
+  var isRecovering: Bool { get }
+  /// The last view in which the node may have voted before it lost its journal, while it abstains.
+  var lastDoubtfulView: UInt64? { get }
   /// The invariant that does not hold, if any.
   var brokenInvariant: String? { get }
 }

@@ -18,8 +18,9 @@ struct FinalityHost<Engine: FinalityEngine>: Sendable {
   var disk = JournalDisk()
   var application: StandInApplication
   var liar: AdversaryState?
-  var isWiped = false
-  var hasSigned = false
+  /// Messages to honest nodes that the network holds back until after a wipe; `nil` while it
+  /// holds none back.
+  var withheld: [(message: Verified<FinalityMessage>, receiver: Int)]?
   var armed: Instant?
   var steps = 0
   /// How many records each step had that a crash may tear.
@@ -48,4 +49,5 @@ enum Happening: Sendable {
   case learned(Int, UInt64)
   case restart(Int)
   case action(FinalitySetup.Action)
+  case replacement(DiskReplacement.Stage)
 }

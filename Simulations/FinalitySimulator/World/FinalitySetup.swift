@@ -50,6 +50,9 @@ package struct FinalitySetup: Sendable {
   package var network = FinalityNetwork()
   /// The actions on nodes.
   package var actions: [(at: Instant, action: Action)] = []
+  /// Disks that are still to be replaced, each once the node before has recovered. All must be done
+  /// before the network is calm, and the last one brings that moment forward.
+  var replacements: [DiskReplacement] = []
   /// Crashes at steps of the journal.
   package var crashes: [PlannedCrash] = []
   /// Random crashes of honest nodes before the network is calm.

@@ -73,7 +73,6 @@ extension FinalityWorld {
   private mutating func write(_ step: JournalStep, at host: Int) {
     hosts[host].steps += 1
     hosts[host].stepRecords.append(step.isCheckpoint ? 0 : step.records.count)
-    hosts[host].hasSigned = true
     hosts[host].disk.write(step)
     if mutant(at: host) == .forgetJournal { handle(.journalled(through: step.sequence), at: host) }
     if plannedCrash(host, .beforeJournal) { return }
@@ -135,6 +134,10 @@ extension FinalityWorld {
       let view = message.statedView ?? hosts[host].view ?? 0
       guard setup.network.isScripted(from: host, to: receiver, about: view) else { return }
     }
+    if hosts[host].withheld != nil, hosts[receiver].isHonest {
+      hosts[host].withheld?.append((verified, receiver))
+      return
+    }
     for arrival in setup.network.arrivals(from: host, to: receiver, at: now, &random) {
       note(UInt64(receiver) << 8 | 4)
       note(arrival.nanoseconds)
@@ -163,8 +166,8 @@ extension FinalityWorld {
       observer.saw(proposal.block)
       for certificate in proposal.nullifications { observer.saw(certificate, isHonest: isHonest) }
       if let parent = proposal.parentCertificate { observer.saw(parent, isHonest: isHonest) }
-      observer.saw(proposal.leaderVote)
-    case .vote(let vote): observer.saw(vote)
+      observer.saw(proposal.leaderVote, from: hosts[host].node)
+    case .vote(let vote): observer.saw(vote, from: hosts[host].node)
     case .certificate(let certificate), .segment(_, let certificate):
       observer.saw(certificate, isHonest: isHonest)
     case .memoryReply(_, _, let highest):

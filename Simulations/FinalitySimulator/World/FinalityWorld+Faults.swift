@@ -53,7 +53,7 @@ extension FinalityWorld {
     case .wipe(let host):
       crash(host, losingUnsynced: false)
       hosts[host].disk.wipe()
-      hosts[host].isWiped = true
+      observer.lostJournal(of: hosts[host].node)
     case .loseLedger(let host):
       crash(host, losingUnsynced: false)
       hosts[host].application.loseLedger()

@@ -83,6 +83,11 @@ extension FinalityWorld {
       statement = proposal.leaderVote.statement
       let leader = hosts[host].engines[0].leader(of: statement.view)
       guard proposal.leaderVote.signer != leader else { return }
+    case (.nullifyInDoubt, .vote(let vote)):
+      statement = vote.statement
+      guard statement.kind == .nullify, statement.epoch == hosts[host].knownEpoch,
+        statement.view <= hosts[host].engines[0].lastDoubtfulView ?? 0
+      else { return }
     default: return
     }
     let validators = observer.validators(ofEpoch: statement.epoch)

@@ -14,7 +14,7 @@ extension FinalityWorld {
   mutating func start(_ host: Int) {
     var recovery = hosts[host].application.recovery()
     recovery.journal = hosts[host].disk.records
-    recovery.isAmnesiac = hosts[host].isWiped && hosts[host].hasSigned
+    recovery.isAmnesiac = hosts[host].disk.isAmnesiac
     let application = hosts[host].application
     observer.restarted(
       host, height: application.height,
@@ -126,6 +126,7 @@ extension FinalityWorld {
     case .restart(let host):
       if !hosts[host].isRunning { start(host) }
     case .action(let action): act(action)
+    case .replacement(let stage): replaceDisk(stage)
     }
   }
 

@@ -80,6 +80,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     heap.push(.bundle(1), at: now)
     for (instant, action) in setup.actions { heap.push(.action(action), at: instant) }
     scheduleRandomCrashes()
+    scheduleReplacement()
   }
 
   /// Runs until a rule is broken, some node is beyond a view, or the instant has come; tells
@@ -126,6 +127,9 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
 
   private mutating func noteCalm() {
     guard calmHeights == nil, now >= setup.network.calm else { return }
+    if let replaced = setup.replacements.first?.host {
+      observer.report(.growth, "node \(replaced) does not recover from the loss of its disk")
+    }
     calmHeights = hosts.map { observer.tips[$0.index].height }
     for host in hosts.indices { hosts[host].lastFinal = now }
   }

@@ -15,6 +15,10 @@ package enum CrashPoint: String, CaseIterable, Sendable {
 package struct JournalDisk: Sendable {
   private(set) var durable: [[UInt8]] = []
   private var pending: [JournalStep] = []
+  /// Whether the key has ever signed: known apart from the journal, so that it survives a wipe.
+  private var hasSigned = false
+  /// Whether votes were lost, and no durable step has ended that amnesia.
+  private(set) var isAmnesiac = false
 
   /// An empty disk.
   package init() {}
@@ -24,13 +28,14 @@ package struct JournalDisk: Sendable {
 
   /// Takes a step; it is durable only after `sync`.
   package mutating func write(_ step: JournalStep) {
+    hasSigned = true
     pending.append(step)
   }
 
   /// Makes every step up to one durable.
   package mutating func sync(through sequence: UInt64) {
     while let step = pending.first, step.sequence <= sequence {
-      keep(step.records, replacing: step.isCheckpoint)
+      keep(step)
       pending.removeFirst()
     }
   }
@@ -39,10 +44,10 @@ package struct JournalDisk: Sendable {
   /// records survive, as the checks over each record let a reader find.
   package mutating func crash(_ random: inout Xoshiro256) {
     let survivors = random.next(below: pending.count + 1)
-    for step in pending.prefix(survivors) { keep(step.records, replacing: step.isCheckpoint) }
+    for step in pending.prefix(survivors) { keep(step) }
     if survivors < pending.count, !pending[survivors].isCheckpoint {
       let records = pending[survivors].records
-      keep(Array(records.prefix(random.next(below: records.count + 1))), replacing: false)
+      durable += records.prefix(random.next(below: records.count + 1))
     }
     pending.removeAll()
   }
@@ -50,9 +55,9 @@ package struct JournalDisk: Sendable {
   /// Keeps every unsynced step but the last, and of that the first records.
   mutating func tear(keeping count: Int) {
     guard let last = pending.popLast() else { return }
-    for step in pending { keep(step.records, replacing: step.isCheckpoint) }
+    for step in pending { keep(step) }
     pending.removeAll()
-    if !last.isCheckpoint { keep(Array(last.records.prefix(count)), replacing: false) }
+    if !last.isCheckpoint { durable += last.records.prefix(count) }
   }
 
   /// Loses power before any unsynced step reached the disk.
@@ -64,10 +69,12 @@ package struct JournalDisk: Sendable {
   package mutating func wipe() {
     durable.removeAll()
     pending.removeAll()
+    isAmnesiac = hasSigned
   }
 
-  private mutating func keep(_ records: [[UInt8]], replacing: Bool) {
-    if replacing { durable.removeAll() }
-    durable.append(contentsOf: records)
+  private mutating func keep(_ step: JournalStep) {
+    if step.isCheckpoint { durable.removeAll() }
+    if step.endsAmnesia { isAmnesiac = false }
+    durable += step.records
   }
 }

@@ -30,7 +30,6 @@ struct SimulatedChain {
   private var stepsInFlight: [JournalStep] = []
   private var unexecuted: [FinalizedBlock] = []
   private(set) var isExecuting = false
-  private var knowsAgain = false
 
   private let chain: ChainID
   private let founders: ValidatorSet
@@ -105,7 +104,7 @@ struct SimulatedChain {
   private mutating func store(_ step: JournalStep) {
     if step.isCheckpoint {
       records.removeAll()
-      if knowsAgain { isAmnesiac = false }
+      if step.endsAmnesia { isAmnesiac = false }
     }
     records += step.records
   }
@@ -217,7 +216,6 @@ struct SimulatedChain {
     stepsInFlight = []
     unexecuted = []
     isExecuting = false
-    knowsAgain = false
   }
 
   /// Keeps what a snapshot leads to: the state and the last block, and none before.
@@ -243,9 +241,6 @@ struct SimulatedChain {
     hasSigned = signed
     isAmnesiac = signed
   }
-
-  /// The node knows again what it may sign: the next checkpoint says so.
-  mutating func endAmnesia() { knowsAgain = true }
 
   /// Where agreement goes on.
   var recovery: FinalityRecovery { stored.recovery(votes: records, isAmnesiac: isAmnesiac) }

@@ -277,7 +277,6 @@ extension World {
       report(.agreementGoesOn, index, "validator \(evidence.first.signer) contradicts itself")
     case .amnesiaOver(let view):
       probes[.amnesiaEnded] += 1
-      nodes[index].chain?.endAmnesia()
       note { "node \(index + 1) votes again above view \(view)" }
     case .handover(let certificate):
       probes[.epochHandedOver] += 1

@@ -102,11 +102,11 @@ extension BFT {
   }
 
   /// Whether a block after `chain` is wanted though the application has nothing to say: to carry a
-  /// change of validators or rules with a quorum's consent, or to reach the end that it has brought
-  /// near.
+  /// change of validators or rules with a quorum's consent, to reach the end that it has brought
+  /// near, or to leave the doubtful views of a node that lost its journal.
   package func isBlockWanted(after chain: [Block]) -> Bool {
     guard (chain.last?.header.height ?? finalized.height) < lastHeight else { return false }
-    if isEnding { return true }
+    if isEnding || chain.last?.header.view ?? finalized.view < recoveryView { return true }
     return !(consents.isEmpty && rulesConsents.votes.isEmpty)
       && transactions(after: chain).contains { transaction in
         switch transaction {

@@ -2,7 +2,6 @@ internal import CoreKit
 internal import Crypto
 internal import Primitives
 internal import Records
-internal import Wire
 
 /// The end of an epoch, and the beginning of the next one.
 extension BFT {
@@ -33,25 +32,10 @@ extension BFT {
     if let ending = earlyHandovers.certificate { takeEnding(ending, into: &effects) }
     earlyHandovers = (ViewState.Tally(), nil)
     if !laterRecords.isEmpty { restore() }
-    abstainIfForgotten()
+    if let memoryQuery { broadcast(memoryQuery, into: &effects) }
     effects.notices.append(.epochBegan(epoch, validators))
     for index in peers.indices { peers[index].isAskedForFinal = false }
     fetchFinal(at: now, into: &effects)
-  }
-
-  /// Abstains where this node may have signed before it lost its journal, while those who told it
-  /// of the epoch before were not yet in this one.
-  ///
-  /// It cannot have gone beyond view 1: that takes a quorum's votes of this epoch, and whoever gave
-  /// one answers no questions about the epoch before. And it had the last block of that epoch as
-  /// final, so some honest one of them knew of that block's view.
-  private mutating func abstainIfForgotten() {
-    defer { rememberedView = nil }
-    guard let remembered = rememberedView, let last = recent.last?.block.header,
-      last.height == genesis.height, last.view <= remembered
-    else { return }
-    guardian.abstain(through: 1)
-    records.append(JournalRecord.abstain(epoch: epoch, view: 1).encoded)
   }
 
   /// Forgets what belongs to the epoch before.
@@ -76,7 +60,9 @@ extension BFT {
     lastHeard = SortedMap()
     consents = []
     rulesConsents = ViewState.Tally()
-    memoryReplies = SortedMap()
+    // The epoch may have ended before the journal was lost, and this node have voted in the next.
+    if amnesia?.isInDoubt == true { amnesia = Amnesia() }
+    peersRecoveryView = 0
     askedBlocks = []
     fetchAt = nil
     finalAskedAt = nil

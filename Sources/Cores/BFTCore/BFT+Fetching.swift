@@ -29,7 +29,7 @@ extension BFT {
     guard
       let index = order.first(where: {
         peers[$0].isConnected && !peers[$0].isAskedForFinal
-          && peers[$0].finalHeight > finalized.height
+          && peers[$0].status?.finalizedHeight ?? 0 > finalized.height
       })
     else { return }
     finalAskedAt = now.instant
@@ -124,7 +124,10 @@ extension BFT {
     let state = views[block.header.view]
     let isCertified = [state?.notarization, state?.finalization, pendingFinalization]
       .contains { $0?.statement.hash == block.hash }
-    guard isCertified || blocks.hasChild(of: block.hash) else { return }
+    // A node that abstains may have to vote for a block of which it has seen only a vote.
+    let isVotedFor =
+      lastDoubtfulView != nil && state?.notarizes.votes.first?.statement.hash == block.hash
+    guard isCertified || isVotedFor || blocks.hasChild(of: block.hash) else { return }
     if let pending = pendingFinalization, isPassedBy(block) { return haltBeside(pending) }
     keep(block)
     // The next one down is had at once.

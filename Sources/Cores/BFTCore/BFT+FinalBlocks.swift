@@ -130,13 +130,18 @@ extension BFT {
     guardian.prune(below: min(floor, durableFloor))
   }
 
-  /// The view below which a journal record cannot matter any more: the block is final, executed
-  /// and on the ledger's disk.
-  var durableFloor: UInt64 {
+  /// The view of the last block that is executed and on the ledger's disk; 0 unless it is of this
+  /// epoch and still in memory.
+  var executedView: UInt64 {
     let height = executed.last?.height ?? 0
-    let place = recent.last { $0.block.header.height <= height }?.block.header
-    guard let place, place.epoch == epoch else { return 0 }
-    return place.view - min(place.view, BFTConfiguration.viewsBehind)
+    let header = recent.last { $0.block.header.height <= height }?.block.header
+    return header.flatMap { $0.epoch == epoch ? $0.view : nil } ?? 0
+  }
+
+  /// The view below which a journal record cannot matter any more.
+  private var durableFloor: UInt64 {
+    let last = executedView
+    return last - min(last, BFTConfiguration.viewsBehind)
   }
 
   mutating func take(

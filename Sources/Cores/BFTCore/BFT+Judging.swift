@@ -92,7 +92,7 @@ extension BFT {
   }
 
   /// Asks the application about the body of a block that is linked, once.
-  private mutating func judgeBody(
+  mutating func judgeBody(
     _ block: Block, into effects: inout BFTEffects
   ) -> BlockVerdict {
     if let verdict = blocks.verdict(on: block.hash) { return verdict }

@@ -2,7 +2,6 @@ internal import CoreKit
 internal import Crypto
 internal import Primitives
 internal import Records
-internal import Wire
 
 /// Messages of peers, and the answers to them.
 extension BFT {
@@ -16,6 +15,7 @@ extension BFT {
     if let index = peers.firstIndex(where: { $0.index == peer }) {
       peers[index].isConnected = true
       peers[index].view = 0
+      peers[index].status = nil
       peers[index].helpedAt = nil
     } else {
       peers.append(PeerState(index: peer, node: node))
@@ -23,7 +23,7 @@ extension BFT {
     effects.sends.append((peer, .status(status)))
     if let lastEnding { effects.sends.append((peer, .ending(lastEnding))) }
     for message in repeatedMessages { effects.sends.append((peer, message)) }
-    if isAmnesiac { effects.sends.append((peer, .memoryQuery(nonce: nonce, epoch: epoch))) }
+    if let memoryQuery { effects.sends.append((peer, memoryQuery)) }
   }
 
   var status: FinalityStatus {
@@ -77,8 +77,8 @@ extension BFT {
       guard mayAnswer(peer, at: now) else { return }
       tellMemory(nonce, of: wanted, to: peer, into: &effects)
     case .memoryReply(let nonce, let wanted, let highest):
-      guard nonce == self.nonce, wanted == epoch else { return }
-      remember(highest, of: peer, into: &effects)
+      guard wanted == epoch else { return }
+      takeMemory(highest, nonce: nonce, from: peer, at: now, into: &effects)
     case .consent(let vote, let added, let removed):
       takeConsent(vote, added: added, removed: removed)
     case .rulesConsent(let vote): takeRulesConsent(vote)
@@ -117,21 +117,6 @@ extension BFT {
     return true
   }
 
-  /// Tells a node that lost its journal the highest certificate of the epoch.
-  private func tellMemory(
-    _ nonce: UInt64, of wanted: UInt64, to peer: PeerIndex, into effects: inout BFTEffects
-  ) {
-    // Of another epoch nothing that is said here would tell what may have been voted for; nor of
-    // one that this node was in before it lost its ledger, and whose certificates it has forgotten.
-    guard !isAmnesiac, isValidator, wanted == epoch, epoch >= signedEpoch else { return }
-    let highest = views.entries.reversed().lazy.compactMap { $0.value.certificates.last }.first
-    effects.sends.append(
-      (
-        peer,
-        .memoryReply(nonce: nonce, epoch: wanted, highest: highest ?? finalizedCertificate)
-      ))
-  }
-
   private mutating func see(_ peer: PeerIndex, in place: UInt64, epoch: UInt64) {
     guard epoch == self.epoch, let index = peers.firstIndex(where: { $0.index == peer }),
       place > peers[index].view, place <= view + BFTConfiguration.viewsAhead
@@ -143,7 +128,7 @@ extension BFT {
     _ status: FinalityStatus, from peer: PeerIndex, at now: Moment, into effects: inout BFTEffects
   ) {
     guard let index = peers.firstIndex(where: { $0.index == peer }) else { return }
-    peers[index].finalHeight = status.finalizedHeight
+    peers[index].status = status
     peers[index].isAskedForFinal = false
     fetchFinal(at: now, into: &effects)
     let isBehind =
@@ -224,28 +209,6 @@ extension BFT {
       return
     }
     effects.sends.append((peer, .segment(segment.blocks, segment.certificate)))
-  }
-
-  // MARK: After the journal was lost
-
-  /// Takes what a validator knows; once a quorum without this node has said it, this node knows
-  /// what it may have voted for: its entry certificate of that view is with an honest one of them.
-  private mutating func remember(
-    _ highest: Certificate?, of peer: PeerIndex, into effects: inout BFTEffects
-  ) {
-    guard isAmnesiac, let node = peers.first(where: { $0.index == peer })?.node,
-      let place = validators.index(of: node), own.map({ Int($0) != place }) ?? true
-    else { return }
-    memoryReplies[UInt16(place)] = highest?.statement.view ?? 0
-    guard memoryReplies.count >= validators.quorum else { return }
-    let top = memoryReplies.entries.map(\.value).max() ?? 0
-    isAmnesiac = false
-    changedViews = openViews
-    guardian.abstain(through: top + 2)
-    records.append(JournalRecord.abstain(epoch: epoch, view: top + 2).encoded)
-    rememberedView = top
-    records.append(JournalRecord.remembered(epoch: epoch, view: top).encoded)
-    effects.notices.append(.amnesiaOver(view: top + 2))
   }
 
   // MARK: Delays

@@ -30,7 +30,7 @@ extension BFT {
     executed = recovery.earlierRoots + [recovery.executed]
     statusAt = now.instant
     nonce = now.instant.nanoseconds ^ configuration.key.publicKey.words.0
-    isAmnesiac = recovery.isAmnesiac
+    if recovery.isAmnesiac { amnesia = Amnesia() }
     if start.height > 0 && recovery.tip == nil { finalizedExecutedHeight = 0 }
     for final in recovery.recent where final.block.header.epoch == epoch {
       for case .evidence(let found, let origin) in final.block.body.transactions
@@ -94,10 +94,13 @@ extension BFT {
         if let rival = rival(of: certificate) { halt(by: [rival, certificate]) }
         withView(certificate.statement.view) { _ = $0.insert(certificate) }
       case .abstain(_, let view): guardian.abstain(through: view)
-      case .remembered(_, let view): rememberedView = view
+      case .remembered(_, let view):
+        amnesia = Amnesia(phase: .abstaining(through: view + BFT.doubtfulViews))
       case .breach: break
       }
     }
+    // A vote without a doubtful view in its epoch was given after the doubt had been settled.
+    if isAmnesiac, !guardian.isEmpty { amnesia?.phase = .settled }
     view = last + 1
     // With the first event: what follows from them is for the owner, too.
     uncounted = guardian.votes(above: 0)

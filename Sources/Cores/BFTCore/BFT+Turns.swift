@@ -13,6 +13,7 @@ extension BFT {
       uncounted = []
       for vote in votes { add(vote, at: now, into: &effects) }
     }
+    settleDoubt()
     beginEpoch(at: now, into: &effects)
     signHandover(into: &effects)
     settleEndings(into: &effects)
@@ -25,6 +26,7 @@ extension BFT {
       }
     }
     consider(at: now, into: &effects)
+    voteDespiteDoubt(at: now, into: &effects)
     settleChangedViews(at: now, into: &effects)
     askForBody(at: now, into: &effects)
     arm(at: now)
@@ -54,7 +56,7 @@ extension BFT {
   mutating func tick(at now: Moment, into effects: inout BFTEffects) {
     if now.instant >= statusAt {
       let repeated = repeatedMessages
-      let isCalm = armedAt == nil && repeated.isEmpty && unconfirmed == nil && !isAmnesiac
+      let isCalm = armedAt == nil && repeated.isEmpty && unconfirmed == nil && !isRecovering
       statusSaid = (
         finalized.view, isCalm && statusSaid.view == finalized.view ? statusSaid.times + 1 : 0
       )
@@ -64,7 +66,7 @@ extension BFT {
           ? configuration.calmInterval : configuration.statusInterval)
       tellStatus(into: &effects)
       for message in repeated { broadcast(message, into: &effects) }
-      if isAmnesiac { broadcast(.memoryQuery(nonce: nonce, epoch: epoch), into: &effects) }
+      if let memoryQuery { broadcast(memoryQuery, into: &effects) }
       if isEndingDue(at: now) { askForEnding(at: now, into: &effects) }
     }
     if let due = fetchAt, now.instant >= due { fetchBlocks(at: now, into: &effects) }
@@ -110,16 +112,20 @@ extension BFT {
 
   /// Hands the journal what the turn's votes rest on.
   mutating func endTurn(into effects: inout BFTEffects) {
-    guard !records.isEmpty else { return }
+    let endsAmnesia = amnesia?.phase == .settled && stepsInFlight.isEmpty
+    guard !records.isEmpty || endsAmnesia else { return }
+    if endsAmnesia { amnesia?.phase = .saving(step: nextStep) }
     recordsSinceCheckpoint += records.count
     var isCheckpoint = false
-    if recordsSinceCheckpoint > configuration.checkpointRecords, stepsInFlight.isEmpty {
+    if endsAmnesia || recordsSinceCheckpoint > configuration.checkpointRecords,
+      stepsInFlight.isEmpty
+    {
       records = checkpoint()
       recordsSinceCheckpoint = 0
       isCheckpoint = true
     }
     effects.journal = JournalStep(
-      sequence: nextStep, records: records, isCheckpoint: isCheckpoint)
+      sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
     stepsInFlight.append((nextStep, held))
     nextStep += 1
     records = []
@@ -132,7 +138,9 @@ extension BFT {
     // Always: without votes it says which epoch was reached (B7).
     var kept = [JournalRecord.abstain(epoch: epoch, view: guardian.abstainThrough)] + laterRecords
     if let breach { kept.append(.breach(breach)) }
-    if let rememberedView { kept.append(.remembered(epoch: epoch, view: rememberedView)) }
+    if let last = lastDoubtfulView {
+      kept.append(.remembered(epoch: epoch, view: last - BFT.doubtfulViews))
+    }
     // The last one counts for the guard.
     for said in ownHandovers where said != guardian.handover { kept.append(.vote(said, nil)) }
     if let handover = guardian.handover { kept.append(.vote(handover, nil)) }

@@ -8,14 +8,15 @@ internal import Wire
 extension BFT {
   /// Signs what the guard permits and keeps it until its record is durable.
   mutating func vote(
-    _ kind: StatementKind, in view: UInt64, for hash: Digest, with proposal: Proposal? = nil,
+    _ kind: StatementKind, in view: UInt64, for hash: Digest, isProven: Bool = false,
     into effects: inout BFTEffects
   ) {
     guard canVote, let own, kind != .nullify || mayGiveUp else { return }
     let statement = Statement(
       kind: kind, chain: configuration.chain, epoch: epoch, view: view, hash: hash)
-    guard let vote = guardian.sign(statement, as: own, with: configuration.key) else { return }
-    hold(vote, proposal, into: &effects)
+    guard let vote = guardian.sign(statement, as: own, with: configuration.key, isProven: isProven)
+    else { return }
+    hold(vote, into: &effects)
   }
 
   /// Keeps an own vote until it is durable.
@@ -51,6 +52,7 @@ extension BFT {
   ) {
     while let first = stepsInFlight.first, first.sequence <= sequence {
       stepsInFlight.removeFirst()
+      if amnesia?.phase == .saving(step: first.sequence) { amnesia = nil }
       for waiting in first.votes { release(waiting, at: now, into: &effects) }
     }
   }

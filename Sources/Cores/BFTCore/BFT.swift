@@ -12,7 +12,7 @@ package import Records
 /// Deviations from the paper, each needed in practice: a proposal carries its parent's
 /// certificate and a nullification of every skipped view, so that no voter fetches before it
 /// votes; a vote is journalled before it is sent, and own votes are counted again after a restart;
-/// a validator that lost its journal abstains until it knows what it may have said; and no view
+/// a validator that lost its journal abstains in the views in which it may have voted; and no view
 /// times out while there is nothing to agree on.
 ///
 /// ```
@@ -32,6 +32,7 @@ package import Records
 /// - B5: the view never goes back, and the final height never does.
 /// - B6: what peers send cannot make any collection outgrow its bound.
 /// - B7: nothing is signed in an epoch before one in which this key has signed.
+/// - B8: after the journal was lost, nothing is signed that could contradict a lost vote.
 package struct BFT: ProtocolCore {
   let configuration: BFTConfiguration
   /// The epoch.
@@ -103,7 +104,7 @@ package struct BFT: ProtocolCore {
   var laterRecords: [JournalRecord] = []
 
   // Time.
-  var hasWork = false
+  var ownerHasWork = false
   var armedAt: Instant?
   var retryAt: Instant?
   var statusAt: Instant
@@ -155,12 +156,12 @@ package struct BFT: ProtocolCore {
   var ownChange: (added: [NodeID], removed: [NodeID])?
   /// Validators' consent to higher rules; emptied when the end of the epoch is near.
   var rulesConsents = ViewState.Tally()
-  /// Places of validators that answered after the journal was lost, and the highest view they know.
-  var memoryReplies = SortedMap<UInt16, UInt64>()
-  /// Whether the node waits for others to tell it what it may sign again.
-  package internal(set) var isAmnesiac = false
-  /// The highest view that others knew of when they told this node of the epoch.
-  var rememberedView: UInt64?
+
+  // Lost journals.
+  /// This node's recovery from the loss of its journal.
+  var amnesia: Amnesia?
+  /// The last view of the epoch that may be doubtful for a peer that lost its journal.
+  var peersRecoveryView: UInt64 = 0
   let nonce: UInt64
 
   /// A peer, and how far it is.
@@ -171,8 +172,8 @@ package struct BFT: ProtocolCore {
     /// The view it was last seen in.
     var view: UInt64 = 0
     var helpedAt: Instant?
-    /// The height of its last final block, as it said last.
-    var finalHeight: UInt64 = 0
+    /// Where it stands, as it said last.
+    var status: FinalityStatus?
     /// Whether it was asked for final blocks since, and gave none.
     var isAskedForFinal = false
     /// Wishes that may still be answered, and since when: answers are large, and wishes are not.
@@ -208,7 +209,7 @@ package struct BFT: ProtocolCore {
       }
     case .received(let message, let peer): receive(message, from: peer, at: now, into: &effects)
     case .journalled(let sequence): release(through: sequence, at: now, into: &effects)
-    case .work(let work): hasWork = work
+    case .work(let work): ownerHasWork = work
     case .body(let body, let parent, let view):
       propose(body, after: parent, in: view, at: now, into: &effects)
     case .verdict(let hash, let verdict): take(verdict, of: hash)
@@ -228,6 +229,7 @@ package struct BFT: ProtocolCore {
     case .proposeChange(let added, let removed):
       consent(added: added.sorted(), removed: removed.sorted(), into: &effects)
     case .consentToRules(let rules): consent(toRules: rules, into: &effects)
+    case .resumeVoting: resumeVoting(into: &effects)
     case .deadline: tick(at: now, into: &effects)
     case .turnEnded: break
     }
@@ -258,6 +260,8 @@ package struct BFT: ProtocolCore {
 
   /// Whether this node is a validator of the epoch.
   package var isValidator: Bool { own != nil }
+  /// Whether there is something to agree on.
+  var hasWork: Bool { ownerHasWork || finalized.view < recoveryView }
   /// Whether this node may vote now.
   var canVote: Bool {
     own != nil && standstill == nil && !isAmnesiac && !isEpochOver && epoch >= signedEpoch

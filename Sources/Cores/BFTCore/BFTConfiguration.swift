@@ -54,7 +54,7 @@ package struct BFTConfiguration: Sendable {
 package struct BFTRecovery: Sendable {
   /// The records of the vote journal, in order.
   package var journal: [[UInt8]] = []
-  /// Whether the key has signed and the journal is gone.
+  /// Whether the journal was lost after the key had signed, and no step has ended that amnesia.
   package var isAmnesiac = false
   /// The epoch.
   package var epoch: UInt64 = 1

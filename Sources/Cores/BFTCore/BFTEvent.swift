@@ -42,6 +42,9 @@ package enum BFTEvent: Sendable {
   case proposeChange(added: [NodeID], removed: [NodeID])
   /// Every member knows these rules, which are higher than those in force.
   case consentToRules(UInt16)
+  /// This node's operator has it nullify the views in which it may have voted before it lost its
+  /// journal.
+  case resumeVoting
   /// An instant that the core asked for has come.
   case deadline
   /// The driver has no more events at hand.
@@ -79,12 +82,17 @@ package struct JournalStep: Hashable, Sendable {
   package let records: [[UInt8]]
   /// Whether the records replace everything before them.
   package let isCheckpoint: Bool
+  /// Whether this checkpoint completes the recovery from a lost journal: later starts are not
+  /// amnesiac.
+  package let endsAmnesia: Bool
 
   /// Joins the parts.
-  package init(sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool) {
+  package init(sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool, endsAmnesia: Bool = false)
+  {
     self.sequence = sequence
     self.records = records
     self.isCheckpoint = isCheckpoint
+    self.endsAmnesia = endsAmnesia
   }
 }
 

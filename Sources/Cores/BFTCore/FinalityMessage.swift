@@ -49,7 +49,8 @@ package enum FinalityMessage: Hashable, Sendable {
   indirect case segment([Block], Certificate)
   /// A wish, by a node that lost its journal, to hear the highest certificate of an epoch.
   case memoryQuery(nonce: UInt64, epoch: UInt64)
-  /// The highest certificate held; `nil` when none is.
+  /// The highest certificate held; `nil` when none is. With the nonce inverted it also says that
+  /// the sender has notarized nothing above that view.
   indirect case memoryReply(nonce: UInt64, epoch: UInt64, highest: Certificate?)
   /// A validator's consent to a change of validators.
   case consent(Vote, added: [NodeID], removed: [NodeID])

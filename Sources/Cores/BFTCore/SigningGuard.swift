@@ -24,7 +24,7 @@ struct SigningGuard: Sendable {
     self.handover = handover
   }
 
-  /// No vote at or below this view; the largest number while memory is lost.
+  /// The view up to which own votes are unknown: they were pruned, or lost with the journal.
   private(set) var abstainThrough: UInt64 = 0
   /// The own word on the end of the latest epoch that ended.
   private(set) var handover: Vote?
@@ -56,9 +56,9 @@ struct SigningGuard: Sendable {
   }
 
   /// Whether a vote may be signed.
-  func permits(_ statement: Statement) -> Bool {
+  private func permits(_ statement: Statement, isProven: Bool) -> Bool {
     let view = statement.view
-    guard !statement.kind.isOfView || view > abstainThrough else { return false }
+    guard !statement.kind.isOfView || view > abstainThrough || isProven else { return false }
     let own = self[view]
     switch statement.kind {
     case .notarize: return own.notarize == nil && own.nullify == nil
@@ -73,11 +73,12 @@ struct SigningGuard: Sendable {
     }
   }
 
-  /// Signs a statement that is permitted.
+  /// Signs a statement that is permitted. Where own votes are unknown, only one that `isProven` to
+  /// contradict none of them is.
   mutating func sign(
-    _ statement: Statement, as signer: UInt16, with key: SigningKey
+    _ statement: Statement, as signer: UInt16, with key: SigningKey, isProven: Bool = false
   ) -> Vote? {
-    guard permits(statement) else { return nil }
+    guard permits(statement, isProven: isProven) else { return nil }
     let vote = Vote(signing: statement, as: signer, with: key)
     restore(vote)
     return vote

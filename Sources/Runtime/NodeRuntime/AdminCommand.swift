@@ -14,6 +14,8 @@ package enum AdminCommand: Equatable, Sendable {
   /// Disturb the packets of these peers, and of nobody else unless it is an addition; chance
   /// follows from the seed.
   case faults([PeerFault], seed: UInt64, isAddition: Bool)
+  /// Nullify the views in which this node may have voted before it lost its vote journal.
+  case resumeVoting
   /// Read both databases through now.
   case scrub
   /// Say how the node is.
@@ -53,6 +55,9 @@ package enum AdminCommand: Equatable, Sendable {
     case "heal":
       try object.expect(["command"])
       self = .faults([], seed: 0, isAddition: false)
+    case "resume-voting":
+      try object.expect(["command"])
+      self = .resumeVoting
     case "scrub":
       try object.expect(["command"])
       self = .scrub
@@ -68,8 +73,8 @@ package enum AdminCommand: Equatable, Sendable {
       self = .transfer(NodeID(key: try AdminCommand.digest(object, "node")))
     default:
       throw AdminCommandError(
-        "command is '\(name)'; there are backup, consent, faults, heal, scrub, status and "
-          + "transfer")
+        "command is '\(name)'; there are backup, consent, faults, heal, resume-voting, scrub, "
+          + "status and transfer")
     }
   }
 

@@ -34,7 +34,7 @@ extension NodeHost {
       case .backup(let order): backUp(order, reply: reply)
       case .consent(let added, let removed):
         main.consent(to: ValidatorChange(added: added, removed: removed), reply: reply)
-      case .faults, .scrub, .status, .transfer: reply(try answer(command))
+      case .faults, .resumeVoting, .scrub, .status, .transfer: reply(try answer(command))
       }
     } catch {
       reply(NodeHost.refusal(error))
@@ -63,6 +63,7 @@ extension NodeHost {
         writer.key("faults")
         writer.integer(links.faults.count)
       }
+    case .resumeVoting: return try main.resumeVoting()
     case .scrub:
       main.beginScrub()
       return NodeHost.object { writer in

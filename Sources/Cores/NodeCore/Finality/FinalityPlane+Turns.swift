@@ -242,7 +242,7 @@ extension FinalityPlane {
   }
 
   /// Whether a block without content says something: it vouches for what was executed and has
-  /// waited for that long enough, does what is due by time, or is for a change of validators.
+  /// waited for that long enough, does what is due by time, or is one that the engine wants.
   ///
   /// Not when `chain`, blocks on top of the final one, does so already.
   private mutating func isDue(at now: Moment, after chain: [Block] = []) -> Bool {

@@ -220,6 +220,7 @@ package struct FinalityPlane: Sendable {
       engine.handle(.unconfirmed(end), at: now, into: &effects)
     case .proposeChange(let added, let removed):
       engine.handle(.proposeChange(added: added, removed: removed), at: now, into: &effects)
+    case .resumeVoting: engine.handle(.resumeVoting, at: now, into: &effects)
     }
   }
 

@@ -75,6 +75,9 @@ package enum FinalityPlaneEvent: Sendable {
   case unconfirmed(EpochEnd?)
   /// The operator of this node consents to a change of validators.
   case proposeChange(added: [NodeID], removed: [NodeID])
+  /// This node's operator has it nullify the views in which it may have voted before it lost its
+  /// journal.
+  case resumeVoting
 }
 
 /// Final blocks read from the disk for a peer.

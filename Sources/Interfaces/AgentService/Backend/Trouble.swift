@@ -24,6 +24,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case finalityHalted = "finality-halted"
   case ledgerDiffers = "ledger-differs"
   case votesLost = "votes-lost"
+  case abstaining
   case validatorsMissing = "validators-missing"
   case finalityStalled = "finality-stalled"
   case diskLow = "disk-low"
@@ -138,7 +139,16 @@ package enum Trouble: String, CaseIterable, Sendable {
       pause: 600...3_600),
     .votesLost: Row(
       "this node lost its votes, and does not vote yet",
-      "start the other validators: a quorum of them says what it may sign"),
+      """
+      start the other validators; if several have lost their votes, see 'swarmoracle validators \
+      resume --help'; restore a cluster of one or two nodes from a backup
+      """),
+    .abstaining: Row(
+      "this node lost its votes, and abstains in the views in which it may have voted",
+      """
+      replace no other disk until this ends, which takes seconds while all validators run; if \
+      several have lost their votes, see 'swarmoracle validators resume --help'
+      """),
     .validatorsMissing: Row(
       "too few validators are in reach to make blocks final",
       "start those that are down, or mend the network", pause: 5...60),
@@ -172,8 +182,8 @@ package enum Trouble: String, CaseIterable, Sendable {
 
   /// Those that keep blocks from becoming final, or from being executed here.
   package static let ofFinality: [Trouble] = [
-    .diskFull, .ledgerBehind, .finalityHalted, .ledgerDiffers, .votesLost, .validatorsMissing,
-    .finalityStalled,
+    .diskFull, .ledgerBehind, .finalityHalted, .ledgerDiffers, .votesLost, .abstaining,
+    .validatorsMissing, .finalityStalled,
   ]
 
   private var row: Row {

@@ -39,6 +39,7 @@ struct ClusterUp {
     if !isDetached { signals.begin() }
     let (cluster, areReady) = try start()
     show(cluster)
+    if let warning = Founders.warning(count: cluster.indices.count) { console.error(warning) }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
     console.error("running until Ctrl-C, which stops the nodes and keeps their data")
     try watch(signals)

@@ -57,6 +57,30 @@ enum ValidatorVerbs {
     return ExitStatus.success
   }
 
+  static let resume = Verb(
+    "validators resume", group: .node,
+    summary: "Restart finality after several validators have lost their votes",
+    details: """
+      For a cluster whose troubles votes-lost or abstaining do not end although all
+      validators run, because a disk was replaced before the previous node had recovered.
+      The node in DIR then votes to skip the views in which it may have voted before.
+      That is safe only if no validator is Byzantine and no lost vote can still arrive:
+      restart every validator first. Then run this at one node with such a trouble after
+      the other, until finality resumes. It is refused unless all validators are
+      connected and in the same view.
+      """,
+    options: [.value("dir", letter: "d", "DIR", "the directory of a running validator")],
+    examples: [Verb.Example("validators resume --dir n1", "let the node in n1 vote again")]
+  ) { arguments, console in
+    let directory = try Files.absolute(try arguments.required("dir"))
+    let answer = try NodeOrders.send(NodeOrders.resumeVoting, toNodeIn: directory)
+    console.line(
+      answer["resumed"]?.bool == true
+        ? "this node votes again; if finality does not resume, repeat this at the next node"
+        : "this node does not abstain: nothing was changed")
+    return ExitStatus.success
+  }
+
   private static func keys(_ option: String, _ arguments: ArgumentList) throws -> [String] {
     for text in arguments.values(option) where Digest(hexadecimal: text) == nil {
       throw UsageError(

@@ -11,8 +11,7 @@ enum NodeVerbs {
   static func all(_ runNode: @escaping Tool.NodeProgram) -> [Verb] {
     [
       initialize, start(runNode), HealthVerb.verb, TopVerb.verb, ticket, SettingsVerb.verb,
-      ValidatorVerbs.list,
-      ValidatorVerbs.change,
+      ValidatorVerbs.list, ValidatorVerbs.change, ValidatorVerbs.resume,
     ]
   }
 

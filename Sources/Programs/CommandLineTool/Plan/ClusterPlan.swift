@@ -90,15 +90,6 @@ struct ClusterPlan {
     }
   }
 
-  /// What the operator should know beforehand of the number of founders.
-  var warning: String? {
-    switch hosts.count {
-    case 2: "of 2 founders none may fail: with a third, one may"
-    case 3: "while one of 3 founders is away nothing becomes final: with a fourth, it does"
-    default: nil
-    }
-  }
-
   private static func port(
     _ name: String, _ arguments: ArgumentList, default port: Int
   ) throws -> UInt16 {

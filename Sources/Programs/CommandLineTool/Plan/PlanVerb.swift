@@ -44,7 +44,7 @@ enum PlanVerb {
     let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
     let state = try ArchivedState(arguments)?.beginning(console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: state)
-    if let warning = plan.warning { console.error(warning) }
+    if let warning = Founders.warning(count: plan.hosts.count) { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
     return ExitStatus.success
   }

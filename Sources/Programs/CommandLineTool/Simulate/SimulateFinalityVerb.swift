@@ -31,7 +31,7 @@ enum SimulateFinalityVerb {
     ]
   ) { arguments, console in
     let name = arguments.positional.first ?? "matrix"
-    let validators = try arguments.integer("validators", in: 4...16, default: 4)
+    let validators = try arguments.integer("validators", in: 3...16, default: 4)
     let seeds = try SimulateVerb.seeds(arguments)
     let rounds = try arguments.integer("rounds", in: 1...8, default: 4)
     let threads = try arguments.integer("threads", in: 1...64, default: 2)

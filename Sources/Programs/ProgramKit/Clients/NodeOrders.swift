@@ -20,6 +20,9 @@ package enum NodeOrders {
   /// The line that ends all disturbances.
   package static let heal = #"{"command":"heal"}"#
 
+  /// The line that has a validator nullify the views in which it may have lost votes.
+  package static let resumeVoting = #"{"command":"resume-voting"}"#
+
   /// The line that puts these links' disturbances in force, in place of all before or beside them.
   package static func faults(
     _ links: [LinkFaults.Link], ids: [String], seed: UInt64, isAddition: Bool = false

@@ -35,6 +35,20 @@ package struct Founders: Sendable {
     self.files = files
   }
 
+  /// What the operator should know of a new cluster too small to tolerate every single failure.
+  package static func warning(count: Int) -> String? {
+    switch count {
+    case 1: "a cluster of 1 node cannot replace a lost disk: restore it from a backup"
+    case 2:
+      "of 2 founders none may fail, and after a lost disk the cluster must be restored from a "
+        + "backup: with a third, one may fail"
+    case 3:
+      "finality on 3 nodes needs all three: while one is down nothing becomes final; with a "
+        + "fourth, it does"
+    default: nil
+    }
+  }
+
   /// The numbers of those that validate in a new cluster of `count` nodes.
   package static func validators(of count: Int) -> ClosedRange<Int> {
     1...min(count, validatorsMax)

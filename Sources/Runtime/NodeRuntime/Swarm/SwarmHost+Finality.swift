@@ -28,8 +28,6 @@ final class FinalityParts {
   var scrubberThread: WorkerThread?
   /// Steps that the vote journal had no room for, oldest first.
   var stepsHeld: [VoteStep] = []
-  /// Whether the next checkpoint of the journal says that the key knows again what it may sign.
-  var endsAmnesia = false
   /// What answers readers beside the thread that executes.
   let reader: LedgerReader
   /// Receipts that are asked for in this turn.
@@ -83,13 +81,10 @@ extension SwarmHost {
 
   func carryOut(_ effects: FinalityPlaneEffects) {
     if let step = effects.journal {
-      // The notice of the end of amnesia comes after the step that records what it rests on.
-      let ends = step.isCheckpoint && finality.endsAmnesia
-      if ends { finality.endsAmnesia = false }
       finality.stepsHeld.append(
         VoteStep(
           sequence: step.sequence, records: step.records, isCheckpoint: step.isCheckpoint,
-          endsAmnesia: ends))
+          endsAmnesia: step.endsAmnesia))
       handVotes()
     }
     for (peer, message) in effects.sends { send(message, to: peer) }
@@ -262,7 +257,6 @@ extension SwarmHost {
         .error, "a validator signed two votes that contradict each other",
         [LogField("validator", "\(evidence.first.signer)")])
     case .amnesiaOver(let view):
-      finality.endsAmnesia = true
       logger.log(.info, "this node votes again", [LogField("above", "\(view)")])
     }
   }

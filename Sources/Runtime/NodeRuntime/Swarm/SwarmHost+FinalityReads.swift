@@ -45,9 +45,7 @@ extension SwarmHost: FinalityReading {
     if let reason = plane.engine.standstill {
       return (plane.engine.breach == nil ? .ledgerDiffers : .finalityHalted, reason)
     }
-    if plane.engine.isAmnesiac {
-      return (.votesLost, "this node lost its votes and waits for others to say what it may sign")
-    }
+    if plane.engine.isAmnesiac { return (.votesLost, lostVotesReason(plane.engine)) }
     let waited = plane.waitingSince.map(moment.instant.since) ?? .zero
     let validators = plane.engine.validators
     let present = validators.members.count { links.isInReach($0) }

@@ -224,6 +224,7 @@ extension NodeHost {
     guard let plane = main.machine.finality else { return [] }
     var found: [Finding] = []
     if let hindrance = main.finalityHindrance { found.append(hindrance) }
+    if let abstention = main.abstention { found.append(abstention) }
     let executed = main.finality.executed.height
     let missing = watch.ledger.look(at: now) {
       plane.engine.finalized.height

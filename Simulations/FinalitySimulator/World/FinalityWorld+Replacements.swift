@@ -1,0 +1,72 @@
+internal import Primitives
+
+/// An operator who replaces one disk after the other, and waits for each recovery.
+extension FinalityWorld {
+  private static var downtime: TimeSpan { .milliseconds(5) }
+  private static var checkInterval: TimeSpan { .milliseconds(10) }
+
+  /// Plans the next replacement, if there is one.
+  mutating func scheduleReplacement() {
+    guard let next = setup.replacements.first else { return }
+    heap.push(.replacement(.withhold), at: now + next.pause)
+  }
+
+  /// Takes the next step of the replacement that is under way.
+  mutating func replaceDisk(_ stage: DiskReplacement.Stage) {
+    guard let replacement = setup.replacements.first else { return }
+    switch stage {
+    case .withhold: withhold(for: replacement)
+    case .wipe: wipe(for: replacement)
+    case .check:
+      guard hosts.allSatisfy({ $0.engines.first?.isRecovering == false }) else {
+        return heap.push(.replacement(.check), at: now + Self.checkInterval)
+      }
+      setup.replacements.removeFirst()
+      if setup.replacements.isEmpty { resumeWrites() }
+      scheduleReplacement()
+    }
+  }
+
+  private mutating func withhold(for replacement: DiskReplacement) {
+    hosts[replacement.host].withheld = []
+    let others = hosts.filter { $0.isHonest && $0.index != replacement.host }
+      .reduce(UInt64(0)) { $0 | 1 << UInt64($1.index) }
+    setup.network.cuts.append(
+      FinalityNetwork.Cut(
+        from: now, until: now + replacement.lead + replacement.lateness,
+        unreachable: hosts.map { $0.isHonest ? 0 : others }))
+    heap.push(.replacement(.wipe), at: now + replacement.lead)
+  }
+
+  private mutating func wipe(for replacement: DiskReplacement) {
+    let host = replacement.host
+    act(.wipe(host))
+    act(.loseLedger(host))
+    let back = now + Self.downtime
+    heap.push(.restart(host), at: back)
+    for (message, receiver) in hosts[host].withheld ?? [] {
+      let delay = TimeSpan(
+        nanoseconds: random.next(below: 2 * replacement.lateness.nanoseconds + 1))
+      heap.push(.arrival(message, from: host, to: receiver), at: back + delay)
+    }
+    hosts[host].withheld = nil
+    for restarted in replacement.restarts.hosts {
+      let crash = back + replacement.restarts.after
+      heap.push(.action(.crash(restarted)), at: crash)
+      heap.push(.restart(restarted), at: crash + Self.downtime)
+    }
+    if let (sides, duration) = replacement.partition {
+      setup.network.cuts.append(FinalityNetwork.Cut(from: now, until: now + duration, sides: sides))
+    }
+    heap.push(.replacement(.check), at: back + Self.checkInterval)
+  }
+
+  /// Ends the faults, and has bundles written again where the chain was idle.
+  private mutating func resumeWrites() {
+    heal()
+    guard let last = setup.bundlesUntil else { return }
+    precondition(last + setup.bundleDelayMax < now, "the chain never was idle")
+    setup.bundlesUntil = nil
+    heap.push(.bundle((hosts.map(\.application.known).max() ?? 0) + 1), at: now)
+  }
+}

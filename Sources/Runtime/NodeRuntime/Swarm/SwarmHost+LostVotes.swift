@@ -1,0 +1,52 @@
+internal import AgentService
+internal import BFTCore
+internal import JSONText
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import Telemetry
+
+/// A lost vote journal as the operator sees it.
+extension SwarmHost {
+  /// What a node waits for that does not know in which views it may have voted.
+  func lostVotesReason(_ engine: BFT) -> String {
+    guard engine.validators.count > 1 || !engine.isValidator else {
+      return "this node lost its votes, and as the only validator it has nobody to ask: restore "
+        + "the cluster from a backup"
+    }
+    let (count, needed) = engine.memoryReplies
+    return "this node lost its votes, and \(count) of the \(needed) other validators that it needs "
+      + "have reported which views are in doubt"
+  }
+
+  /// The trouble of a node that knows its doubtful views and has not recovered yet.
+  var abstention: NodeHost.Finding? {
+    guard let engine = machine.finality?.engine, engine.isRecovering, !engine.isAmnesiac else {
+      return nil
+    }
+    let reason = engine.lastDoubtfulView.map {
+      "this node lost its votes and abstains through view \($0); it has recovered once it has "
+        + "executed a block of that view or a later one, and view \(engine.finalized.view) is final"
+    }
+    return (.abstaining, reason)
+  }
+
+  /// Has this node nullify its doubtful views; returns the line that answers the operator.
+  func resumeVoting() throws(AdminCommandError) -> String {
+    guard let engine = machine.finality?.engine else {
+      preconditionFailure("a node runs without finality")
+    }
+    let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
+    if isAbstaining {
+      if let reason = engine.resumeHindrance { throw AdminCommandError(reason) }
+      step(.finality(.resumeVoting))
+      logger.log(
+        .warning, "the operator has this node nullify views in which it may have voted",
+        [LogField("epoch", "\(engine.epoch)"), LogField("from", "\(engine.view)")])
+    }
+    return NodeHost.object { writer in
+      writer.key("resumed")
+      writer.bool(isAbstaining)
+    }
+  }
+}
