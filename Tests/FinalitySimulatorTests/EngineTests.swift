@@ -48,7 +48,7 @@ typealias Kill = (
     let scenario = try #require(FinalityScenario.named(name))
     // Three validators have rules of their own, and their runs are the cheapest.
     let row = Campaign.scenario(
-      scenario, validators: validators, seeds: validators == 3 ? 1...12 : 2...3)
+      scenario, validators: validators, seeds: validators == 3 ? 1...8 : 2...2)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 

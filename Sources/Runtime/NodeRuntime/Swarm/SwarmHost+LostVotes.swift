@@ -11,8 +11,8 @@ extension SwarmHost {
   /// What a node waits for that does not know in which views it may have voted.
   func lostVotesReason(_ engine: BFT) -> String {
     guard engine.validators.count > 1 || !engine.isValidator else {
-      return "this node lost its votes, and as the only validator it has nobody to ask: restore "
-        + "the cluster from a backup"
+      return "this node lost its votes, and knows no other validator to ask: a cluster of one node "
+        + "must be restored from a backup"
     }
     let (count, needed) = engine.memoryReplies
     return "this node lost its votes, and \(count) of the \(needed) other validators that it needs "

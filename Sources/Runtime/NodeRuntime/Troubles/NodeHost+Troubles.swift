@@ -155,7 +155,7 @@ extension NodeHost {
           NodeStatus.inReach(voters.count(where: links.isInReach), ofVoters: voters.count)
         ))
     }
-    if core.control.leaderNode == nil { found.append((.noLeader, nil)) }
+    if core.control.leaderNode == nil { found.append((.noLeader, lostLogOfSmallCluster)) }
     if !links.dialled.isEmpty, !links.hasPeers {
       let seeds = configuration.settings.transportSeeds.map(\.description)
       let known = links.dialled.entries.map(\.value)
@@ -184,6 +184,15 @@ extension NodeHost {
     }
     if let reason = forkedLanes { found.append((.laneForked, reason)) }
     return found
+  }
+
+  /// Why waiting does not help a founder without a Raft log: of one or two voters no majority is
+  /// left that could send it one.
+  private var lostLogOfSmallCluster: String? {
+    let isFounder = configuration.genesis.voters.contains { $0.node == configuration.node }
+    guard isFounder, voters.isEmpty, members.count <= 2 else { return nil }
+    return "this node has lost its Raft log and knows no leader: a cluster of one or two nodes "
+      + "cannot replace a disk, and must be restored from a backup"
   }
 
   private var olderMembers: String? {
