@@ -153,7 +153,7 @@ struct PlainState {
       endWait(name, lease, wait, isAbandoned)
     case .forgetNames(let last):
       forget(through: last)
-    case .setWebhook, .deleteWebhook, .noteWebhooks:
+    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients:
       preconditionFailure("random commands know no webhooks, which have tests of their own")
     }
   }

@@ -187,6 +187,30 @@ import Wire
     #expect(!ControlState(rules: 3).allows(.setSetting(.writesPerMinute, value: 60)))
   }
 
+  @Test func `backup recipients need version 7, and survive snapshots and a restore`() throws {
+    let keys = [Digest(words: 1, 0, 0, 0), Digest(words: 2, 0, 0, 0)].sorted()
+    #expect(!ControlState(rules: 6).allows(.setBackupRecipients(keys)))
+    var steps = Steps(rules: 7)
+    let before = steps.state.answer(.settings).encoded
+    #expect(steps.apply(.setBackupRecipients(keys)) == .settingChanged)
+    #expect(steps.apply(.setBackupRecipients(keys)) == .unchanged)
+    var bytes = steps.state.snapshotBytes
+    let restored = try ControlState(snapshot: bytes, through: .max)
+    #expect(restored.settings.backupRecipients == keys)
+    let next = restored.succeeded(by: [], leap: 1, webhookCursor: "")
+    #expect(next.settings.backupRecipients == keys)
+    // The protocol version, then the tag and the count of the recipients.
+    #expect(Array(bytes[11...14]) == [3, 7, 5, 2])
+    bytes[12] = 6
+    #expect(throws: WireError.invalid("a setting before its rules")) {
+      try ControlState(snapshot: bytes, through: .max)
+    }
+    steps.apply(.setBackupRecipients([]))
+    #expect(steps.state.answer(.settings).encoded.dropFirst() == before.dropFirst())
+    let twice = [28, 2] + keys[0].bytes + keys[0].bytes
+    #expect(throws: WireError.notCanonical) { try ControlOperation(decoding: twice) }
+  }
+
   @Test func `a full state's snapshot is below what a snapshot may have`() {
     // The most that one of each takes, by the widths of their fields.
     let number = 10

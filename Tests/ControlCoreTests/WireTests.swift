@@ -38,6 +38,7 @@ import Wire
     (.setSetting(.writesPerMinute, value: 60), "0d043c"),
     (.awaitLock(name: key, lease: lease(9), milliseconds: 5_000), "0e03612f31098827"),
     (.endWait(name: key, lease: lease(9), wait: 12, isAbandoned: true), "0f03612f31090c01"),
+    (.setBackupRecipients([.zero]), "1c01" + String(repeating: "00", count: 32)),
     (.forgetNames(through: 300), "10ac02"),
   ]
 

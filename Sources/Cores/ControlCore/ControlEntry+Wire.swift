@@ -80,31 +80,43 @@ extension ControlSettings: WireCodable {
     let written = ControlSetting.allCases.filter {
       ControlSettings.first.contains($0) || self[$0] != $0.standard
     }
-    writer.write(UInt8(written.count))
+    writer.write(UInt8(written.count + (backupRecipients.isEmpty ? 0 : 1)))
     for setting in written {
       writer.write(setting.rawValue)
       writer.writeVariable(self[setting])
     }
+    guard !backupRecipients.isEmpty else { return }
+    writer.write(RecipientSetting.tag)
+    RecipientSetting.write(backupRecipients, into: &writer)
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     self.init()
     let count = Int(try cursor.readUInt8(span))
-    guard (ControlSettings.first.count...ControlSetting.allCases.count).contains(count) else {
+    guard (ControlSettings.first.count...ControlSetting.allCases.count + 1).contains(count) else {
       throw .invalid("settings of another number")
     }
     var last: UInt8 = 0
     for place in 0..<count {
-      let setting = try cursor.readCase(span, of: ControlSetting.self)
+      let tag = try cursor.readUInt8(span)
+      let isFirst = place < ControlSettings.first.count
+      if tag == RecipientSetting.tag {
+        guard UInt64(RecipientSetting.rules) <= rules else {
+          throw .invalid("a setting before its rules")
+        }
+        backupRecipients = try RecipientSetting.read(span, at: &cursor)
+        guard place == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
+        continue
+      }
+      guard let setting = ControlSetting(rawValue: tag) else { throw .unknownTag(tag) }
       let value = try cursor.readVariable(span)
       guard setting.range.contains(value) else { throw .invalid("a setting out of its range") }
       // The rules come before all settings that later ones have brought.
       guard UInt64(setting.rules) <= rules else { throw .invalid("a setting before its rules") }
-      let isFirst = place < ControlSettings.first.count
       guard isFirst ? setting == ControlSettings.first[place] : value != setting.standard,
-        setting.rawValue > last
+        tag > last
       else { throw .notCanonical }
-      last = setting.rawValue
+      last = tag
       self[setting] = value
     }
   }

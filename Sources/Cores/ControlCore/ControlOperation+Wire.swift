@@ -23,6 +23,7 @@ extension ControlOperation: WireCodable {
     case setWebhook = 20
     case deleteWebhook = 21
     case noteWebhooks = 22
+    case setBackupRecipients = 28
   }
 
   private var tag: Tag {
@@ -46,6 +47,7 @@ extension ControlOperation: WireCodable {
     case .setWebhook: .setWebhook
     case .deleteWebhook: .deleteWebhook
     case .noteWebhooks: .noteWebhooks
+    case .setBackupRecipients: .setBackupRecipients
     }
   }
 
@@ -99,6 +101,7 @@ extension ControlOperation: WireCodable {
     case .setWebhook(let terms, let cursor): writer.write(terms, after: cursor)
     case .deleteWebhook(let webhook, let owner): writer.write(webhook, by: owner)
     case .noteWebhooks(let news): writer.write(news)
+    case .setBackupRecipients(let keys): RecipientSetting.write(keys, into: &writer)
     }
   }
 
@@ -152,6 +155,8 @@ extension ControlOperation: WireCodable {
     case .deleteWebhook:
       self = .deleteWebhook(try cursor.readIdentifier(span), by: try cursor.readOwner(span))
     case .noteWebhooks: self = .noteWebhooks(try cursor.readWebhookNews(span))
+    case .setBackupRecipients:
+      self = .setBackupRecipients(try RecipientSetting.read(span, at: &cursor))
     }
   }
 }

@@ -1,3 +1,4 @@
+package import Primitives
 package import Records
 
 /// What the version of a key must be for a write to happen.
@@ -125,6 +126,8 @@ package enum ControlOperation: Hashable, Sendable {
   case deleteWebhook(WebhookID, by: AgentID?)
   /// Takes note of what is new about webhooks.
   case noteWebhooks([WebhookNews])
+  /// Replaces the setting `backupRecipients`: public keys, ascending.
+  case setBackupRecipients([Digest])
 
   /// The rules that brought the operation: nobody writes it before they are in force.
   package var rules: UInt16 {
@@ -136,6 +139,7 @@ package enum ControlOperation: Hashable, Sendable {
       ProtocolRules.released
     case .awaitLock, .endWait, .forgetNames: 2
     case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
+    case .setBackupRecipients: RecipientSetting.rules
     }
   }
 }

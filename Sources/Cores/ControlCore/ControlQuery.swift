@@ -1,3 +1,4 @@
+package import Primitives
 package import Records
 
 /// A question about the control state. A `limit` below 1 means 1, and one above
@@ -152,6 +153,8 @@ package struct ControlSettings: Hashable, Sendable {
   package internal(set) var rules = ControlSetting.rules.standard
   /// How many operations an agent without a record may write in a minute; 0: any number.
   package internal(set) var writesPerMinute = ControlSetting.writesPerMinute.standard
+  /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
+  package internal(set) var backupRecipients: [Digest] = []
 
   /// The standard settings.
   package init() {}

@@ -30,7 +30,8 @@ package struct ControlResult: Hashable, Sendable {
       (.lockHeld, .endWait), (.lockReleased, .endWait), (.waitCancelled, .endWait),
       (.unchanged, .endWait), (.unchanged, .forgetNames), (.webhooksChanged, .setWebhook),
       (.webhooksChanged, .deleteWebhook), (.webhooksChanged, .noteWebhooks),
-      (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .noteWebhooks):
+      (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .noteWebhooks),
+      (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients):
       true
     // open set: every other pair
     default: false

@@ -196,6 +196,8 @@ package struct ControlState: Sendable {
       deleteWebhook(webhook, by: owner)
     case .noteWebhooks(let news):
       note(news)
+    case .setBackupRecipients(let keys):
+      setBackupRecipients(keys)
     }
   }
 

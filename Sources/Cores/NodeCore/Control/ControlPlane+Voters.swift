@@ -108,7 +108,7 @@ extension ControlPlane {
     case .removeMember(let node): leaving = node
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .forgetNames, .setWebhook,
-      .deleteWebhook, .noteWebhooks:
+      .deleteWebhook, .noteWebhooks, .setBackupRecipients:
       return []
     }
     guard raft.leader != nil, desiredRole(of: leaving) == .voter else { return [] }
