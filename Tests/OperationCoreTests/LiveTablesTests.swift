@@ -201,13 +201,13 @@ private struct Ledger {
   }
 
   @Test func `tables are numbered in order and keyed by their first columns`() {
-    #expect(LiveTables.schemas.map(\.number) == Array(1...12) + [14] + Array(64...68) + [88])
+    #expect(LiveTables.schemas.map(\.number) == Array(1...12) + [14, 18] + Array(64...68) + [88])
     #expect(
       LiveTables.schemas.map(\.name)
         == [
           "agent", "question", "answer", "resolution", "score", "member", "collection", "record",
           "record_write", "set_element", "record_request", "space_fact", "memory_fact",
-          "question_form", "topic_record",
+          "request_record", "question_form", "topic_record",
           "choice_list", "choice_table", "debate_word", "sessions_end",
         ])
     for schema in LiveTables.schemas {

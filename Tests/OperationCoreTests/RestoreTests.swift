@@ -45,7 +45,7 @@ import Wire
 
   @Test func `a row that comes twice is refused`() {
     // Some rows are not kept in memory: storage has each once, or the set hash differs.
-    let left = LiveTables.memoryTables + [LiveTables.recordWriteSchema.number]
+    let left = LiveTables.diskOnlyTables + [LiveTables.recordWriteSchema.number]
     for row in RestoreTests.rows where !left.contains(row.table) {
       let error = RestoreTests.restore(RestoreTests.rows + [row])
       #expect(error?.table == row.table)

@@ -95,6 +95,10 @@ enum Samples {
           votingFor: alice, whoSays: kilometres.key(of: "6 km"), to: distance, by: bob, round: 3,
           why: "I have measured it.")),
       .endSessions(SessionsEnd(agent: alice, beforeMilliseconds: 1_500)),
+      .request(
+        RequestRecord(
+          agent: alice, request: KeyedRequestID(high: 0xf, low: 3),
+          fingerprint: KeyedRequestID(high: 0xf, low: 4), operationCount: 1, result: "1500")),
     ] + memories.map { .memory($0) }
 
   static let space = SpaceID(high: 0x5bace, low: 1)
@@ -128,6 +132,7 @@ enum Samples {
     .forget(Forgetting(agent: alice, space: space, memory: nil)),
     .label(NodeLabels(["skills", "gpu"])), .erase(SpaceErasure(space: space)),
     .support(InsightSupport(agent: bob, space: space, memory: other, isSupporting: false)),
+    .restore(MemoryRestoration(agent: bob, space: space, memory: other, copy: memory)),
   ]
 
   /// A question for delegates with a reward, whose answers may be debated.

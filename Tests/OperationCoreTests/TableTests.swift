@@ -23,7 +23,7 @@ struct TableTests {
     run.rest(endedBefore: 1 << 48)
     let rows = Array(run.stored.rows.values)
     let marks = LiveTables.storedSchemas.filter {
-      $0.number < 27 && !LiveTables.memoryTables.contains($0.number)
+      $0.number < 27 && !LiveTables.diskOnlyTables.contains($0.number)
     }
     .map { "\($0.number) \(TableTests.mark(of: $0, rows))" }
     #expect(Set(rows.map(\.table)).isSuperset(of: Array(1...11) + Array(24...26)))

@@ -29,7 +29,7 @@ extension Ledger {
     case .open(let answer): open(answer)
     case .resolve(let resolution): verify(resolution)
     case .speak: openWordCount += 1
-    case .announce, .define, .change, .endSessions, .memory: break
+    case .announce, .define, .change, .endSessions, .memory, .request: break
     }
     if let author = operation.author, let index = accountIndexes[author] {
       let leaf = SignedBundle.leaf(of: bytes)
@@ -71,6 +71,7 @@ extension Ledger {
       return may(definition.agent, [])
     case .change(let change): return may(change.agent, [])
     case .endSessions(let end): return may(end.agent, [])
+    case .request(let record): return may(record.agent, [])
     case .announce: return .accepted
     case .memory(let operation): return operation.author.map { may($0, []) } ?? .accepted
     }

@@ -32,7 +32,7 @@ package struct StateRestoring {
 
   /// The tables of which storage keeps what is over.
   package static let tablesLeft =
-    Ledger.tablesAtRest + [Ledger.refusedSchema.number] + LiveTables.memoryTables
+    Ledger.tablesAtRest + [Ledger.refusedSchema.number] + LiveTables.diskOnlyTables
 
   /// Questions that are not over, once the rows of all other tables are there.
   package var waiting: [QuestionID] { ledger.waiting }

@@ -7,11 +7,11 @@ package struct MemorySummary: Sendable {
   /// Its card.
   package let card: MemoryCard
   /// The operation that it came with.
-  package let stamp: OperationStamp
+  package fileprivate(set) var stamp: OperationStamp
   /// The memory that takes its place, if there is one.
-  package let replacement: MemoryID?
+  package fileprivate(set) var replacement: MemoryID?
   /// Whether nobody is to find it any more.
-  package let isForgotten: Bool
+  package fileprivate(set) var isForgotten: Bool
   /// What its uses came to.
   package let tally: MemoryTally
   /// The agents who stand by it, ascending; its author is one of them for an insight.
@@ -19,6 +19,18 @@ package struct MemorySummary: Sendable {
   /// When the third agent stood by it, in milliseconds since 1970: from then on it is a conclusion
   /// of the swarm; `nil` while there are fewer.
   package let formedMilliseconds: UInt64?
+  /// The cards under which its author has restored its text, the latest last.
+  package let copies: [MemoryID]
+  /// The size of its encrypted text.
+  package let textByteCount: Int
+  /// The memory whose text this card holds, if it is such a copy. Agents never see a copy.
+  package fileprivate(set) var original: MemoryID?
+
+  /// The card that names its text.
+  package var textID: MemoryID { copies.last ?? card.memory }
+
+  /// Whether a copy holds its text, so that the text of its own card is no longer needed.
+  package var isRestored: Bool { !copies.isEmpty }
 
   /// Whether it lasts at a time and nothing takes its place.
   package func isCurrent(at milliseconds: UInt64) -> Bool {
@@ -61,9 +73,35 @@ extension SpaceContents {
   /// How many names are known.
   package var count: Int { entries.count }
 
+  /// How many memories are current at a time. O(n).
+  package func currentCount(at milliseconds: UInt64) -> Int {
+    // order: a count
+    entries.keys.count {
+      memory($0).map { $0.original == nil && $0.isCurrent(at: milliseconds) } ?? false
+    }
+  }
+
   /// A memory; `nil` while it has no card.
   package func memory(_ memory: MemoryID) -> MemorySummary? {
-    guard let entry = entries[memory], let (stamp, card) = entry.card else { return nil }
+    guard let entry = entries[memory], var found = summary(entry) else { return nil }
+    if let original = entry.original.flatMap({ entries[$0] }).flatMap(summary),
+      original.copies.contains(memory)
+    {
+      found.original = original.card.memory
+      found.stamp = original.stamp
+      found.replacement = original.replacement
+      found.isForgotten = found.isForgotten || original.isForgotten || original.textID != memory
+    }
+    return found
+  }
+
+  /// The memory whose text a card holds: its own, or the one that it is a copy of.
+  package func memory(withText text: MemoryID) -> MemorySummary? {
+    memory(memory(text)?.original ?? text)
+  }
+
+  private func summary(_ entry: MemoryEntry) -> MemorySummary? {
+    guard let (stamp, card) = entry.card else { return nil }
     var standing = entry.supporters.entries.filter(\.value.isSupporting).map {
       (agent: $0.key, stamp: $0.value.stamp)
     }
@@ -73,10 +111,14 @@ extension SpaceContents {
     }
     let stamps = standing.map(\.stamp).sorted()
     let formed = stamps.count >= SpaceContents.contributors ? stamps[2].time.milliseconds : nil
+    let copies = entry.restorations.filter { $0.restoration.agent == card.agent }
+      .sorted { $0.stamp < $1.stamp }.map(\.restoration.copy)
     return MemorySummary(
       card: card, stamp: stamp, replacement: entry.replacement?.memory,
       isForgotten: entry.forgetters.contains { $0 == card.agent || $0 == owner },
-      tally: entry.tally, supporters: standing.map(\.agent).sorted(), formedMilliseconds: formed)
+      tally: entry.tally, supporters: standing.map(\.agent).sorted(), formedMilliseconds: formed,
+      copies: copies,
+      textByteCount: Int((copies.last.flatMap { entries[$0]?.card?.card } ?? card).byteCount))
   }
 
   /// What a memory replaced, the newest first, as far back as is known.

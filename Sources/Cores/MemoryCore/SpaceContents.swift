@@ -13,6 +13,8 @@ package import Records
 /// - **C3** Uses and observations add up; of those with one request that with the smallest stamp
 ///   counts.
 /// - **C4** Of what one agent says of one link, or of one insight, the latest counts.
+/// - **C5** The text of a memory is that of the latest copy that its author has restored, if there
+///   is one. A copy is replaced and forgotten with its memory.
 package struct SpaceContents: Sendable {
   /// The space.
   package let space: SpaceID
@@ -24,6 +26,7 @@ package struct SpaceContents: Sendable {
   var uses: [CountKey: (stamp: OperationStamp, use: MemoryUse)] = [:]
   var observations: [CountKey: (stamp: OperationStamp, observation: MemoryObservation)] = [:]
   var effects: [MemoryPair: Effect] = [:]
+  private var hasCopies = false
 
   /// Begins without memories.
   package init(space: SpaceID, owner: AgentID?) {
@@ -33,6 +36,14 @@ package struct SpaceContents: Sendable {
 
   /// Takes an operation and gives the memories about which something else is so now.
   package mutating func take(
+    _ operation: MemoryOperation, at stamp: OperationStamp
+  ) -> [MemoryID] {
+    let changed = apply(operation, at: stamp)
+    guard hasCopies else { return changed }
+    return changed + changed.flatMap { (entries[$0]?.restorations ?? []).map(\.restoration.copy) }
+  }
+
+  private mutating func apply(
     _ operation: MemoryOperation, at stamp: OperationStamp
   ) -> [MemoryID] {
     switch operation {
@@ -52,6 +63,12 @@ package struct SpaceContents: Sendable {
       }
       entries[support.memory] = entry
       return [support.memory]
+    case .restore(let restoration):
+      hasCopies = true
+      entries[restoration.memory, default: MemoryEntry()].restorations.append((stamp, restoration))
+      let known = entries[restoration.copy]?.original ?? restoration.memory
+      entries[restoration.copy, default: MemoryEntry()].original = min(known, restoration.memory)
+      return [restoration.memory]
     case .describe, .admit, .label, .erase: return []
     }
   }
@@ -127,6 +144,10 @@ struct MemoryEntry {
   var links: [(stamp: OperationStamp, link: MemoryLink)] = []
   /// Memories from which links lead here, each as often as there are some.
   var sources: [MemoryID] = []
+  /// Restorations of its text, by whichever agent.
+  var restorations: [(stamp: OperationStamp, restoration: MemoryRestoration)] = []
+  /// The memory that a restoration calls this card a copy of.
+  var original: MemoryID?
 }
 
 /// A request to count something about a memory.

@@ -65,7 +65,7 @@ package struct SpaceDirectory: Sendable {
     case .label(let labels):
       if let known = labelsOfLanes[stamp.lane], stamp < known.stamp { return }
       labelsOfLanes[stamp.lane] = (stamp, labels.list)
-    case .remember, .use, .link, .observe, .support: break
+    case .remember, .use, .link, .observe, .support, .restore: break
     }
   }
 

@@ -16,7 +16,7 @@ extension LiveTables {
     of: MemoryFactRow.self, number: 14, name: "memory_fact", keyColumnCount: 5,
     indexes: [["memory"]])
 
-  /// The tables that no start reads.
+  /// The tables of operations about memories.
   package static let memoryTables = [spaceFactSchema.number, memoryFactSchema.number]
 
   /// Keeps an operation. Lanes bring each once, and so it has one row.

@@ -60,9 +60,9 @@ extension LiveTables {
   private static let agreedRows: [any LiveRow.Type] = [
     AgentRow.self, QuestionRow.self, AnswerRow.self, ResolutionRow.self, ScoreRow.self,
     MemberRow.self, CollectionRow.self, RecordRow.self, WriteRow.self, ElementRow.self,
-    RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, TermsRow.self, TopicRecordRow.self,
-    ChoiceListRow.self, ChoiceTableRow.self,
-    DebateRow.self, SessionsEndRow.self,
+    RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
+    TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
+    SessionsEndRow.self,
   ]
   private static let ownRows: [any LiveRow.Type] = [
     MarkRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,

@@ -124,7 +124,7 @@ extension LiveTables {
     try source.forEachRow(of: LiveTables.markSchema) { row in try restore(row) }
     let knowsSums = restoredMark != nil
     if knowsSums, let known = LatticeHash(rowSet) { self.rowSet = known }
-    let leftInStorage = LiveTables.restingTables + LiveTables.memoryTables
+    let leftInStorage = LiveTables.restingTables + LiveTables.diskOnlyTables
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.markSchema.number {
       if knowsSums && leftInStorage.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }

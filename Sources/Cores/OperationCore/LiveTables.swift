@@ -267,6 +267,7 @@ package struct LiveTables: Sendable {
     case .change(let change): self.change(change, stamp, compact, into: &rows)
     case .endSessions(let end): self.end(end, stamp, into: &rows)
     case .memory(let operation): note(operation, stamp, into: &rows)
+    case .request(let record): note(record, stamp, into: &rows)
     }
   }
 

@@ -85,6 +85,8 @@ extension SwarmOperation {
   package var writer: AgentID? {
     switch self {
     case .register, .open, .announce: nil
+    // A record counts only where it is all that its request writes.
+    case .request(let record): record.operationCount == 0 ? author : nil
     case .ask, .answer, .seal, .speak, .resolve, .define, .change, .endSessions, .memory: author
     }
   }

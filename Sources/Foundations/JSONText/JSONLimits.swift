@@ -1,7 +1,11 @@
 /// What a JSON text may cost its reader; a text beyond any limit is refused with `JSONError`.
 package struct JSONLimits: Equatable, Sendable {
-  /// Containers that may be open at once; 0 admits scalars only.
-  package var depth = 32
+  /// How deep a JSON value that a client stores may be nested.
+  package static let valueDepth = 32
+
+  /// Containers that may be open at once; 0 admits scalars only. The default leaves room for the
+  /// deepest message around a stored value.
+  package var depth = valueDepth + 8
   /// Bytes of the whole text.
   package var bytesMax = 1 << 20
   /// Array elements and object members, summed over the whole text.

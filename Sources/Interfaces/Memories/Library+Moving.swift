@@ -72,7 +72,9 @@ extension Library {
           try contents(of: forgetting.space).memory(memory)?.isForgotten ?? false
         else { continue }
         gone.append(memory)
-      case .describe?, .admit?, .use?, .link?, .observe?, .label?, .erase?, .support?, nil: break
+      case .describe?, .admit?, .use?, .link?, .observe?, .label?, .erase?, .support?, .restore?,
+        nil:
+        break
       }
     }
     try store.drop(gone)

@@ -230,7 +230,7 @@ package final class Library {
 
   /// Whether nobody is to have the text of a memory any more.
   func isGone(_ memory: MemorySummary) -> Bool {
-    memory.isForgotten
+    memory.isForgotten || memory.isRestored
       || memory.isOver(at: max(now, Library.endedMilliseconds) - Library.endedMilliseconds)
   }
 

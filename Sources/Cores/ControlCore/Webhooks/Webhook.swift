@@ -39,7 +39,7 @@ package struct WebhookTerms: Hashable, Sendable {
   }
 
   /// Whether both ask for the same, each with a secret of its own.
-  func isSame(as other: WebhookTerms) -> Bool {
+  package func isSame(as other: WebhookTerms) -> Bool {
     owner == other.owner && url == other.url && rooms == other.rooms && types == other.types
   }
 }

@@ -91,6 +91,10 @@ package struct OperationFault: Error, Hashable, Sendable {
     case uplift
     /// What came of something that was observed.
     case outcome
+    /// How many operations a request wrote.
+    case operations
+    /// The recorded result of a request.
+    case result
   }
 
   /// What is wrong with a field.

@@ -93,6 +93,10 @@ package enum OperationLimits {
   package static let relation = 1...32
   /// The most milliseconds or tokens that a use of a memory takes: 2^40.
   package static let countedMax: ClosedRange<UInt64> = 0...(1 << 40)
+  /// How many operations a recorded request writes: with the record they fit one bundle.
+  package static let requestOperations: ClosedRange<UInt64> = 0...1_023
+  /// The bytes of the recorded result of a request: enough for one id for each operation.
+  package static let requestResultBytes = 0...40_000
   /// The bytes of the longest operation that can be written.
   ///
   /// A question with all its choices is the longest: 4 bytes for each of 2,000 + 64 · 200 scalars,

@@ -29,6 +29,8 @@ package enum SwarmOperation: Hashable, Sendable {
   case endSessions(SessionsEnd)
   /// Something is said of memories.
   case memory(MemoryOperation)
+  /// A request with an idempotency key is recorded.
+  case request(RequestRecord)
 
   /// The agent whose operation it is; `nil` for a node's own.
   package var author: AgentID? {
@@ -45,6 +47,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .change(let change): change.agent
     case .endSessions(let end): end.agent
     case .memory(let operation): operation.author
+    case .request(let record): record.agent
     }
   }
 
@@ -56,7 +59,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .open(let answer): answer.posting.said.utf8.count
     case .speak(let word): word.said.said.utf8.count
     case .resolve(let resolution): resolution.value.utf8.count
-    case .register, .seal, .announce, .define, .change, .endSessions, .memory: 0
+    case .register, .seal, .announce, .define, .change, .endSessions, .memory, .request: 0
     }
   }
 
@@ -101,6 +104,9 @@ package enum SwarmOperation: Hashable, Sendable {
     case .memory(var operation):
       try operation.visit(&visitor)
       self = .memory(operation)
+    case .request(var record):
+      try record.visit(&visitor)
+      self = .request(record)
     }
   }
 }
@@ -142,6 +148,8 @@ extension SwarmOperation {
     case revise = 30
     case vote = 31
     case endSessions = 48
+    case request = 49
+    case restore = 50
 
     /// The rules that brought it.
     var rules: UInt16 {
@@ -152,6 +160,8 @@ extension SwarmOperation {
       case .askInForm, .answerInForm, .resolveInForm, .seal, .open, .criticize, .revise, .vote:
         AnswerForm.rules
       case .endSessions: SessionsEnd.rules
+      case .request: RequestRecord.rules
+      case .restore: MemoryRestoration.rules
       case .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase,
         .support:
         MemoryOperation.rules
@@ -183,6 +193,8 @@ extension SwarmOperation {
       case .revise: .speak(DebateWord(.revision))
       case .vote: .speak(DebateWord(.vote))
       case .endSessions: .endSessions(SessionsEnd())
+      case .request: .request(RequestRecord())
+      case .restore: .memory(.restore(MemoryRestoration()))
       case .describeSpace: .memory(.describe(SpaceDescription()))
       case .admit: .memory(.admit(SpaceAdmission()))
       case .remember: .memory(.remember(MemoryCard()))
@@ -222,6 +234,7 @@ extension SwarmOperation {
       case .remove: .remove
       }
     case .endSessions: .endSessions
+    case .request: .request
     case .memory(let operation):
       switch operation {
       case .describe: .describeSpace
@@ -234,6 +247,7 @@ extension SwarmOperation {
       case .label: .label
       case .erase: .erase
       case .support: .support
+      case .restore: .restore
       }
     }
   }
@@ -298,7 +312,7 @@ extension SwarmOperation {
       QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount))
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      nil:
+      .request, .restore, nil:
       nil
     }
   }
@@ -326,7 +340,7 @@ extension SwarmOperation {
     case .resolve, .resolveInForm: deed = .resolve
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      nil:
+      .request, .restore, nil:
       return nil
     }
     return question(in: bytes).map { (deed, $0) }

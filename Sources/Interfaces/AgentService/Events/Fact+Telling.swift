@@ -35,7 +35,7 @@ extension AgentService {
         DeclaredAnswer(
           resolution: resolution,
           value: question?.offered.shown(resolution.value.trimmed) ?? resolution.value.trimmed))
-    case .register, .announce, .define, .change, .endSessions, .memory: return nil
+    case .register, .announce, .define, .change, .endSessions, .memory, .request: return nil
     }
   }
 

@@ -117,7 +117,7 @@ struct AnswerRow {
     case .open(let answer):
       isHidden ? key == answer.sealed.key : text.isSame(as: AnswerText(answer.posting))
     case .register, .ask, .seal, .speak, .resolve, .announce, .define, .change, .endSessions,
-      .memory:
+      .memory, .request:
       false
     }
   }

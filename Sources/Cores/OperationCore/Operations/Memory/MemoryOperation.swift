@@ -25,6 +25,8 @@ package enum MemoryOperation: Hashable, Sendable {
   case erase(SpaceErasure)
   /// An agent stands by an insight, or no longer does.
   case support(InsightSupport)
+  /// The lost text of a memory is stored again.
+  case restore(MemoryRestoration)
 
   /// The first rules under which agents remember.
   package static let rules: UInt16 = 6
@@ -41,6 +43,7 @@ package enum MemoryOperation: Hashable, Sendable {
     case .forget(let forgetting): forgetting.agent
     case .label, .erase: nil
     case .support(let support): support.agent
+    case .restore(let restoration): restoration.agent
     }
   }
 
@@ -57,6 +60,7 @@ package enum MemoryOperation: Hashable, Sendable {
     case .label: nil
     case .erase(let erasure): erasure.space
     case .support(let support): support.space
+    case .restore(let restoration): restoration.space
     }
   }
 
@@ -70,6 +74,7 @@ package enum MemoryOperation: Hashable, Sendable {
     case .observe(let observation): observation.source
     case .forget(let forgetting): forgetting.memory
     case .support(let support): support.memory
+    case .restore(let restoration): restoration.memory
     }
   }
 
@@ -108,6 +113,9 @@ package enum MemoryOperation: Hashable, Sendable {
     case .support(var support):
       try support.visit(&visitor)
       self = .support(support)
+    case .restore(var restoration):
+      try restoration.visit(&visitor)
+      self = .restore(restoration)
     }
   }
 }
