@@ -21,16 +21,21 @@ let cSettings: [CSetting] = [
   .unsafeFlags(["-Wall", "-Wextra", "-Werror"])
 ]
 
+/// Compiles in a third of the time. For tests, whose subject is optimized in a release build, and
+/// for `waitingModules`.
+let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
+/// Modules that mostly wait for other processes, and of which no node or benchmark runs anything.
+let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode"]
+
 /// Declares one Swift module inside a rung folder.
 func module(_ name: String, in rung: String, _ dependencies: [Target.Dependency]) -> Target {
   let isSimulated = rung == "Foundations" || rung == "Cores"
+  let optimization = isSimulated ? optimized : waitingModules.contains(name) ? unoptimized : []
   return .target(
     name: name, dependencies: dependencies, path: "Sources/\(rung)/\(name)",
-    swiftSettings: isSimulated ? settings + optimized : settings)
+    swiftSettings: settings + optimization)
 }
-
-/// Optimizing tests takes as long as it saves: what they test is optimized in a release build.
-let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// Declares the tests of one module; those that compute much by themselves are optimized, too.
 func tests(
@@ -233,19 +238,24 @@ let programs: [Target] = [
       "SwarmOracleClient",
       "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "OperationCore", "StorageThreads",
       "ControlStorage", "SQLiteStorage", "AdminSocket", "Reactor", "HTTPClient", "Configuration",
-      "Simulator", "Assets",
     ]),
+  module(
+    "LoadKit", in: "Programs",
+    ["ProgramKit", "JSONText", "StorageThreads", "HTTPClient", "Configuration"]),
+  module(
+    "ScenarioKit", in: "Programs",
+    ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets"]),
   module(
     "Benchmarks", in: "Programs",
     [
       "ProgramKit", "Primitives", "Telemetry", "JSONText", "StorageThreads", "SQLiteStorage",
-      "Reactor", "HTTPClient", "Configuration", "NodeRuntime", "Simulator",
+      "Reactor", "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit",
     ]),
   module(
     "Drills", in: "Programs",
     [
-      "ProgramKit", "Benchmarks", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "StorageThreads", "SQLiteStorage", "Configuration", "Simulator", "Histories",
+      "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
+      "StorageThreads", "SQLiteStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
     ]),
   module(
     "Demo", in: "Programs",
@@ -263,7 +273,7 @@ let programs: [Target] = [
   module(
     "CommandLineTool", in: "Programs",
     [
-      "AgentAPI", "ClientCode", "AdminSocket", "Assets",
+      "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit",
       "ProgramKit", "Benchmarks", "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives",
       "Crypto", "Records", "Telemetry", "JSONText", "AnswerCore", "DecisionCore", "OperationCore",
       "ExecutionCore", "NodeCore", "ControlStorage", "SQLiteStorage", "FinalityStorage", "Reactor",
@@ -419,9 +429,18 @@ let testTargets: [Target] = [
     "ProgramKitTests",
     [
       "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry", "JSONText",
-      "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets",
+      "Configuration",
     ]),
-  tests("BenchmarksTests", ["Benchmarks", "ProgramKit", "Primitives", "JSONText", "Simulator"]),
+  tests("LoadKitTests", ["LoadKit"]),
+  tests(
+    "ScenarioKitTests",
+    [
+      "ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Configuration",
+      "Simulator", "NodeRuntime", "QUICTransport", "Assets",
+    ]),
+  tests(
+    "BenchmarksTests",
+    ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText", "Simulator"]),
   tests(
     "DrillsTests",
     ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),

@@ -1,5 +1,6 @@
 import Benchmarks
 import JSONText
+import LoadKit
 import Testing
 
 struct IngestBenchTests {

@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// Many agents that remember and recall in turn, a few at a time.

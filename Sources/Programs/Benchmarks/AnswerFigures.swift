@@ -1,3 +1,4 @@
+internal import LoadKit
 internal import ProgramKit
 
 /// What one measurement of answers came to.

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import LoadKit
 internal import ProgramKit
 
 /// The verb that measures how fast answers are taken.

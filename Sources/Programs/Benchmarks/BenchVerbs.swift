@@ -2,9 +2,10 @@ package import ProgramKit
 
 /// The verbs that measure.
 package enum BenchVerbs {
-  /// All of them.
-  package static func all(_ launcher: NodeLauncher) -> [Verb] {
-    [BenchVerb.ingest(launcher), FinalityBenchVerb.verb(launcher), BootstrapBench.verb]
+  /// All of them. `bootstrap` runs parts of a node in this process, so the caller brings it: this
+  /// module then builds without waiting for the runtime.
+  package static func all(_ launcher: NodeLauncher, bootstrap: Verb) -> [Verb] {
+    [BenchVerb.ingest(launcher), FinalityBenchVerb.verb(launcher), bootstrap]
       + ControlBenchVerbs.all(launcher)
       + [
         SocketBenchVerb.verb(launcher), GossipBenchVerb.verb(launcher),

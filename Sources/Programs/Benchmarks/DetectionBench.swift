@@ -1,8 +1,10 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// Measures how soon the death of a node is known, and whether loss makes the living look dead.

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import LoadKit
 internal import ProgramKit
 
 /// What `bench finality` is asked to measure.

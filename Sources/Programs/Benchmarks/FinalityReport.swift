@@ -1,4 +1,5 @@
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// What one measurement of `bench finality` came to.

@@ -1,5 +1,6 @@
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// What `bench gossip` measures.

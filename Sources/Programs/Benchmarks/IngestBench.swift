@@ -1,4 +1,5 @@
 internal import Glibc
+internal import LoadKit
 internal import ProgramKit
 internal import SQLiteStorage
 

@@ -17,7 +17,8 @@ extension Tool {
         + [DoctorVerb.verb, VerifyVerb.verb, VerifyProofVerb.verb, RecoverVerb.verb]
         + [SizeVerb.verb, CheckPerfVerb.verb]
         + LedgerVerbs.all
-        + BenchVerbs.all(.thisProgram()) + [DescribeVerb.verb, versionVerb])
+        + BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb)
+        + [DescribeVerb.verb, versionVerb])
   }
 
   private static let versionVerb = Verb(

@@ -2,6 +2,7 @@ internal import Configuration
 internal import Histories
 internal import JSONText
 internal import ProgramKit
+internal import ScenarioKit
 
 extension DrillVerbs {
   static func scenario(_ launcher: NodeLauncher) -> Verb {

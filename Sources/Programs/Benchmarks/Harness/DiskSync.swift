@@ -1,10 +1,10 @@
 internal import Configuration
 internal import Glibc
-internal import ProgramKit
+package import ProgramKit
 
 /// What a sync costs on the disk that a benchmark runs on: of a block that has its place already,
 /// as logs write them. Every durable write takes one at least.
-struct DiskSync: Sendable {
+package struct DiskSync: Sendable {
   private static let count = 200
   private static let blockBytes = 4_096
 
@@ -39,12 +39,12 @@ struct DiskSync: Sendable {
   }
 
   /// Measures the disk of `$TMPDIR`, where benchmarks have their nodes.
-  static func measure(_ console: Console) throws -> DiskSync {
+  package static func measure(_ console: Console) throws -> DiskSync {
     try TemporaryDirectory.with("swarmoracle-sync", console) { try DiskSync(in: $0) }
   }
 
   /// The figures as reports tell them.
-  static let figures: [Figure<DiskSync>] = [
+  package static let figures: [Figure<DiskSync>] = [
     Figure("syncMicroseconds", "a sync of this disk takes # µs") {
       .number($0.medianMicroseconds)
     },

@@ -1,4 +1,4 @@
-internal import JSONText
+package import JSONText
 internal import ProgramKit
 
 /// A number that several rounds measured: its median, and how far the rounds lie apart.
@@ -23,7 +23,7 @@ package struct Spread: Sendable {
   }
 
   /// For programs: the median is said elsewhere.
-  var json: JSONValue {
+  package var json: JSONValue {
     ["lowest": .number(Int(lowest.rounded())), "highest": .number(Int(highest.rounded()))]
   }
 }

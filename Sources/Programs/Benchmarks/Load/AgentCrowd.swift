@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// Many registered agents.

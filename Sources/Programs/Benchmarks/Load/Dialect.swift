@@ -1,3 +1,5 @@
+package import LoadKit
+
 /// How a connection of a load speaks with its server: what it sends, and how it tells that a
 /// request is answered.
 package protocol Dialect {

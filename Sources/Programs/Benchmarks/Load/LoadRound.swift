@@ -1,3 +1,4 @@
+internal import LoadKit
 internal import ProgramKit
 
 /// One measurement of servers under the load of some clients.

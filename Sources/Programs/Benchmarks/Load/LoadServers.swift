@@ -1,4 +1,5 @@
 internal import Glibc
+internal import LoadKit
 
 /// Servers and what is asked of them: a cluster of nodes, or that of a peer program.
 protocol LoadServers {

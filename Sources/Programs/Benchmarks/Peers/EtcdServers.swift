@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import HTTPClient
+package import LoadKit
 internal import ProgramKit
 
 /// A cluster of etcd as its package starts it: every write is in the logs of a majority, synced.

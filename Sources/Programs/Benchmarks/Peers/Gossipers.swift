@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// Members of a cluster that tell each other what one of them is told.

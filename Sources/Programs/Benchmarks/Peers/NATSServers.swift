@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+package import LoadKit
 internal import ProgramKit
 
 /// A cluster of NATS with a stream that has a replica at each server and keeps the latest value of

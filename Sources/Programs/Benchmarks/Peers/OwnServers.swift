@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+internal import LoadKit
 internal import ProgramKit
 
 /// This program's own cluster: every write is in the control logs of a majority, synced.

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+internal import LoadKit
 internal import ProgramKit
 
 /// A few words with a server, one after the other: what a comparison needs besides its load.

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+package import LoadKit
 internal import ProgramKit
 
 /// One Redis that takes writes and its replicas. Every write is synced there, and confirmed once

@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// The verbs that disturb the packets between nodes.

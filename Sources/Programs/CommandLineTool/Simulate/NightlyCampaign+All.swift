@@ -1,5 +1,6 @@
 internal import FinalitySimulator
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 internal import Synchronization
 

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// `simulate`: whole clusters in virtual time, from seeds.

@@ -1,4 +1,5 @@
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 internal import Synchronization
 

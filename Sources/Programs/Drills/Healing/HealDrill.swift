@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Histories
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// What a drill of healing does.

@@ -1,7 +1,7 @@
-internal import Benchmarks
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
 /// What a drill of joining does.

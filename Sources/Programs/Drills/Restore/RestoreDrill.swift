@@ -1,6 +1,6 @@
-internal import Benchmarks
 internal import Configuration
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 internal import StorageThreads
 

@@ -1,6 +1,6 @@
-internal import Benchmarks
 package import Histories
 internal import JSONText
+internal import LoadKit
 internal import Primitives
 internal import ProgramKit
 

@@ -1,9 +1,10 @@
-internal import Benchmarks
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import LoadKit
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// The processes of a drill and what is done to them.

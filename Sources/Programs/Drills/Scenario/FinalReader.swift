@@ -1,5 +1,5 @@
-internal import Benchmarks
 internal import Histories
+internal import LoadKit
 internal import Primitives
 internal import ProgramKit
 

@@ -1,7 +1,7 @@
-internal import Benchmarks
 internal import Crypto
 internal import Histories
 internal import JSONText
+internal import LoadKit
 internal import Primitives
 internal import ProgramKit
 

@@ -1,5 +1,5 @@
-internal import Benchmarks
 internal import Glibc
+internal import LoadKit
 internal import ProgramKit
 
 /// A blocking connection to one node that says for certain whether a request can have had an

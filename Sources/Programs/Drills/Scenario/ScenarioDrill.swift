@@ -1,6 +1,7 @@
 internal import Histories
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 internal import StorageThreads
 

@@ -17,6 +17,9 @@ package struct ResponseReader {
   package struct Malformed: Error, CustomStringConvertible {
     /// What is wrong.
     package let description: String
+
+    /// Says what is wrong.
+    package init(description: String) { self.description = description }
   }
 
   /// The most bytes of an answer's head.

@@ -3,6 +3,7 @@ import Configuration
 import Foundation
 import ProgramKit
 import ProgramTestKit
+import ScenarioKit
 import Simulator
 import Testing
 

@@ -2,43 +2,54 @@ internal import HTTPClient
 internal import ProgramKit
 
 /// What one client counted in one measurement.
-struct IngestCount: Sendable {
+package struct IngestCount: Sendable {
   /// Answers that were acknowledged at their level.
-  var operations = 0
+  package var operations = 0
   /// How long each request took whose answers were acknowledged, in microseconds.
-  var latencies: [UInt32] = []
+  package var latencies: [UInt32] = []
   /// Requests that were turned away because too much was under way (503).
-  var overloaded = 0
+  package var overloaded = 0
   /// Requests whose level was not reached in time (504).
-  var undecided = 0
+  package var undecided = 0
   /// What else went wrong first, if anything did.
-  var fault: String?
+  package var fault: String?
   /// When the last request ended, in nanoseconds of the monotonic clock.
   var endNanoseconds: UInt64 = 0
 }
 
 /// One of the two ways in which answers are sent.
-enum IngestPhase: String, Sendable, CaseIterable {
+package enum IngestPhase: String, Sendable, CaseIterable {
   /// An answer per request.
   case single
   /// Many answers per request.
   case batch
 
   /// The name in reports.
-  var name: String { rawValue }
+  package var name: String { rawValue }
 }
 
 /// How answers are sent.
-struct AnswerPattern: Sendable {
+package struct AnswerPattern: Sendable {
   /// One or many in a request.
-  var phase: IngestPhase
+  package var phase: IngestPhase
   /// Answers in a request with many.
-  var batchCount = 100
+  package var batchCount: Int
   /// The level that is waited for.
-  var level = "quorum"
+  package var level: String
   /// When each client sends its requests: one each so many nanoseconds; `nil` for each as soon as
   /// the one before is answered.
-  var paceNanoseconds: UInt64?
+  package var paceNanoseconds: UInt64?
+
+  /// Describes a pattern.
+  package init(
+    phase: IngestPhase, batchCount: Int = 100, level: String = "quorum",
+    paceNanoseconds: UInt64? = nil
+  ) {
+    self.phase = phase
+    self.batchCount = batchCount
+    self.level = level
+    self.paceNanoseconds = paceNanoseconds
+  }
 }
 
 /// One connection's worth of load: an agent that answers one question after the other.

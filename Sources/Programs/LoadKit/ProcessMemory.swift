@@ -1,11 +1,11 @@
 internal import Configuration
-internal import Glibc
+package import Glibc
 
 /// Memory of processes.
-enum ProcessMemory {
+package enum ProcessMemory {
   /// Bytes that some processes have in memory together. A page that several share, such as those of
   /// their program, counts once in all: `Pss` of proc(5).
-  static func residentBytes(of processes: [pid_t]) throws -> Int {
+  package static func residentBytes(of processes: [pid_t]) throws -> Int {
     try processes.reduce(0) { sum, process in
       let path = "/proc/\(process)/smaps_rollup"
       let lines = String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n")

@@ -4,6 +4,7 @@ import Primitives
 import ProgramKit
 import QUICTransport
 import Records
+import ScenarioKit
 import Simulator
 import Testing
 

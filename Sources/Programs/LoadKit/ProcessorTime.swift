@@ -1,10 +1,10 @@
 internal import Configuration
-internal import Glibc
+package import Glibc
 
 /// Time that processors spent, by process.
 package enum ProcessorTime {
   /// Seconds that this process has used, in the kernel and outside.
-  static var ownSeconds: Double {
+  package static var ownSeconds: Double {
     var usage = rusage()
     getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
     let user = Double(usage.ru_utime.tv_sec) + Double(usage.ru_utime.tv_usec) / 1_000_000
@@ -12,7 +12,7 @@ package enum ProcessorTime {
   }
 
   /// Seconds that some processes have used, in the kernel and outside, in steps of a clock tick.
-  static func seconds(of processes: [pid_t]) throws -> Double {
+  package static func seconds(of processes: [pid_t]) throws -> Double {
     try processes.reduce(0) { sum, process in
       let path = "/proc/\(process)/stat"
       let text = String(decoding: try Files.read(path), as: UTF8.self)
@@ -24,7 +24,7 @@ package enum ProcessorTime {
   }
 
   /// Nanoseconds that all threads of a process have run, those that have ended left out.
-  static func nanoseconds(of process: pid_t) throws -> UInt64 {
+  package static func nanoseconds(of process: pid_t) throws -> UInt64 {
     let folder = "/proc/\(process)/task"
     guard let stream = opendir(folder) else {
       throw FileError(operation: "open", path: folder, code: errno)

@@ -9,17 +9,17 @@ internal import StorageThreads
 /// processors with the nodes, so their own processor time is reported apart.
 package struct AnswerLoad {
   /// What one measurement came to.
-  struct Outcome {
+  package struct Outcome {
     /// What each client counted.
-    var counts: [IngestCount]
+    package var counts: [IngestCount]
     /// From the first request to the last answer.
-    var seconds: Double
+    package var seconds: Double
     /// Processor seconds of the nodes; `nil` when their processes are not known.
-    var nodeSeconds: Double?
+    package var nodeSeconds: Double?
     /// Processor seconds of this process.
-    var clientSeconds: Double
+    package var clientSeconds: Double
     /// Memory of the nodes at the end, in bytes; `nil` when their processes are not known.
-    var residentBytes: Int?
+    package var residentBytes: Int?
   }
 
   private let processes: [pid_t]
@@ -88,7 +88,7 @@ package struct AnswerLoad {
   }
 
   /// Has the first `count` clients, or all, answer for some seconds.
-  mutating func run(
+  package mutating func run(
     _ pattern: AnswerPattern, seconds: Int, clients count: Int? = nil
   ) throws -> Outcome {
     let count = min(count ?? clients.count, clients.count)

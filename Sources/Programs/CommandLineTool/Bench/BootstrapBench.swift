@@ -1,3 +1,4 @@
+internal import Benchmarks
 internal import JSONText
 internal import NodeRuntime
 internal import ProgramKit
@@ -39,8 +40,8 @@ enum BootstrapBench {
     // The round in the middle stands for all: its times belong together.
     let result = results.sorted { $0.snapshotNanoseconds < $1.snapshotNanoseconds }[rounds / 2]
     let members = (replayed(operations) + fetched + times + outcome).members(of: result)
-    let snapshots = Spread(results.map { Double($0.snapshotNanoseconds) / 1_000_000 })
-    let replays = Spread(results.map { Double($0.replayNanoseconds) / 1_000_000 })
+    let snapshots = Benchmarks.Spread(results.map { Double($0.snapshotNanoseconds) / 1_000_000 })
+    let replays = Benchmarks.Spread(results.map { Double($0.replayNanoseconds) / 1_000_000 })
     let more: JSONValue = [
       "rounds": .number(rounds), "snapshotMillisecondsSpread": snapshots.json,
       "replayMillisecondsSpread": replays.json,

@@ -1,5 +1,6 @@
 internal import Assets
 internal import Configuration
+internal import ProgramKit
 package import Simulator
 
 /// A scenario, and what a command line calls it.

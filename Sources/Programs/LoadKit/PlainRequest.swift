@@ -50,15 +50,15 @@ package struct PlainAddress: Hashable, Sendable {
 /// A request of HTTP/1.1.
 package struct PlainRequest: Sendable {
   /// The method.
-  var method: String
+  package var method: String
   /// The path with its query.
-  var target: String
+  package var target: String
   /// The bearer token, if one is sent.
-  var token: String?
+  package var token: String?
   /// The idempotency key, if one is sent.
-  var key: String?
+  package var key: String?
   /// The body; a request without one sends no content type.
-  var body: [UInt8]
+  package var body: [UInt8]
 
   /// Describes a request.
   package init(

@@ -1,4 +1,4 @@
-import Benchmarks
+import LoadKit
 import Testing
 
 @Suite struct `Answers of a node` {

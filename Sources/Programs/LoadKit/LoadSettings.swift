@@ -1,29 +1,29 @@
-internal import ProgramKit
+package import ProgramKit
 
 /// How answers are measured.
-struct LoadSettings: Sendable {
+package struct LoadSettings: Sendable {
   /// Connections that are used at the same time.
-  let clientCount: Int
+  package let clientCount: Int
   /// Seconds of one measurement.
-  let seconds: Int
+  package let seconds: Int
   /// Answers in one request of a batch.
-  let batchCount: Int
+  package let batchCount: Int
   /// Bytes of text in an answer: content and reasoning.
-  let bytes: Int
+  package let bytes: Int
   /// How often each load is measured.
-  let repeats: Int
+  package let repeats: Int
 
   /// How long each load runs before it counts.
-  static let warmUpSeconds = 1
+  package static let warmUpSeconds = 1
   /// Questions that are asked first; an agent that has answered them all gives way to a new one.
-  static let questionCount = 2_000
+  package static let questionCount = 2_000
   /// The reasoning of every answer.
   static let reasoning = "Measured by bench ingest."
   /// What an answer's text may have, so that its content keeps the limits of the API.
-  static let bytesRange = reasoning.utf8.count + 10...reasoning.utf8.count + 1_000
+  package static let bytesRange = reasoning.utf8.count + 10...reasoning.utf8.count + 1_000
 
   /// Reads what the command line says.
-  init(_ arguments: ArgumentList) throws {
+  package init(_ arguments: ArgumentList) throws {
     clientCount = try arguments.integer("clients", in: 1...1_024, default: 64)
     seconds = try arguments.integer("seconds", in: 1...3_600, default: 10)
     batchCount = try arguments.integer("batch", in: 1...1_000, default: 100)
@@ -32,7 +32,7 @@ struct LoadSettings: Sendable {
   }
 
   /// The settings as a report tells them.
-  static let figures: [Figure<LoadSettings>] = [
+  package static let figures: [Figure<LoadSettings>] = [
     Figure("clients", "# clients, ") { .number($0.clientCount) },
     Figure("seconds", "# s, ") { .number($0.seconds) },
     Figure("bytes", "# bytes per answer, ") { .number($0.bytes) },
