@@ -115,7 +115,9 @@ let cores: [Target] = [
   module("MembershipCore", in: "Cores", ["Primitives", "Wire", "Records", "CoreKit"]),
   module("CoordinatorCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module("FeedCore", in: "Cores", ["Primitives", "Records"]),
-  module("MemoryCore", in: "Cores", ["Primitives", "Crypto", "Records", "OperationCore"]),
+  module(
+    "MemoryCore", in: "Cores",
+    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore"]),
   module(
     "NodeCore", in: "Cores",
     [
@@ -175,8 +177,8 @@ let interfaces: [Target] = [
   module(
     "Memories", in: "Interfaces",
     [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "OperationCore",
-      "MemoryCore", "MemoryStorage", "TextSearch",
+      "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit",
+      "OperationCore", "MemoryCore", "MemoryStorage", "TextSearch",
     ]),
   module(
     "AgentService", in: "Interfaces",
@@ -339,7 +341,9 @@ let testTargets: [Target] = [
     "CoordinatorCoreTests",
     ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "CoordinatorCore"]),
   tests("FeedCoreTests", ["Primitives", "Records", "FeedCore"]),
-  tests("MemoryCoreTests", ["Primitives", "Records", "OperationCore", "MemoryCore"]),
+  tests(
+    "MemoryCoreTests",
+    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore", "MemoryCore"]),
   tests(
     "ControlStorageTests",
     ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "StorageThreads", "ControlStorage"]),
@@ -374,6 +378,7 @@ let testTargets: [Target] = [
       "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "HTTPServer", "OperationCore",
       "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire", "CSQLite",
       "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
+      "MemoryCore",
       "AllocationCounter",
     ], exclude: ["Golden"]),
   tests(
@@ -387,7 +392,7 @@ let testTargets: [Target] = [
     "MemoriesTests",
     [
       "Primitives", "Wire", "Crypto", "Records", "OperationCore", "MemoryCore", "SQLiteStorage",
-      "MemoryStorage", "Memories",
+      "MemoryStorage", "Memories", "CoreKit",
     ]),
   tests(
     "ArchivesTests",

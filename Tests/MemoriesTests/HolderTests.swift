@@ -11,37 +11,6 @@ import Testing
 struct HolderTests {
   private static let agents = (1...12).map { AgentID(high: 2, low: $0) }
 
-  /// Has every node do its duties until none has any.
-  private func settle(_ shelves: [Shelf], isUp: (Shelf) -> Bool = { _ in true }) throws {
-    let present = shelves.filter(isUp)
-    var isBusy = true
-    var rounds = 0
-    while isBusy, rounds < 100 {
-      isBusy = false
-      rounds += 1
-      for shelf in present {
-        while try shelf.library.lookThrough() {}
-        let wants = try shelf.library.wants(after: nil)
-        for other in present where !wants.isEmpty && other.node != shelf.node {
-          let parcel = try other.library.parcel(for: wants, from: shelf.node)
-          if !parcel.isEmpty { isBusy = true }
-          try shelf.library.take(parcel)
-        }
-        if let surplus = try shelf.library.surplus() {
-          isBusy = true
-          let holders = present.filter { surplus.holders.contains($0.node) }
-          for holder in holders { try holder.library.take(surplus.parcel) }
-          if holders.count == surplus.holders.count {
-            try shelf.library.letGo(surplus.parcel, of: surplus.space)
-          } else {
-            isBusy = false
-          }
-        }
-      }
-    }
-    #expect(rounds < 100)
-  }
-
   private func write(_ scribe: inout Scribe, _ shelves: [Shelf]) throws {
     for (place, agent) in Self.agents.enumerated() {
       let shelf = shelves[place % shelves.count]
@@ -77,7 +46,7 @@ struct HolderTests {
     let shelves = try (1...5).map { try Shelf($0, of: 5) }
     var scribe = Scribe()
     try write(&scribe, shelves)
-    try settle(shelves)
+    try Shelf.settle(shelves)
     for (place, agent) in Self.agents.enumerated() {
       let holders = shelves[0].library.holders(of: .own(of: agent))
       #expect(holders.count == 3)
@@ -95,7 +64,7 @@ struct HolderTests {
     let shelves = try (1...5).map { try Shelf($0, of: 5) }
     var scribe = Scribe()
     try write(&scribe, shelves)
-    try settle(shelves)
+    try Shelf.settle(shelves)
     // The one takes every key and text that the five have.
     try one.apply(scribe.facts)
     for shelf in shelves {
@@ -107,7 +76,7 @@ struct HolderTests {
         }
         try shelf.library.store.forEachText(of: space) { parcel.texts.append($0) }
       }
-      try one.library.take(parcel)
+      try one.take(parcel)
     }
     let expected = try answers("apples", [one])
     for lost in shelves.indices {
@@ -116,11 +85,8 @@ struct HolderTests {
     }
     // Once the lost one is no member any more, three others hold what it held.
     let rest = Array(shelves.dropFirst())
-    for shelf in rest {
-      let nodes = (2...5).map { (Shelf.node($0), [Shelf.lane($0)]) }
-      try shelf.library.follow(Holders(own: shelf.node, nodes: nodes))
-    }
-    try settle(rest)
+    for shelf in rest { shelf.view.members.removeFirst() }
+    try Shelf.settle(rest)
     for agent in Self.agents {
       let holding = try rest.count {
         try $0.library.store.secrets(of: .own(of: agent)).isEmpty == false
@@ -139,7 +105,7 @@ struct HolderTests {
     let holder = try #require(shelves.first { holders.contains($0.node) })
     try scribe.remember(["the first word"], at: holder)
     for shelf in shelves where shelf.node != holder.node { try shelf.apply(scribe.facts) }
-    try settle(shelves)
+    try Shelf.settle(shelves)
     let before = scribe.facts.count
     let kept = try scribe.remember(["a word from afar"], at: stranger, from: 2)
     #expect(kept.operations.count == 1 && kept.parcel.keys.isEmpty)
@@ -147,7 +113,7 @@ struct HolderTests {
     for shelf in shelves where shelf.node != stranger.node {
       try shelf.apply(Array(scribe.facts[before...]))
     }
-    try settle(shelves)
+    try Shelf.settle(shelves)
     #expect(try holder.library.recall("afar", in: space).first == MemoryID(high: 5, low: 2))
     #expect(try stranger.library.store.text(of: MemoryID(high: 5, low: 2)) == nil)
   }
@@ -158,16 +124,17 @@ struct HolderTests {
     let space = SpaceID.own(of: Scribe.ann)
     try scribe.remember(["the first word"], at: shelves[0])
     for shelf in shelves.dropFirst() { try shelf.apply(scribe.facts) }
-    try settle(shelves)
+    try Shelf.settle(shelves)
     var description = try #require(shelves[0].library.directory.space(space)).description
     description.holders = 5
     let written = scribe.write([.describe(description)])
     for shelf in shelves { try shelf.apply(written.map { (operation: $0.0, stamp: $0.1) }) }
-    try settle(shelves)
+    try Shelf.settle(shelves)
     for shelf in shelves { #expect(try shelf.library.recall("word", in: space).count == 1) }
   }
 
-  @Test func `a node that is no holder says nothing of a space, whatever it has of it`() throws {
+  @Test func `a node that is no holder searches nothing, and shows only texts that it has`() throws
+  {
     let shelves = try (1...5).map { try Shelf($0, of: 5) }
     let space = SpaceID.own(of: Scribe.ann)
     let holders = shelves[0].library.holders(of: space)
@@ -177,15 +144,17 @@ struct HolderTests {
     let kept = try scribe.remember(["the first word"], at: stranger)
     let question = SpaceQuestion(
       space, .texts([MemoryID(high: 5, low: 1)]), atMilliseconds: 2_000)
-    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.answer(question) }
+    #expect(try stranger.library.answer(question).findings.count == 1)
+    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("word", in: space) }
     // Its key goes to the holders with the text, and does not stay.
     for shelf in shelves where shelf.node != stranger.node { try shelf.apply(scribe.facts) }
-    try settle(shelves)
+    try Shelf.settle(shelves)
     #expect(try stranger.library.store.secrets(of: space).isEmpty)
+    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.answer(question) }
     // What only passed through is gone from the files, too, once the space is erased.
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
     try stranger.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
-    _ = try stranger.library.eraseForgotten(sayingIn: nil)
+    try Shelf.settle([stranger])
     #expect(try stranger.hasInFiles(Array(kept.parcel.texts[0].bytes.suffix(24))) == false)
   }
 
@@ -203,12 +172,11 @@ struct HolderTests {
     forged.texts = [
       SealedText(memory: MemoryID(high: 5, low: 1), space: .own(of: Scribe.ann), bytes: bytes)
     ]
-    for place in [other, shelf] { try place.library.take(forged) }
+    for place in [other, shelf] { try place.take(forged) }
     #expect(try other.library.store.text(of: MemoryID(high: 5, low: 1)) == nil)
     #expect(try shelf.library.store.text(of: MemoryID(high: 5, low: 1)) == kept.parcel.texts[0])
     // What was taken before is taken again without a change.
-    #expect(try other.library.take(kept.parcel))
-    #expect(try other.library.take(kept.parcel) == false)
+    for _ in 0..<2 { try other.take(kept.parcel) }
     #expect(try other.library.recall("true", in: .own(of: Scribe.ann)).count == 1)
   }
 
@@ -218,36 +186,46 @@ struct HolderTests {
     try scribe.remember(["the first one never arrives"], at: home)
     let second = try scribe.remember(["green tea"], at: home, from: 2)
     try holder.apply(scribe.facts)
-    try holder.library.take(second.parcel)
+    try holder.take(second.parcel)
     #expect(
       try holder.library.recall("tea", in: .own(of: Scribe.ann)) == [MemoryID(high: 5, low: 2)])
   }
 
-  @Test func `of a parcel with many spaces each holder gets its own`() throws {
-    let library = try Shelf(1, of: 7).library
-    let spaces = (1...20).map { SpaceID(high: 3, low: $0) }
-    var parcel = Parcel()
-    parcel.keys = spaces.map { Parcel.Key(space: $0, seed: .zero) }
-    parcel.texts = spaces.map {
-      SealedText(memory: MemoryID(high: 0, low: 1), space: $0, bytes: [])
-    }
-    let shares = library.shares(of: parcel)
-    #expect(shares[Shelf.node(1)] == nil)
-    for node in (2...7).map(Shelf.node) {
-      let held = spaces.filter { library.holders(of: $0).contains(node) }
-      #expect(held.count < spaces.count)
-      #expect(shares[node]?.keys.map(\.space) ?? [] == held)
-      #expect(shares[node]?.texts.map(\.space) ?? [] == held)
-    }
+  @Test(arguments: [SpaceID.own(of: Scribe.ann), .common])
+  func `a space that was restored without its key is searched and written again`(space: SpaceID)
+    throws
+  {
+    var scribe = Scribe()
+    try scribe.remember(["green tea"], in: space, at: try Shelf())
+    let restored = try Shelf()
+    try restored.apply(scribe.facts)
+    // What earlier programs acknowledged in this state: a text for a key that nobody has.
+    let unreadable = try scribe.remember(["black tea"], in: space, at: restored, from: 2)
+    #expect(unreadable.parcel.needsConfirmation(isQuorum: false))
+    #expect(throws: LibraryFault.notHeld(space)) { try restored.library.recall("tea", in: space) }
+    try Shelf.settle([restored])
+    #expect(try restored.library.recall("tea", in: space).isEmpty)
+    let agent = space == .common ? Scribe.ben : Scribe.ann
+    try scribe.remember(["white tea"], by: agent, in: space, at: restored, from: 3)
+    #expect(try restored.library.recall("tea", in: space) == [MemoryID(high: 5, low: 3)])
+    let loss = try restored.library.answer(
+      SpaceQuestion(space, .lost(among: []), atMilliseconds: 0))
+    #expect(loss.missing == 2 && loss.findings.map(\.memory.low) == [1, 2])
   }
 
-  @Test func `nobody gives keys to a node that does not hold the space`() throws {
-    let shelf = try Shelf()
+  @Test func `a second attempt with an additional key encrypts the text again`() throws {
     var scribe = Scribe()
-    let kept = try scribe.remember(["a secret"], at: shelf)
-    var wants = Wants()
-    wants.keys = [.own(of: Scribe.ann)]
-    wants.texts = kept.parcel.texts.map(\.memory)
-    #expect(try shelf.library.parcel(for: wants, from: Shelf.node(7)).isEmpty)
+    let space = SpaceID.own(of: Scribe.ann)
+    try scribe.remember(["green tea"], at: try Shelf())
+    let restored = try Shelf()
+    try restored.apply(scribe.facts)
+    let new = NewMemory(
+      memory: MemoryID(high: 5, low: 2), form: .fact, text: Array(#"{"text":"white tea"}"#.utf8),
+      expiresMilliseconds: nil, replaced: [])
+    let first = try restored.library.keep([new], in: space, by: Scribe.ann, atMilliseconds: 1)
+    #expect(first.parcel.keys.isEmpty)
+    let second = try scribe.remember(["white tea"], at: restored, from: 2, renewingKey: true)
+    #expect(second.parcel.keys.count == 1 && second.operations.count == 2)
+    #expect(try restored.library.recall("tea", in: space) == [new.memory])
   }
 }

@@ -47,11 +47,11 @@ struct LibraryTests {
     parcel.texts.reverse()
     var early = parcel
     early.texts.removeLast(20)
-    try second.library.take(early)
+    try second.take(early)
     try second.apply(scribe.facts.reversed())
     let space = SpaceID.own(of: Scribe.ann)
     #expect(try second.library.recall("tea", in: space).isEmpty == false)
-    try second.library.take(parcel)
+    try second.take(parcel)
     for question in ["tea", "port 7", "who moved", "release 3", "nothing of this"] {
       let questions = SpaceQuestion(space, .recall(question, vector: []), atMilliseconds: 2_000)
       #expect(try first.library.answer(questions) == second.library.answer(questions))
@@ -95,7 +95,7 @@ struct LibraryTests {
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory(9))
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     #expect(try shelf.library.recall("port", in: space).contains(memory(9)) == false)
-    while try shelf.library.lookThrough() {}
+    try Shelf.settle([shelf])
     #expect(try shelf.library.store.text(of: memory(9)) == nil)
   }
 
@@ -110,12 +110,12 @@ struct LibraryTests {
     var parcel = kept.parcel
     let keys = parcel.keys
     parcel.keys = []
-    try other.library.take(parcel)
+    try other.take(parcel)
     try other.apply(scribe.facts)
     let space = SpaceID.own(of: Scribe.ann)
     #expect(throws: LibraryFault.notHeld(space)) { try other.library.recall("tea", in: space) }
     parcel.keys = keys
-    try other.library.take(parcel)
+    try other.take(parcel)
     #expect(try other.library.recall("tea", in: space).first == memory(1))
   }
 
@@ -128,18 +128,18 @@ struct LibraryTests {
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     #expect(throws: LibraryFault.unknownSpace(space)) { try shelf.library.recall("tea", in: space) }
-    #expect(try shelf.library.eraseForgotten(sayingIn: Shelf.lane(1)) == [space])
+    #expect(try Shelf.settle([shelf]) == [.erase(SpaceErasure(space: space))])
     try shelf.library.close()
     for text in kept.parcel.texts {
       #expect(try shelf.hasInFiles(Array(text.bytes.suffix(24))) == false)
     }
     // A copy of the texts that comes back finds no key.
-    try shelf.library.take(kept.parcel)
+    try shelf.take(kept.parcel)
     #expect(try shelf.library.store.secrets(of: space).isEmpty)
     #expect(try shelf.library.store.text(of: memory(1)) == nil)
     let said = (operation: MemoryOperation.erase(SpaceErasure(space: space)), stamp: scribe.stamp())
     try shelf.apply([said])
-    #expect(try shelf.library.eraseForgotten(sayingIn: Shelf.lane(1)) == [])
+    #expect(try Shelf.settle([shelf]) + Shelf.settle([shelf]) == [])
     // The agent goes on with another space.
     try scribe.remember(["a new beginning"], at: shelf, from: 50)
     let next = shelf.library.directory.ownSpace(of: Scribe.ann)
@@ -157,9 +157,8 @@ struct LibraryTests {
       let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory)
       try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     }
-    while try shelf.library.lookThrough() {}
-    #expect(try shelf.library.wants(after: nil).isEmpty)
-    #expect(try shelf.library.eraseForgotten(sayingIn: Shelf.lane(1)) == [space])
+    #expect(try Shelf.settle([shelf]) == [.erase(SpaceErasure(space: space))])
+    #expect(shelf.library.replication.status.isReady)
   }
 
   @Test func `what has ended is not shown, and its text is gone a day later`() throws {
@@ -167,19 +166,19 @@ struct LibraryTests {
     var scribe = Scribe()
     let end: UInt64 = 5_000
     try scribe.remember(["a parcel comes today"], at: shelf, until: end)
-    while try shelf.library.lookThrough() {}
+    try Shelf.settle([shelf])
     #expect(try shelf.library.memory(memory(1), for: Scribe.ann).card.expiresMilliseconds == end)
     shelf.library.now = end
     #expect(throws: LibraryFault.unknownMemory(memory(1))) {
       try shelf.library.memory(memory(1), for: Scribe.ann)
     }
-    #expect(try shelf.library.dropEnded() == false)
+    try Shelf.settle([shelf])
     #expect(try shelf.library.store.text(of: memory(1)) != nil)
     shelf.library.now = end + 86_400_001
-    _ = try shelf.library.dropEnded()
+    try Shelf.settle([shelf])
     #expect(try shelf.library.store.text(of: memory(1)) == nil)
-    while try shelf.library.lookThrough() {}
-    #expect(try shelf.library.wants(after: nil).isEmpty)
+    try Shelf.settle([shelf])
+    #expect(try shelf.library.store.missingCount() == 0)
   }
 
   @Test func `a key that no lane names seals nothing`() throws {
@@ -191,7 +190,7 @@ struct LibraryTests {
     try lost.remember(["one"], at: second)
     try first.apply(lost.facts)
     let kept = try lost.remember(["two"], at: first, from: 2)
-    try second.library.take(kept.parcel)
+    try second.take(kept.parcel)
     try second.apply(Array(lost.facts.suffix(1)))
     #expect(try second.library.recall("two", in: .own(of: Scribe.ann)).first == memory(2))
   }

@@ -1,5 +1,5 @@
 import Memories
-import MemoryStorage
+import MemoryCore
 import OperationCore
 import Primitives
 import Records
@@ -22,6 +22,7 @@ struct MessageTests {
     return [
       filtered, SpaceQuestion(space, .latest(before: 9, memory, count: 20), atMilliseconds: 1),
       SpaceQuestion(space, .texts([memory, memory]), atMilliseconds: 1),
+      SpaceQuestion(space, .lost(among: [memory]), atMilliseconds: 0),
     ]
   }
 
@@ -59,14 +60,8 @@ struct MessageTests {
         memory: MemoryID(high: 0, low: $0), space: Self.space,
         bytes: [UInt8](repeating: 1, count: 90_000))
     }
-    var parts: [Parcel] = []
-    var rest = parcel
-    while !rest.isEmpty {
-      let (first, others) = rest.split
-      #expect(first.encoded.count < 1 << 20)
-      parts.append(first)
-      rest = others
-    }
+    let parts = parcel.parts
+    #expect(parts.allSatisfy { $0.encoded.count < 1 << 20 })
     #expect(parts.flatMap(\.texts) == parcel.texts && parts.flatMap(\.keys) == parcel.keys)
   }
 

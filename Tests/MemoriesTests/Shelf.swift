@@ -1,3 +1,4 @@
+import CoreKit
 import Crypto
 import Foundation
 import Memories
@@ -7,6 +8,7 @@ import OperationCore
 import Primitives
 import Records
 import SQLiteStorage
+import Wire
 
 /// A library over tables in memory and texts in a directory of its own: a node without a network.
 final class Shelf {
@@ -15,6 +17,9 @@ final class Shelf {
   private let rows: SQLiteConnection
   private var tables = LiveTables()
   private(set) var library: Library
+  /// The cluster as this node sees it.
+  var view: ReplicaView
+  private var now = Instant.origin
 
   init(_ number: UInt64 = 1, of count: UInt64 = 1) throws {
     node = Shelf.node(number)
@@ -27,7 +32,10 @@ final class Shelf {
       let names = schema.columns.map(\.name).joined(separator: ", ")
       try rows.execute("CREATE TABLE \(schema.name) (\(names))")
     }
-    library = try Shelf.open(rows, directory, node, Shelf.holders(count, own: node))
+    view = ReplicaView(
+      members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
+      ownLane: Shelf.lane(number), rules: ProtocolRules.known, isCaughtUp: true)
+    library = try Shelf.open(rows, directory, node, view)
   }
 
   deinit {
@@ -43,12 +51,8 @@ final class Shelf {
     LaneID(digest: Digest(words: number, 1, 0, 0))
   }
 
-  static func holders(_ count: UInt64, own: NodeID) -> Holders {
-    Holders(own: own, nodes: (1...count).map { (node($0), [lane($0)]) })
-  }
-
   private static func open(
-    _ rows: SQLiteConnection, _ directory: String, _ node: NodeID, _ holders: Holders
+    _ rows: SQLiteConnection, _ directory: String, _ node: NodeID, _ view: ReplicaView
   ) throws -> Library {
     try Library(
       reading: { sql, values, limit in
@@ -59,14 +63,13 @@ final class Shelf {
           return found
         }
       }, texts: MemoryStore(directory: directory, secret: node.key, reserve: nil),
-      holders: holders)
+      node: node, view: view)
   }
 
   /// Opens the library anew, as after a restart.
   func reopen() throws {
-    let holders = library.holders
     try library.close()
-    library = try Shelf.open(rows, directory, node, holders)
+    library = try Shelf.open(rows, directory, node, view)
   }
 
   /// Brings operations to the tables, as lanes do.
@@ -83,6 +86,41 @@ final class Shelf {
       }
     }
     try library.follow()
+  }
+
+  private func handle(_ event: ReplicationEvent) throws -> ReplicationEffects {
+    var effects = ReplicationEffects()
+    let moment = Moment(instant: now, wallMilliseconds: library.now)
+    try library.handle(event, at: moment, into: &effects)
+    return effects
+  }
+
+  /// Receives a parcel from another node.
+  func take(_ parcel: Parcel) throws {
+    _ = try handle(.request(0, ReplicaRequest(.keep, body: parcel.encoded), from: node))
+  }
+
+  /// Runs the replication of some nodes for three seconds; returns what they want in their lanes.
+  @discardableResult
+  static func settle(_ shelves: [Shelf]) throws -> [MemoryOperation] {
+    var operations: [MemoryOperation] = []
+    for shelf in (0..<30).flatMap({ _ in shelves }) {
+      shelf.now = shelf.now + .milliseconds(100)
+      var pending = [(shelf, try shelf.handle(.cluster(shelf.view)))]
+      while let (sender, effects) = pending.popLast() {
+        operations += effects.operations
+        for (id, member, request) in effects.requests {
+          var response: [UInt8]?
+          if let receiver = shelves.first(where: { $0.node == member }) {
+            let served = try receiver.handle(.request(0, request, from: sender.node))
+            response = served.responses.first?.body
+            pending.append((receiver, served))
+          }
+          pending.append((sender, try sender.handle(.response(id, response))))
+        }
+      }
+    }
+    return operations
   }
 
   /// Whether some bytes stand in a file of the library.
@@ -120,7 +158,8 @@ struct Scribe {
   @discardableResult
   mutating func remember(
     _ texts: [String], by agent: AgentID = ann, in space: SpaceID? = nil, at shelf: Shelf,
-    from first: UInt64 = 1, replacing replaced: [MemoryID] = [], until end: UInt64? = nil
+    from first: UInt64 = 1, replacing replaced: [MemoryID] = [], until end: UInt64? = nil,
+    renewingKey: Bool = false
   ) throws -> KeptMemories {
     let space = space ?? shelf.library.directory.ownSpace(of: agent)
     let kept = try shelf.library.keep(
@@ -128,7 +167,7 @@ struct Scribe {
         NewMemory(
           memory: MemoryID(high: 5, low: first + UInt64(place)), form: .fact,
           text: Array(#"{"text":"\#(text)"}"#.utf8), expiresMilliseconds: end, replaced: replaced)
-      }, in: space, by: agent, atMilliseconds: time)
+      }, in: space, by: agent, atMilliseconds: time, renewingKey: renewingKey)
     try shelf.apply(write(kept.operations).map { (operation: $0.0, stamp: $0.1) })
     return kept
   }

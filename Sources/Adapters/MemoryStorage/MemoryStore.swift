@@ -4,26 +4,6 @@ package import Records
 package import SQLiteStorage
 package import StorageThreads
 
-/// A memory's text as holders keep it: sealed.
-package struct SealedText: Hashable, Sendable {
-  /// The memory.
-  package let memory: MemoryID
-  /// Its space.
-  package let space: SpaceID
-  /// The text, sealed by a key of the space.
-  package let bytes: [UInt8]
-
-  /// Describes a sealed text.
-  package init(memory: MemoryID, space: SpaceID, bytes: [UInt8]) {
-    self.memory = memory
-    self.space = space
-    self.bytes = bytes
-  }
-
-  /// What its card names it by.
-  package var digest: Digest { Blake2b.hash(bytes, .memoryBody) }
-}
-
 /// The texts of memories and the keys that open them, on disk: two databases, so that destroying a
 /// key touches no text, and a copy of the texts holds no key.
 ///

@@ -46,6 +46,9 @@ extension Gossip {
     }
   }
 
+  /// The connected peers that have reported how far they hold the lanes.
+  package var greetedPeers: [NodeID] { peers.filter(\.isGreeted).map(\.node) }
+
   /// Makes a peer pull-only because its push channel is full, or eager again.
   package mutating func setEager(_ isEager: Bool, _ peer: PeerIndex) {
     guard Int(peer.value) < peers.count else { return }

@@ -37,6 +37,16 @@ package struct MemorySummary: Sendable {
     !isForgotten && replacement == nil && !isOver(at: milliseconds)
   }
 
+  /// How long the text of an expired memory is kept, so that two nodes can still be compared by
+  /// what they recall at a past time.
+  package static let retentionMilliseconds: UInt64 = 86_400_000
+
+  /// Whether no node is to store its text any more at a time.
+  package func isGone(at milliseconds: UInt64) -> Bool {
+    let retention = MemorySummary.retentionMilliseconds
+    return isForgotten || isRestored || isOver(at: max(milliseconds, retention) - retention)
+  }
+
   /// Whether it had ended at a time.
   package func isOver(at milliseconds: UInt64) -> Bool {
     card.expiresMilliseconds != 0 && card.expiresMilliseconds <= milliseconds

@@ -69,7 +69,7 @@ package struct SpaceContents: Sendable {
       let known = entries[restoration.copy]?.original ?? restoration.memory
       entries[restoration.copy, default: MemoryEntry()].original = min(known, restoration.memory)
       return [restoration.memory]
-    case .describe, .admit, .label, .erase: return []
+    case .describe, .admit, .label, .erase, .addKey: return []
     }
   }
 

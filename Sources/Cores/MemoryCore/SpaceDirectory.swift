@@ -10,8 +10,8 @@ package import Records
 /// Invariants, whatever the order:
 /// - **D1** A space belongs to who described it first. What its owner said last counts; what others
 ///   say about it changes nothing.
-/// - **D2** Every key that was ever named for a space stays one of its keys: two nodes that were
-/// cut   off from one another may each have made the space of an agent.
+/// - **D2** Every key that was ever named for a space stays one of its keys: two partitioned nodes
+///   may each have created it, and a writer adds a key when it finds none.
 /// - **D3** A space that its owner has forgotten stays forgotten.
 /// - **D4** The common space has no owner, everybody may read and write it, and nobody forgets it.
 package struct SpaceDirectory: Sendable {
@@ -31,6 +31,15 @@ package struct SpaceDirectory: Sendable {
     var forgetters: [AgentID] = []
     /// Lanes of nodes that have nothing left of it.
     var erasures: [LaneID] = []
+
+    mutating func add(_ key: Digest, at stamp: OperationStamp) {
+      if let place = knownKeys.firstIndex(where: { $0.key == key }) {
+        knownKeys[place].stamp = min(knownKeys[place].stamp, stamp)
+      } else {
+        knownKeys.append((stamp, key))
+      }
+      knownKeys.sort { $0.stamp < $1.stamp }
+    }
 
     func owner(of space: SpaceID) -> AgentID? {
       if space == .common { return nil }
@@ -56,6 +65,7 @@ package struct SpaceDirectory: Sendable {
     switch operation {
     case .describe(let description): take(description, stamp)
     case .admit(let admission): take(admission, stamp)
+    case .addKey(let key): entries[key.space, default: Entry()].add(key.key, at: stamp)
     case .forget(let forgetting):
       guard forgetting.memory == nil else { return }
       entries[forgetting.space, default: Entry()].forgetters.append(forgetting.agent)
@@ -83,12 +93,7 @@ package struct SpaceDirectory: Sendable {
     } else {
       entry.voices[description.agent] = Voice(first: stamp, last: stamp, description: description)
     }
-    if let place = entry.knownKeys.firstIndex(where: { $0.key == description.key }) {
-      entry.knownKeys[place].stamp = min(entry.knownKeys[place].stamp, stamp)
-    } else {
-      entry.knownKeys.append((stamp, description.key))
-    }
-    entry.knownKeys.sort { $0.stamp < $1.stamp }
+    entry.add(description.key, at: stamp)
     entries[space] = entry
   }
 

@@ -33,6 +33,23 @@ struct FactReader {
     try read(LiveTables.memoryFactSchema, "memory = ?", [.bytes(memory.bytes)], limit: limit)
   }
 
+  /// What is said of a memory, without its uses, links, observations and supporters (operations 15
+  /// to 17 and 23), of which there can be any number.
+  func lifecycle(of memory: MemoryID) throws -> [Found] {
+    try read(
+      LiveTables.memoryFactSchema,
+      "memory = ? AND substr(operation, 1, 1) NOT IN (x'0f', x'10', x'11', x'17')",
+      [.bytes(memory.bytes)], limit: .max)
+  }
+
+  /// Every memory of a space of which something is said.
+  func memories(in space: SpaceID) throws -> [MemoryID] {
+    let sql = "SELECT DISTINCT +memory FROM \(LiveTables.memoryFactSchema.name) WHERE space = ?"
+    return try rows(sql, [.bytes(space.bytes)], .max).compactMap { row in
+      if case .bytes(let name) = row[0] { MemoryID(name) } else { nil }
+    }
+  }
+
   /// The last row of a table; 0 when it is empty.
   func lastRow(of table: TableSchema) throws -> Int64 {
     let found = try rows("SELECT max(rowid) FROM \(table.name)", [], 1)

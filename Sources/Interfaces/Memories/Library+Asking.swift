@@ -44,12 +44,16 @@ extension Library {
   package func answer(_ question: SpaceQuestion) throws -> SpaceAnswer {
     var answer = SpaceAnswer()
     let space = question.space
-    // What is still here on its way to the holders is not all that they have.
-    guard holds(space) else { throw LibraryFault.notHeld(space) }
+    let isReplica = replication.isReplica(of: space)
     if case .texts(let memories) = question.matter {
       answer.findings = try texts(of: memories, in: space)
+      // A writer can read its own texts before it has handed them over.
+      guard isReplica || !answer.findings.isEmpty else { throw LibraryFault.notHeld(space) }
       return answer
     }
+    // Surplus is not all that the replicas have.
+    guard isReplica else { throw LibraryFault.notHeld(space) }
+    if case .lost(let among) = question.matter { return try loss(in: space, among: Set(among)) }
     try withTexts(of: space) { texts in
       answer.searched = UInt32(texts.count)
       answer.missing = UInt32(texts.missing.count)
@@ -60,9 +64,18 @@ extension Library {
       case .latest(let time, let memory, let count):
         answer.findings = texts.latest(
           before: time, memory, count: Int(count), question.filter, at: question.atMilliseconds)
-      case .texts: break
+      case .texts, .lost: break
       }
     }
+    return answer
+  }
+
+  private func loss(in space: SpaceID, among: Set<MemoryID>) throws -> SpaceAnswer {
+    guard let lost = replication.lost(in: space) else { throw LibraryFault.notHeld(space) }
+    var answer = SpaceAnswer()
+    answer.missing = UInt32(clamping: lost.count)
+    answer.findings = lost.filter { among.isEmpty || among.contains($0) }
+      .prefix(SpaceAnswer.findingsMax).map { SpaceFinding(memory: $0, milliseconds: 0) }
     return answer
   }
 

@@ -1,6 +1,6 @@
 internal import Crypto
 internal import JSONText
-internal import MemoryCore
+package import MemoryCore
 internal import MemoryStorage
 package import OperationCore
 package import Primitives
@@ -65,6 +65,8 @@ package struct KeptMemories: Sendable {
   package var operations: [MemoryOperation] = []
   /// What other holders are to have.
   package var parcel = Parcel()
+  /// Memories that were written before and whose texts are not on this node.
+  package var elsewhere: [MemorySummary] = []
   /// For each memory others that say nearly the same, the nearest first.
   package var similar: [[(memory: MemoryID, cosine: Int32)]] = []
 }
@@ -74,45 +76,35 @@ extension Library {
   /// How long events last that do not say it: 30 days.
   private static let eventMilliseconds: UInt64 = 30 * 86_400_000
 
-  /// Keeps texts for an agent. What they need of a new space is made with them.
+  /// Stores texts for an agent, and creates what a new space needs. With `renewingKey` they are
+  /// encrypted with a key that this node has, an additional one if need be.
   package func keep(
-    _ list: [NewMemory], in space: SpaceID, by agent: AgentID, atMilliseconds now: UInt64
+    _ list: [NewMemory], in space: SpaceID, by agent: AgentID, atMilliseconds now: UInt64,
+    renewingKey: Bool = false
   ) throws -> KeptMemories {
     try require(.write, of: agent, in: space)
     try requireRoom(for: list.count, in: space)
     let contents = try contents(of: space)
     var kept = KeptMemories()
     let known = directory.space(space)
-    let secrets = try store.secrets(of: space)
-    // One that the space does not name was made for a description that nobody got.
-    var secret =
-      if let known {
-        known.keys.lazy.compactMap { key in secrets.first { $0.publicKey == key } }.first
-      } else { secrets.first }
-    if known == nil {
-      let made = try secret ?? makeSecret(of: space)
-      secret = made
-      kept.operations = [
-        .describe(
-          SpaceDescription(
-            agent: agent, space: space, name: space == .common ? "common" : "own",
-            readers: space == .common ? .swarm : .owner, key: made.publicKey))
-      ]
-    }
-    // Each time: nobody may have waited for the key, and a holder's word for a text covers it.
-    if let secret { kept.parcel.keys = [Parcel.Key(space: space, seed: secret.seed)] }
+    let key = try sealingKey(of: space, renewing: renewingKey)
+    kept.operations = replication.announcement(of: key, in: space, by: agent).map { [$0] } ?? []
+    var texts: [SealedText] = []
     for new in list {
-      // The request is repeated, and the text is still on its way here.
-      if contents.memory(new.memory) != nil, try store.text(of: new.memory) == nil { continue }
+      let (summary, earlier) = (contents.memory(new.memory), try earlier(new, in: space))
+      if let summary, earlier == nil {
+        if !summary.isForgotten, !summary.isOver(at: now) { kept.elsewhere.append(summary) }
+        continue
+      }
+      // The card of an earlier attempt may be on its way, so its text is used again if possible.
+      let reused = summary != nil || earlier?.isSealed(to: key.publicKey) == true ? earlier : nil
       let context = Library.context(space, new.memory, new.form)
       let sealed =
-        try earlier(new, in: space, secrets) ?? secret?.seal(new.whole, context: context)
-        ?? known?.keys.lazy.compactMap {
-          SpaceSecret.seal(new.whole, context: context, to: $0)
-        }.first
+        reused?.bytes ?? key.secret?.seal(new.whole, context: context)
+        ?? SpaceSecret.seal(new.whole, context: context, to: key.publicKey)
       guard let sealed else { throw LibraryFault.notHeld(space) }
       let text = SealedText(memory: new.memory, space: space, bytes: sealed)
-      kept.parcel.texts.append(text)
+      texts.append(text)
       kept.operations.append(
         .remember(
           MemoryCard(
@@ -121,27 +113,41 @@ extension Library {
               ?? expiry(of: new.form, known?.description.lifetimeSeconds ?? 0, now),
             replaced: new.replaced, digest: text.digest, byteCount: UInt32(sealed.count))))
     }
-    kept.similar = try similar(to: list, in: space, isHeld: secret != nil && holds(space))
-    try store.keep(kept.parcel.texts)
-    chores.unchecked.insert(space)
+    let isHeld = key.secret != nil && replication.isReplica(of: space)
+    kept.similar = try similar(to: list, in: space, isHeld: isHeld)
+    kept.parcel = try stage(texts, in: space)
     return kept
   }
 
-  /// The text as it is kept already, because the request is repeated. It must stay as it is: its
-  /// card may be on its way.
-  private func earlier(
-    _ new: NewMemory, in space: SpaceID, _ secrets: [SpaceSecret]
-  ) throws -> [UInt8]? {
-    guard let known = try store.text(of: new.memory) else { return nil }
+  /// The text that an earlier attempt of the request has stored. Only a node with the key can check
+  /// that it is the same.
+  private func earlier(_ new: NewMemory, in space: SpaceID) throws -> SealedText? {
+    guard let known = try store.text(of: new.memory), known.space == space else { return nil }
     let context = Library.context(space, new.memory, new.form)
-    // Who holds no key cannot compare them.
-    let mark = SpaceSecret.mark(of: known.bytes)
-    if let secret = secrets.first(where: { $0.publicKey.words.0 == mark }) {
+    if let secret = try store.secrets(of: space).first(where: { known.isSealed(to: $0.publicKey) })
+    {
       guard let kept = secret.open(known.bytes, context: context), new.isKept(as: kept) else {
         throw LibraryFault.nameTaken(new.memory)
       }
     }
-    return known.bytes
+    return known
+  }
+
+  private func sealingKey(of space: SpaceID, renewing: Bool) throws -> SealingKey {
+    var effects = ReplicationEffects()
+    return try withCore(&effects) { core, store, effects in
+      let count = try store.secrets(of: space).count
+      let key = try core.sealingKey(of: space, renewing: renewing, store: &store) {
+        Entropy.digest()
+      }
+      if try store.secrets(of: space).count > count { effects.changedKeys.append(space) }
+      return key
+    }
+  }
+
+  private func stage(_ texts: [SealedText], in space: SpaceID) throws -> Parcel {
+    var effects = ReplicationEffects()
+    return try withCore(&effects) { try $0.stage(texts, in: space, store: &$1, into: &$2) }
   }
 
   /// Makes the keys of a space, for its description by an agent.
@@ -152,19 +158,7 @@ extension Library {
       let own = directory.spaces(of: agent).count { directory.space($0)?.owner == agent }
       guard own < Library.spacesMax else { throw LibraryFault.tooManySpaces(agent) }
     }
-    let keys = directory.space(space)?.keys ?? []
-    let secrets = try store.secrets(of: space)
-    let secret =
-      try secrets.first { keys.contains($0.publicKey) } ?? secrets.first ?? makeSecret(of: space)
-    var parcel = Parcel()
-    parcel.keys = [Parcel.Key(space: space, seed: secret.seed)]
-    return (secret.publicKey, parcel)
-  }
-
-  private func makeSecret(of space: SpaceID) throws -> SpaceSecret {
-    let secret = SpaceSecret(seed: Entropy.digest())
-    try store.keep(secret, of: space)
-    return secret
+    return (try sealingKey(of: space, renewing: true).publicKey, try stage([], in: space))
   }
 
   private func expiry(of form: MemoryForm, _ lifetimeSeconds: UInt64, _ now: UInt64) -> UInt64 {

@@ -23,25 +23,6 @@ package enum LibraryFault: Error, Hashable, Sendable {
   case nameTaken(MemoryID)
 }
 
-/// The members that can hold texts, as this node sees them.
-package struct Holders: Equatable, Sendable {
-  /// This node.
-  package var own: NodeID
-  /// All of them, each with its lanes.
-  package var nodes: [(node: NodeID, lanes: [LaneID])]
-
-  /// Describes the members.
-  package init(own: NodeID, nodes: [(node: NodeID, lanes: [LaneID])]) {
-    self.own = own
-    self.nodes = nodes
-  }
-
-  package static func == (left: Holders, right: Holders) -> Bool {
-    left.own == right.own
-      && left.nodes.elementsEqual(right.nodes) { $0.node == $1.node && $0.lanes == $1.lanes }
-  }
-}
-
 /// What a node knows of memories: the facts in its live tables, and the texts of the spaces that it
 /// holds.
 ///
@@ -73,28 +54,21 @@ package final class Library {
   private static let openMax = 4_096
   /// How long a full space is taken for full, in milliseconds.
   private static let countPause: UInt64 = 10_000
-  /// How long the text of a memory that has ended is kept: so long two nodes can be compared by
-  /// what they say of a time that is over.
-  static let endedMilliseconds: UInt64 = 86_400_000
 
   let facts: FactReader
   /// Texts and keys.
   package let store: MemoryStore
-  /// All spaces.
-  package internal(set) var directory = SpaceDirectory()
-  /// Who can hold texts.
-  package internal(set) var holders: Holders
+  /// The replication protocol, which also knows all spaces.
+  package internal(set) var replication: MemoryReplication
   /// The last rows that were taken.
   private var spaceRow: Int64 = 0
-  private var memoryRow: Int64
+  private(set) var memoryRow: Int64
   private var followedChanges: UInt64?
   // For lookup alone.
   private var spaces: [SpaceID: OpenSpace] = [:]
   /// What they take in memory, as of the last use of each.
   private var openBytes = 0
   private var useCount: UInt64 = 0
-  /// What is to be seen to, so that each duty costs what has changed, and not what there is.
-  var chores = Chores()
   /// The time in milliseconds since 1970, as whoever asks has it.
   package var now: UInt64 = 0
 
@@ -103,16 +77,15 @@ package final class Library {
 
   /// Begins with what is stored.
   package init(
-    reading rows: @escaping RowReading, texts store: MemoryStore, holders: Holders,
-    model: String? = nil
+    reading rows: @escaping RowReading, texts store: MemoryStore, node: NodeID,
+    view: ReplicaView, model: String? = nil
   ) throws {
     self.model = model
     facts = FactReader(rows: rows)
     self.store = store
-    self.holders = holders
+    replication = MemoryReplication(node: node, view: view)
     memoryRow = try facts.lastRow(of: LiveTables.memoryFactSchema)
     try follow()
-    chores.unchecked = Set(directory.spaces)
   }
 
   /// Whether everything that was written is on the disk.
@@ -136,6 +109,8 @@ package final class Library {
 
   /// Takes what has come to the disk since the last time.
   package func follow() throws {
+    // Read first, so that no card is taken without the description that precedes it.
+    let lastRow = try facts.lastRow(of: LiveTables.memoryFactSchema)
     while true {
       let found = try facts.facts(
         in: LiveTables.spaceFactSchema, after: spaceRow, limit: Library.factsAtOnce)
@@ -145,10 +120,10 @@ package final class Library {
       }
       if found.count < Library.factsAtOnce { break }
     }
-    while true {
+    while memoryRow < lastRow {
       let found = try facts.facts(
         in: LiveTables.memoryFactSchema, after: memoryRow, limit: Library.factsAtOnce)
-      for (row, fact) in found {
+      for (row, fact) in found where row <= lastRow {
         memoryRow = row
         // What is not open is read from the disk when it is.
         guard spaces[fact.space] != nil, let operation = fact.content else { continue }
@@ -160,27 +135,10 @@ package final class Library {
   }
 
   private func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
-    let before = operation.space.flatMap { directory.space($0)?.description }
-    directory.take(operation, at: stamp)
-    guard let space = operation.space else {
-      // Spaces with a label may have come to other holders.
-      let labelled = directory.spaces.filter { directory.space($0)?.description.label != "" }
-      chores.unchecked.formUnion(labelled)
-      chores.uncounted.formUnion(labelled)
-      return
-    }
-    if directory.isForgotten(space) {
-      close(space)
-      chores.forgotten.insert(space)
-      return
-    }
-    let after = directory.space(space)
-    spaces[space]?.contents.owner = after?.owner
-    guard case .describe = operation else { return }
-    chores.unchecked.insert(space)
-    if before?.label != after?.description.label || before?.holders != after?.description.holders {
-      chores.uncounted.insert(space)
-    }
+    replication.apply(operation, at: stamp)
+    guard let space = operation.space else { return }
+    if directory.isForgotten(space) { return close(space) }
+    spaces[space]?.contents.owner = directory.space(space)?.owner
   }
 
   // MARK: Spaces in memory
@@ -229,10 +187,7 @@ package final class Library {
   }
 
   /// Whether nobody is to have the text of a memory any more.
-  func isGone(_ memory: MemorySummary) -> Bool {
-    memory.isForgotten || memory.isRestored
-      || memory.isOver(at: max(now, Library.endedMilliseconds) - Library.endedMilliseconds)
-  }
+  func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now) }
 
   /// The memories of a space without their texts.
   package func contents(of space: SpaceID) throws -> SpaceContents {
@@ -271,9 +226,11 @@ package final class Library {
 
   private func makeIndex(of space: SpaceID) throws {
     let secrets = try store.secrets(of: space)
-    guard let contents = spaces[space]?.contents, !secrets.isEmpty || contents.count == 0 else {
-      throw LibraryFault.notHeld(space)
-    }
+    // Without a key another replica is asked, unless it is known that none has one either.
+    let areKeysLost = directory.space(space)?.keys.allSatisfy { replication.isLost($0, of: space) }
+    guard let contents = spaces[space]?.contents,
+      !secrets.isEmpty || contents.count == 0 || areKeysLost == true
+    else { throw LibraryFault.notHeld(space) }
     spaces[space]?.secrets = secrets
     var texts = IndexedTexts()
     for memory in contents.memories {
@@ -316,6 +273,13 @@ package final class Library {
       return
     }
     entry.texts?.insert(summary, MemoryOutline(words, model: model))
+  }
+
+  /// Discards the index and the cached secrets of a space, whose keys have changed.
+  func dropIndex(of space: SpaceID) {
+    spaces[space]?.texts = nil
+    spaces[space]?.secrets = []
+    openBytes += spaces[space]?.measure() ?? 0
   }
 
   /// Forgets what is in memory of a space, so that it is read anew.

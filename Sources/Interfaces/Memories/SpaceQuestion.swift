@@ -34,6 +34,8 @@ package struct SpaceQuestion: Hashable, Sendable {
     case latest(before: UInt64, MemoryID, count: UInt16)
     /// The texts of some, as many as fit `Parcel.textBytesMax`.
     case texts([MemoryID])
+    /// Those whose text or key no member has, among some or among all; from protocol version 7.
+    case lost(among: [MemoryID])
   }
 
   /// The space.
@@ -79,7 +81,7 @@ package struct SpaceAnswer: Hashable, Sendable {
   package var findings: [SpaceFinding] = []
   /// How many memories were searched.
   package var searched: UInt32 = 0
-  /// How many there are whose texts are not here yet.
+  /// How many there are whose texts are not here; for `lost`, how many of the space are lost.
   package var missing: UInt32 = 0
   /// How many were left out because a better one says nearly the same.
   package var omitted: UInt32 = 0
@@ -89,10 +91,10 @@ package struct SpaceAnswer: Hashable, Sendable {
 
   /// How much of what there is to say another holder may know.
   package func lacking(of question: SpaceQuestion) -> Int {
-    if case .texts(let memories) = question.matter {
-      max(0, memories.count - findings.count)
-    } else {
-      Int(missing)
+    switch question.matter {
+    case .texts(let memories): max(0, memories.count - findings.count)
+    case .recall, .latest: Int(missing)
+    case .lost: 0
     }
   }
 }
@@ -117,8 +119,8 @@ extension SpaceQuestion: WireCodable {
       writer.write(time)
       writer.write(memory)
       writer.write(count)
-    case .texts(let memories):
-      writer.write(UInt8(3))
+    case .texts(let memories), .lost(let memories):
+      writer.write(UInt8(matter == .texts(memories) ? 3 : 4))
       writer.writeVariable(UInt64(memories.count))
       for memory in memories { writer.write(memory) }
     }
@@ -140,11 +142,11 @@ extension SpaceQuestion: WireCodable {
       let memory: MemoryID = try cursor.readIdentifier(span)
       let count = min(try cursor.readUInt16(span), UInt16(SpaceAnswer.findingsMax))
       matter = .latest(before: time, memory, count: count)
-    case 3:
+    case let tag where tag == 3 || tag == 4:
       let count = try cursor.readCount(span, limit: 1_000, bytesEach: 16)
       var memories: [MemoryID] = []
       for _ in 0..<count { memories.append(try cursor.readIdentifier(span)) }
-      matter = .texts(memories)
+      matter = tag == 3 ? .texts(memories) : .lost(among: memories)
     case let tag: throw .unknownTag(tag)
     }
     filter = try MemoryFilter(from: span, at: &cursor)
@@ -188,7 +190,7 @@ extension MemoryFilter {
 
 extension SpaceAnswer: WireCodable {
   /// Findings of one answer at most.
-  fileprivate static var findingsMax: Int { 1_000 }
+  static var findingsMax: Int { 1_000 }
   /// A time that no clock reaches, in milliseconds since 1970.
   private static var timeMax: UInt64 { 1 << 48 }
 

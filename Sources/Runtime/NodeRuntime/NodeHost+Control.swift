@@ -99,6 +99,8 @@ extension NodeHost {
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):
       main.feedWatch?.membersChanged(members, at: revision)
+      // Readiness under the former members must not be reported once more.
+      watch.lookedAt = nil
     case .member(let change):
       logger.log(
         .info, "a member changed",

@@ -2,6 +2,7 @@ import AgentService
 import Crypto
 import Foundation
 import Memories
+import MemoryCore
 import MemoryStorage
 import OperationCore
 import Primitives
@@ -17,6 +18,8 @@ final class FakeMemories: MemoryBackend {
   var areOthersThere = true
   /// Whether anybody answers questions about spaces.
   var isHeld = true
+  /// What members report of their handover, in turn; then that it is complete.
+  var handovers: [HandoverState] = []
   var embeddingModel: String?
   /// What the model says of every text.
   var vector: [Int8] = []
@@ -31,7 +34,9 @@ final class FakeMemories: MemoryBackend {
       reading: { sql, values, limit in
         Array(database.rows(RowQuery(sql, values)).prefix(limit))
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
-      holders: Holders(own: node.node, nodes: [(node.node, [node.lane])]))
+      node: node.node,
+      view: ReplicaView(
+        members: [ReplicaMember(node: node.node, lanes: [node.lane])], rules: ProtocolRules.known))
   }
 
   deinit {
@@ -67,12 +72,20 @@ final class FakeMemories: MemoryBackend {
     }
   }
 
-  func hand(_ parcel: Parcel, until deadline: Instant, completion: @escaping (Bool) -> Void) {
+  func replicate(
+    _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,
+    completion: @escaping (ReplicaOutcome) -> Void
+  ) {
     handed.append(parcel)
-    node.later { [areOthersThere] in completion(areOthersThere) }
+    node.later { [areOthersThere] in completion(areOthersThere ? .replicated : .unavailable) }
   }
 
-  func pass(_ parcel: Parcel) { handed.append(parcel) }
+  func handover(
+    of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void
+  ) {
+    let state = handovers.isEmpty ? .complete : handovers.removeFirst()
+    node.later { completion(state) }
+  }
 
   func embed(_ texts: [String], completion: @escaping ([[Int8]]) -> Void) {
     let vectors = vector.isEmpty ? [] : texts.map { _ in vector }

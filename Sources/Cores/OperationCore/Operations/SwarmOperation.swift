@@ -138,6 +138,7 @@ extension SwarmOperation {
     case forget = 18
     case label = 19
     case erase = 20
+    case addKey = 21
     case support = 23
     case askInForm = 24
     case answerInForm = 25
@@ -162,6 +163,7 @@ extension SwarmOperation {
       case .endSessions: SessionsEnd.rules
       case .request: RequestRecord.rules
       case .restore: MemoryRestoration.rules
+      case .addKey: SpaceKey.rules
       case .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase,
         .support:
         MemoryOperation.rules
@@ -204,6 +206,7 @@ extension SwarmOperation {
       case .forget: .memory(.forget(Forgetting()))
       case .label: .memory(.label(NodeLabels()))
       case .erase: .memory(.erase(SpaceErasure()))
+      case .addKey: .memory(.addKey(SpaceKey()))
       case .support: .memory(.support(InsightSupport()))
       }
     }
@@ -246,6 +249,7 @@ extension SwarmOperation {
       case .forget: .forget
       case .label: .label
       case .erase: .erase
+      case .addKey: .addKey
       case .support: .support
       case .restore: .restore
       }
@@ -312,7 +316,7 @@ extension SwarmOperation {
       QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount))
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .request, .restore, nil:
+      .addKey, .request, .restore, nil:
       nil
     }
   }
@@ -340,7 +344,7 @@ extension SwarmOperation {
     case .resolve, .resolveInForm: deed = .resolve
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .request, .restore, nil:
+      .addKey, .request, .restore, nil:
       return nil
     }
     return question(in: bytes).map { (deed, $0) }

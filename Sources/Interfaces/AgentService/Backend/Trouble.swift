@@ -20,6 +20,10 @@ package enum Trouble: String, CaseIterable, Sendable {
   case overloaded
   case writesFull = "writes-full"
   case behind
+  case catchingUp = "catching-up"
+  case memoriesBehind = "memories-behind"
+  case memoriesUnavailable = "memories-unavailable"
+  case memoriesLost = "memories-lost"
   case ledgerBehind = "ledger-behind"
   case finalityHalted = "finality-halted"
   case ledgerDiffers = "ledger-differs"
@@ -126,6 +130,18 @@ package enum Trouble: String, CaseIterable, Sendable {
     .behind: Row(
       "this node is behind its peers",
       "wait; if it lasts, look at the disk, the processor and the network of this host"),
+    .catchingUp: Row(
+      "this node has not caught up with the lanes and the Raft log",
+      "wait before you stop another node; if it lasts, start the members that are down"),
+    .memoriesBehind: Row(
+      "this node has not finished replicating its memories",
+      "wait before you stop another node; if it lasts, check the disk and the network"),
+    .memoriesUnavailable: Row(
+      "some memories of this node are on no reachable member",
+      "start the members that are down and keep their data; remove one only if it is lost for good"),
+    .memoriesLost: Row(
+      "no member has the text or key of some memories",
+      "their agents find them in GET /v1/spaces/{spaceId} and can import or delete them"),
     .ledgerBehind: Row(
       "final blocks wait to be executed",
       "wait; if it lasts, look at the disk and the processor of this host"),

@@ -7,10 +7,11 @@ extension Endpoint {
     Endpoint("listMembers", "Lists the members of the cluster.", .open, .node, Call.listMembers),
     Endpoint(
       "setMemberRole", "Says what a node is to be.", .operator_, .command,
-      problems: [.memberRemoved, .lastVoter, .votersMissing, .limitReached], Call.setRole),
+      problems: [.memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady], Call.setRole
+    ),
     Endpoint(
       "removeMember", "Removes a node, until it is restored.", .operator_, .command,
-      problems: [.lastVoter, .votersMissing, .limitReached], Call.removeMember),
+      problems: [.lastVoter, .votersMissing, .limitReached, .notReady], Call.removeMember),
     Endpoint(
       "restoreMember", "Takes a node's removal back.", .operator_, .command,
       problems: [.lastVoter, .votersMissing, .limitReached], Call.restoreMember),
@@ -98,12 +99,18 @@ extension Call {
     _ request: RoleRequest
   ) throws(APIProblem) -> Eventual<Ordered<ChangedMember>> {
     let changed = ChangedMember(node: try nodeID(), role: request.role)
-    return try order(.setMember(changed.node, role: request.role)) { _ in changed }
+    let set = try order(.setMember(changed.node, role: request.role)) { _ in changed }
+    guard request.role == .edge else { return set }
+    return try set.then { result throws(APIProblem) in
+      try awaitHandover(of: changed.node, isEdge: true).map { _ in result }
+    }
   }
 
   fileprivate func removeMember() throws(APIProblem) -> Eventual<Ordered<ChangedMember>> {
     let changed = ChangedMember(node: try nodeID(), role: nil)
-    return try order(.removeMember(changed.node)) { _ in changed }
+    return try awaitHandover(of: changed.node, isEdge: false).then { _ throws(APIProblem) in
+      try order(.removeMember(changed.node)) { _ in changed }
+    }
   }
 
   fileprivate func restoreMember(

@@ -77,12 +77,20 @@ extension Call {
 
   /// Shows one memory, or says that its text is nowhere at present.
   func view(_ summary: MemorySummary) throws(APIProblem) -> Eventual<MemoryView> {
-    try view([summary]).map { views throws(APIProblem) in
-      guard let view = views.first else {
+    try view([summary]).then { views throws(APIProblem) in
+      if let view = views.first { return .now(view) }
+      return try lost(among: [summary.card.memory], in: summary.card.space).map {
+        lost throws(APIProblem) -> MemoryView in
+        guard lost.isEmpty else {
+          throw APIProblem(
+            .notReady,
+            "this memory is lost: no member has its text or key; import it again, or delete it",
+            pauseSeconds: 3_600
+          ).with("lost", true)
+        }
         throw APIProblem(
           .notReady, "no node that answers has the text of this memory at present", pauseSeconds: 1)
       }
-      return view
     }
   }
 

@@ -186,15 +186,16 @@ extension Call {
     // What may not be written leaves no text behind; what was written before is not limited.
     let refusal = admit(memories.count).refusal
     let isLimited = refusal != nil
-    let kept = try consult { library in
+    let kept = try replicating { library, isRenewing in
       let space = place.space(of: agent, in: library.directory)
       let contents = try library.contents(of: space)
       let earlier = memories.compactMap { contents.memory($0.memory)?.stamp }
       guard !isLimited || earlier.count == memories.count else {
-        return (space: space, kept: KeptMemories?.none, earlier: earlier)
+        return ((space: space, kept: KeptMemories?.none, earlier: earlier), Parcel())
       }
-      let kept = try library.keep(memories, in: space, by: agent, atMilliseconds: now)
-      return (space: space, kept: kept, earlier: earlier)
+      let kept = try library.keep(
+        memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
+      return ((space: space, kept: kept, earlier: earlier), kept.parcel)
     }
     return try kept.then { found throws(APIProblem) in
       let (space, keeping, earlier) = found
@@ -208,38 +209,17 @@ extension Call {
             SimilarMemory(memory: $0.memory, similarity: Millionths(Int64($0.cosine)))
           })
       }
-      if earlier.count == memories.count {
-        return try confirm(earlier.map { OperationID($0) }).map { done(views, $0) }
-      }
-      return try spread(kept.parcel).then { _ throws(APIProblem) in
-        try write(
+      return try requireReadable(kept.elsewhere).then { _ throws(APIProblem) in
+        if earlier.count == memories.count {
+          return try confirm(earlier.map { OperationID($0) }).map { done(views, $0) }
+        }
+        return try write(
           kept.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
           releasesEarly: true, again: again
         ) {
           .now(done(views, $0))
         }
       }
-    }
-  }
-
-  /// Has other holders keep texts: before anything is promised that must survive this node, and
-  /// else beside it.
-  func spread(_ parcel: Parcel) throws(APIProblem) -> Eventual<Void> {
-    let memories = try memoryBackend()
-    guard options.level > .local else {
-      memories.pass(parcel)
-      return .now(())
-    }
-    let given: Eventual<Bool> = .later { done in
-      memories.hand(parcel, until: deadline) { done(.success($0)) }
-    }
-    return try given.map { isKept throws(APIProblem) in
-      guard !isKept else { return }
-      throw APIProblem(
-        .notReady,
-        "too few holders of the space took the text in time, and nothing was written: try again, or"
-          + " write with the consistency local", pauseSeconds: 1,
-        causes: [.alone, .noQuorum])
     }
   }
 }

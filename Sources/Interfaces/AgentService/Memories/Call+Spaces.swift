@@ -94,6 +94,8 @@ private struct SpaceView: DescribedObject {
   let summary: SpaceSummary
   let admissions: [ReaderView]
   let holders: [NodeID]
+  /// What a replica reports as lost, if one was asked and could tell.
+  var loss: SpaceAnswer?
 
   var newName: String? { space.description }
 
@@ -107,6 +109,14 @@ private struct SpaceView: DescribedObject {
     Property("lifetimeSeconds") { $0.summary.description.lifetimeSeconds },
     Property("createdAt") { Timestamp($0.summary.createdMilliseconds) },
     Property("holders", note: "The nodes that keep its texts and keys.") { $0.holders },
+    Property(
+      optional: "lost",
+      note: "How many memories no member has the text or key of. Only when one space is read, and"
+        + " a replica can tell."
+    ) { $0.loss.map { UInt64($0.missing) } },
+    Property(optional: "lostMemories", note: "The first 1,000 of them.") { view in
+      view.loss.flatMap { $0.findings.isEmpty ? nil : $0.findings.map(\.memory) }
+    },
   ]
 
   init?(_ space: SpaceID, in library: Library) {
@@ -256,6 +266,12 @@ extension Call {
         throw LibraryFault.unknownSpace(space)
       }
       return view
+    }.then { (view: SpaceView) throws(APIProblem) in
+      try loss(in: view.space).map { loss in
+        var view = view
+        view.loss = loss
+        return view
+      }
     }
   }
 

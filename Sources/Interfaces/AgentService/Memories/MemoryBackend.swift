@@ -1,4 +1,5 @@
 package import Memories
+package import MemoryCore
 package import Primitives
 package import Records
 
@@ -10,6 +11,18 @@ package enum MemoryFault: Error, Sendable {
   case busy
   /// Something failed; the text says what.
   case failed(String)
+}
+
+/// How far a member is with handing over its memories.
+package enum HandoverState: Sendable {
+  /// There is nothing to wait for: it has finished, it is down, or there are no memories.
+  case complete
+  /// It is still a replica, or still stores something.
+  case pending
+  /// It counts as alive but did not respond.
+  case unknown
+  /// It is the only replica of a space, and the protocol version in force cannot ask it.
+  case unsupported
 }
 
 /// What a node does about memories, as the service needs it.
@@ -27,12 +40,13 @@ package protocol MemoryBackend: AnyObject {
   func ask(
     _ questions: [SpaceQuestion], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void)
-  /// Gives other holders what they are to have; completes with whether a majority of the holders of
-  /// each space had it on their disks before the deadline.
-  func hand(
-    _ parcel: Parcel, until deadline: Instant, completion: @escaping (Bool) -> Void)
-  /// Gives it to them soon, when nobody waits for that.
-  func pass(_ parcel: Parcel)
+  /// Replicates a staged parcel, to a majority of the replicas if `isQuorum`.
+  func replicate(
+    _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,
+    completion: @escaping (ReplicaOutcome) -> Void)
+  /// Finds out whether a member can leave without taking memories with it.
+  func handover(
+    of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void)
   /// The model that says what texts mean beside the table that every node has; `nil` without one.
   var embeddingModel: String? { get }
   /// Has the model say what texts mean; completes with none when it does not answer.

@@ -14,6 +14,10 @@ enum HealthVerb {
       Exit status 0 when it is, 1 when it is not, and one line that says why. With --dir
       the node is asked on this host, at the address in its node.json, and known by its own
       certificate when it speaks TLS.
+
+      The word "ready" alone means that it is safe to go on to the next node: this one has
+      caught up with the lanes, the Raft log, its votes and its memories. Memories that no
+      member has any more are reported on the standard error and do not change that.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "the node's directory"),
@@ -27,7 +31,9 @@ enum HealthVerb {
   ) { arguments, console in
     let door = try Door(arguments)
     let isLive = arguments.has("live")
-    let (isWell, text) = door.ask(isLive: isLive, milliseconds: patience)
+    let (isWell, text) = door.ask(isLive: isLive, milliseconds: patience) { note in
+      console.error(ScreenText.harmless(note))
+    }
     let state = isLive ? "alive" : "ready"
     let line = "\(isWell ? state : "not \(state)")\(text)"
     console.line(
@@ -62,7 +68,10 @@ private struct Door {
   }
 
   /// Asks once; whether the node is well, and what is to be said beside that.
-  func ask(isLive: Bool, milliseconds: Int) -> (isWell: Bool, text: String) {
+  /// `note` gets troubles that no waiting ends.
+  func ask(
+    isLive: Bool, milliseconds: Int, note: (String) -> Void
+  ) -> (isWell: Bool, text: String) {
     // A request that can be given up does not wait for a name server that is silent.
     let connection = HTTPConnection(
       certificateAuthorityPath: certificate, checksNames: certificate == nil, isCancelled: { false }
@@ -74,7 +83,15 @@ private struct Door {
       guard answer.status == 200 else { return (false, ": \(APIRefusal(answer).detail)") }
       // What it says beside its status is for people.
       let troubles = (try? JSONValue.parse(answer.body))?["troubles"]?.array ?? []
-      let names = troubles.compactMap { $0["name"]?.string }
+      var names: [String] = []
+      for trouble in troubles {
+        guard let name = trouble["name"]?.string else { continue }
+        if name == "memories-lost" {
+          note("\(name): \(trouble["reason"]?.string ?? "")")
+        } else {
+          names.append(name)
+        }
+      }
       return (true, names.isEmpty ? "" : ", with the troubles \(names.joined(separator: ", "))")
     } catch {
       switch error.reason {

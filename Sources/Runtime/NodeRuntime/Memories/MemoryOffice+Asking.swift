@@ -2,19 +2,45 @@ internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import Memories
-internal import MemoryStorage
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
 internal import Wire
 
-/// Asking whoever holds a space, and giving holders what they are to have.
+/// Asking the replicas of a space, and requests between nodes.
 extension MemoryOffice {
   /// After so long the next holder is asked, too.
   private static let patience = TimeSpan.milliseconds(500)
+  /// Pauses before texts are asked for again: a write's text or card may still be on its way.
+  private static let retryPauses: [TimeSpan] = [.milliseconds(30), .milliseconds(250)]
 
   func ask(
+    _ questions: [SpaceQuestion], until deadline: Instant,
+    completion: @escaping ([SpaceAnswer?]) -> Void
+  ) {
+    ask(questions, pauses: MemoryOffice.retryPauses[...], until: deadline, completion: completion)
+  }
+
+  private func ask(
+    _ questions: [SpaceQuestion], pauses: ArraySlice<TimeSpan>, until deadline: Instant,
+    completion: @escaping ([SpaceAnswer?]) -> Void
+  ) {
+    askOnce(questions, until: deadline) { [weak self] answers in
+      let lacksTexts = zip(questions, answers).contains { question, answer in
+        guard case .texts = question.matter else { return false }
+        return answer?.lacking(of: question) ?? 0 > 0
+      }
+      guard lacksTexts, let self, let pause = pauses.first,
+        moment.instant + pause + MemoryOffice.patience < deadline
+      else { return completion(answers) }
+      loop.schedule(at: loop.now() + pause.nanoseconds) { [weak self] in
+        self?.ask(questions, pauses: pauses.dropFirst(), until: deadline, completion: completion)
+      }
+    }
+  }
+
+  private func askOnce(
     _ questions: [SpaceQuestion], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
@@ -72,38 +98,6 @@ extension MemoryOffice {
     }
   }
 
-  // MARK: Handing over
-
-  func hand(
-    _ parcel: Parcel, until deadline: Instant, completion: @escaping (Bool) -> Void
-  ) {
-    let spaces = Set(parcel.texts.map(\.space) + parcel.keys.map(\.space)).sorted()
-    consult { library in
-      spaces.map { library.holders(of: $0) }
-    } completion: { [weak self] result in
-      guard let self, case .success(let holders) = result else { return completion(false) }
-      let votes = HandingVotes(holders, own: node.configuration.node, completion)
-      for member in Set(holders.flatMap(\.self)).sorted() where member != node.configuration.node {
-        give(parcel, to: member, until: deadline) { votes.take($0, from: member) }
-      }
-      votes.close()
-    }
-  }
-
-  /// Gives a node a parcel, in as many requests as it takes.
-  func give(
-    _ parcel: Parcel, to member: NodeID, until deadline: Instant,
-    completion: @escaping (Bool) -> Void
-  ) {
-    guard !parcel.isEmpty else { return completion(true) }
-    let (first, rest) = parcel.split
-    inquire(.keep, first.encoded, of: member, until: deadline) { [weak self] result in
-      guard let self, case .success = result else { return completion(false) }
-      counters.textsGiven += UInt64(first.texts.count)
-      give(rest, to: member, until: deadline, completion: completion)
-    }
-  }
-
   // MARK: Requests between nodes
 
   /// Asks a member something that is answered by one frame.
@@ -143,18 +137,11 @@ extension MemoryOffice {
     return true
   }
 
-  /// Answers a request of a member.
-  func serve(_ kind: RequestKind, _ body: [UInt8], _ id: RequestID, of member: NodeID) {
+  /// Answers a member's question about a space.
+  func serveQuestion(_ body: [UInt8], _ id: RequestID) {
     node.links.beginAnswer(id)
-    consult { library -> [UInt8] in
-      switch kind {
-      case .keep:
-        try library.take(Parcel(decoding: body))
-        return [1]
-      case .fetch: return try library.parcel(for: Wants(decoding: body), from: member).encoded
-      case .recall: return try library.answer(SpaceQuestion(decoding: body)).encoded
-      case .pull, .join, .snapshot: throw LibraryClosed(reason: "it is no request about memories")
-      }
+    consult { library in
+      try library.answer(SpaceQuestion(decoding: body)).encoded
     } completion: { [weak self] result in
       guard let self else { return }
       switch result {
@@ -183,43 +170,5 @@ private final class AnswerCollector {
     answers[place] = answer
     missing -= 1
     if missing == 0 { completion(answers) }
-  }
-}
-
-/// Who has what was handed over, until a majority of the holders of each space has it.
-private final class HandingVotes {
-  private let holders: [[NodeID]]
-  private var having: Set<NodeID>
-  private var waiting: Set<NodeID>
-  private var isClosed = false
-  private var completion: ((Bool) -> Void)?
-
-  init(_ holders: [[NodeID]], own: NodeID, _ completion: @escaping (Bool) -> Void) {
-    self.holders = holders
-    having = [own]
-    waiting = Set(holders.flatMap(\.self)).subtracting([own])
-    self.completion = completion
-  }
-
-  func take(_ isKept: Bool, from member: NodeID) {
-    waiting.remove(member)
-    if isKept { having.insert(member) }
-    judge()
-  }
-
-  /// Says that everybody was asked.
-  func close() {
-    isClosed = true
-    judge()
-  }
-
-  private func judge() {
-    let isEnough = holders.allSatisfy { holders in
-      2 * holders.count(where: having.contains) > holders.count
-    }
-    guard isEnough || isClosed && waiting.isEmpty else { return }
-    let completion = completion
-    self.completion = nil
-    completion?(isEnough)
   }
 }

@@ -4,6 +4,7 @@ internal import ControlCore
 internal import Crypto
 internal import GossipCore
 internal import Memories
+internal import MemoryCore
 internal import MemoryStorage
 internal import NodeCore
 internal import OperationCore
@@ -15,15 +16,14 @@ internal import SQLiteStorage
 internal import StorageThreads
 internal import Telemetry
 
-/// Keeps what agents remember: has the library asked on its thread, and sees to it that every
-/// holder of a space has what it is to hold.
+/// The part of a node that serves memories: it runs the library and its replication core on their
+/// thread, and connects them to the other members.
 ///
 /// ```
-/// agents ── consult, ask ──► LibraryThread ──► what this node holds
-///                 └────────► other holders     (request 6)
-/// what must survive ── hand ──► other holders  (request 4), acknowledged once it is on their disks
-/// what nobody waits for ─ pass ► other holders (request 4), several texts together
-/// what is lacking ─── fetch ──► any member     (request 5)
+/// agents ── consult, ask ──► LibraryThread ──► what this node stores
+///                 └────────► other replicas    (request 6)
+/// MemoryReplication ── keep, fetch ──► members (requests 4 and 5)
+/// removal of a member ── handover ──► it       (request 7)
 /// ```
 final class MemoryOffice: NodePart, MemoryBackend {
   private static let directoryName = "memories"
@@ -37,17 +37,11 @@ final class MemoryOffice: NodePart, MemoryBackend {
   var answers: [RequestID: [UInt8]] = [:]
   private lazy var timer = loop.makeTimer { [unowned self] in
     lookTime = nil
-    tend()
+    tick()
   }
-  /// When the duties are done next, by the loop's clock.
+  /// When the core gets its next tick, by the loop's clock.
   private var lookTime: UInt64?
-  /// Whether duties are being done.
-  var isTending = false
-  /// Where fetching goes on.
-  var fetching = Fetching()
-  /// What is yet to go to other holders.
-  var passing = Passing()
-  private(set) lazy var passingTimer = loop.makeTimer { [unowned self] in passOn() }
+  var driver: ReplicationDriver
   /// How often something about memories has come to the disk.
   private var changeCount: UInt64 = 0
   var counters = MemoryCounters()
@@ -59,7 +53,8 @@ final class MemoryOffice: NodePart, MemoryBackend {
     try Files.makeDirectory(directory)
     let storage = node.main.storage
     let secret = Blake2b.hash(node.configuration.nodeKey.signingKey.seed.bytes, .memoryKey)
-    let holders = MemoryOffice.holders(of: node)
+    let (own, view) = (node.configuration.node, MemoryOffice.view(of: node))
+    driver = ReplicationDriver(view: view)
     let settings = node.configuration.settings.embeddings
     let model = settings?.model
     embedder = try settings.map { settings in
@@ -71,16 +66,15 @@ final class MemoryOffice: NodePart, MemoryBackend {
       return try Library(
         reading: { try reader.rows($0, parameters: $1, limit: $2) },
         texts: MemoryStore(directory: directory, secret: secret, reserve: reserve),
-        holders: holders, model: model)
+        node: own, view: view, model: model)
     }
   }
 
-  /// Begins with the duties.
-  func start() { look(after: .seconds(1)) }
+  /// Starts replication.
+  func start() { look(after: .zero) }
 
   func stop() {
     loop.disarm(timer)
-    loop.disarm(passingTimer)
     embedder?.stop()
     thread.stop()
   }
@@ -91,7 +85,7 @@ final class MemoryOffice: NodePart, MemoryBackend {
     look()
   }
 
-  /// Has the duties done soon, whatever comes until then.
+  /// Schedules a tick, unless one is due earlier.
   func look(after span: TimeSpan = .milliseconds(100)) {
     let time = loop.now() + span.nanoseconds
     if let lookTime, lookTime <= time { return }
@@ -149,19 +143,11 @@ final class MemoryOffice: NodePart, MemoryBackend {
 
   // MARK: Members
 
-  /// The members that can hold texts.
-  static func holders(of node: NodeHost) -> Holders {
-    let nodes = witnesses(of: node).filter { entry in
-      !entry.isRemoved && node.ask { $0.control.desiredRole(of: entry.node) } != .edge
-    }
-    return Holders(own: node.configuration.node, nodes: nodes.map { ($0.node, $0.lanes) })
-  }
-
   var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     MemoryOffice.witnesses(of: node)
   }
 
-  private static func witnesses(
+  static func witnesses(
     of node: NodeHost
   ) -> [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     var lanes = SortedMap<NodeID, [LaneID]>()
@@ -189,14 +175,11 @@ extension MemoryFault {
 
 /// What was counted of memories since the node started; for metrics.
 struct MemoryCounters {
-  /// Texts that came from other holders.
-  var textsTaken: UInt64 = 0
-  /// Texts that were given to other holders.
-  var textsGiven: UInt64 = 0
   /// Questions that other holders answered for this node.
   var questionsForwarded: UInt64 = 0
-  /// Texts that this node lacks, as it last looked.
-  var textsMissing = 0
+  /// As of the latest step of the replication core.
+  var replication = ReplicationCounters()
+  var status = ReplicaStatus()
 }
 
 extension NodeHost {
@@ -212,12 +195,21 @@ extension NodeHost {
 extension MemoryCounters: Measured {
   static let metrics: Metrics<MemoryCounters> = [
     "swarmoracle_memory_texts_taken_total": Metric(
-      "Texts of memories that came from other holders.", \.textsTaken),
+      "Texts of memories that came from other holders.", \.replication.textsFetched),
     "swarmoracle_memory_texts_given_total": Metric(
-      "Texts of memories that were given to other holders.", \.textsGiven),
+      "Texts of memories that were given to other holders.", \.replication.textsSent),
     "swarmoracle_memory_questions_forwarded_total": Metric(
       "Questions about memories that other holders were asked.", \.questionsForwarded),
     "swarmoracle_memory_texts_missing": Metric(
-      "Texts of memories that this node is to hold and lacks.", \.textsMissing),
+      "Texts of memories that this node is to hold and lacks.", \.status.missingCount),
+    "swarmoracle_memory_texts_lost": Metric(
+      "Memories of this node's spaces whose text or key no member has.", \.status.lostCount),
+    "swarmoracle_memory_surplus_spaces": Metric(
+      "Spaces that this node has yet to hand over to their replicas.", \.status.surplusCount),
+    "swarmoracle_memory_orphans_deleted_total": Metric(
+      "Texts that were deleted because their write never finished.", \.replication.orphansDeleted),
+    "swarmoracle_memory_parcels_dropped_total": Metric(
+      "Parcels of texts that were not sent because a member's queue was full.",
+      \.replication.parcelsDropped),
   ]
 }

@@ -1,5 +1,6 @@
 internal import CoreKit
 internal import GossipCore
+internal import MemoryCore
 internal import QUICTransport
 internal import Records
 internal import Telemetry
@@ -19,6 +20,8 @@ enum RequestKind: UInt8 {
   case fetch = 5
   /// A question about memories: answered by one frame of `SpaceAnswer`.
   case recall = 6
+  /// Whether the member has handed over its memories: answered by one byte, 1 if it has.
+  case handover = 7
 }
 
 /// Questions to peers and their questions, and the answers to both.
@@ -63,15 +66,20 @@ extension PeerLinks {
         node.main.serve(try PullRequest(decoding: body), id)
       case .join: node.admit(body, id)
       case .snapshot: node.main.serveSnapshot(body, id)
-      case .keep, .fetch, .recall:
-        guard let memories = node.memories, let peer = peer(of: id.connection) else {
-          return refuseRequest(id, "this node keeps no memories")
-        }
-        memories.serve(kind, body, id, of: peers[Int(peer.value)].node)
+      case .keep, .fetch, .recall, .handover: serveMemories(kind, body, id)
       }
     } catch {
       refuseRequest(id, "\(error)")
     }
+  }
+
+  private func serveMemories(_ kind: RequestKind, _ body: [UInt8], _ id: RequestID) {
+    guard let memories = node.memories, let peer = peer(of: id.connection) else {
+      return refuseRequest(id, "this node keeps no memories")
+    }
+    if kind == .recall { return memories.serveQuestion(body, id) }
+    if kind == .handover { return answer(id, [memories.isHandedOver ? 1 : 0]) }
+    memories.serve(kind == .keep ? .keep : .fetch, body, id, of: peers[Int(peer.value)].node)
   }
 
   func refuseRequest(_ id: RequestID, _ reason: String) {

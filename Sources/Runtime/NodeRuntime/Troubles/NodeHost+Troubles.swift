@@ -10,6 +10,7 @@ internal import Primitives
 internal import Reactor
 internal import Records
 internal import SQLiteStorage
+internal import Telemetry
 
 /// Finding out in which states of the table of troubles the node is.
 extension NodeHost {
@@ -38,7 +39,10 @@ extension NodeHost {
 
   private func armTroubles() {
     guard let timer = watch.timer else { return }
-    loop.arm(timer, at: loop.now() + TroubleWatch.period.nanoseconds)
+    let isCatchingUp =
+      watch.lookedAt == nil || watch.book.present.contains { $0.trouble == .catchingUp }
+    let period = isCatchingUp ? TroubleWatch.catchUpPeriod : TroubleWatch.period
+    loop.arm(timer, at: loop.now() + period.nanoseconds)
   }
 
   /// Looks, unless that was just done, and tells what is new.
@@ -54,13 +58,16 @@ extension NodeHost {
     lookAtDisk(at: now)
     // Whoever was removed reaches nobody: that needs no remedies of its own.
     let isRemoved = core.control.isRemoved(configuration.node)
-    let found =
-      ownTroubles + loadTroubles
-      + (isRemoved ? [] : clusterTroubles + finalityTroubles(at: now))
+    var found = ownTroubles + loadTroubles
+    if !isRemoved {
+      found += clusterTroubles + finalityTroubles(at: now)
+      found += readinessTroubles(besides: found)
+    }
     for news in watch.book.note(found, at: now, milliseconds: wallMilliseconds) {
       switch news {
       case .began(let report) where !NodeHost.toldElsewhere.contains(report.trouble):
-        logger.tell(report.trouble, report.reason)
+        let isRoutine = NodeHost.routineTroubles.contains(report.trouble)
+        logger.tell(report.trouble, report.reason, at: isRoutine ? .info : nil)
       case .ended(let trouble) where !NodeHost.toldElsewhere.contains(trouble):
         logger.tellEnd(of: trouble)
       case .began, .ended: break

@@ -1,4 +1,5 @@
 internal import AgentService
+internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
@@ -9,6 +10,8 @@ internal import Telemetry
 struct TroubleWatch {
   /// How often it looks.
   static let period = TimeSpan.seconds(1)
+  /// How often it looks while the node catches up.
+  static let catchUpPeriod = TimeSpan.milliseconds(100)
   /// For how long an answer may rest on the last look.
   static let freshness = TimeSpan.milliseconds(100)
   /// How often it looks at the disk, and how little room is told: logs that wait for their
@@ -19,6 +22,7 @@ struct TroubleWatch {
   var book = TroubleBook()
   var lookedAt: Instant?
   var timer: TimerToken?
+  var catchUp = CatchUpWatch()
   var lanes = LagWatch<Frontier>()
   var ledger = LagWatch<UInt64>()
   /// How many agents can connect, when that is fewer than usual.

@@ -23,6 +23,8 @@ package enum MemoryOperation: Hashable, Sendable {
   case label(NodeLabels)
   /// A node has erased a space.
   case erase(SpaceErasure)
+  /// A space gets an additional key.
+  case addKey(SpaceKey)
   /// An agent stands by an insight, or no longer does.
   case support(InsightSupport)
   /// The lost text of a memory is stored again.
@@ -42,6 +44,7 @@ package enum MemoryOperation: Hashable, Sendable {
     case .observe(let observation): observation.agent
     case .forget(let forgetting): forgetting.agent
     case .label, .erase: nil
+    case .addKey(let key): key.agent
     case .support(let support): support.agent
     case .restore(let restoration): restoration.agent
     }
@@ -59,6 +62,7 @@ package enum MemoryOperation: Hashable, Sendable {
     case .forget(let forgetting): forgetting.space
     case .label: nil
     case .erase(let erasure): erasure.space
+    case .addKey(let key): key.space
     case .support(let support): support.space
     case .restore(let restoration): restoration.space
     }
@@ -67,7 +71,7 @@ package enum MemoryOperation: Hashable, Sendable {
   /// The memory that it is about; `nil` for what concerns whole spaces or nodes.
   package var memory: MemoryID? {
     switch self {
-    case .describe, .admit, .label, .erase: nil
+    case .describe, .admit, .label, .erase, .addKey: nil
     case .remember(let card): card.memory
     case .use(let use): use.memory
     case .link(let link): link.source
@@ -110,6 +114,9 @@ package enum MemoryOperation: Hashable, Sendable {
     case .erase(var erasure):
       try erasure.visit(&visitor)
       self = .erase(erasure)
+    case .addKey(var key):
+      try key.visit(&visitor)
+      self = .addKey(key)
     case .support(var support):
       try support.visit(&visitor)
       self = .support(support)

@@ -1,4 +1,3 @@
-package import MemoryStorage
 internal import OperationCore
 package import Primitives
 package import Records
@@ -23,6 +22,9 @@ package struct Parcel: Hashable, Sendable {
   /// Bytes of texts in one parcel, unless a single one has more.
   package static let textBytesMax = 3 << 18
 
+  /// Keys, and texts, that a decoder accepts in one parcel.
+  static let countMax = 4_096
+
   /// Secrets.
   package var keys: [Key] = []
   /// Texts, sealed.
@@ -34,20 +36,34 @@ package struct Parcel: Hashable, Sendable {
   /// Whether there is nothing in it.
   package var isEmpty: Bool { keys.isEmpty && texts.isEmpty }
 
-  /// A part that fits one message between nodes, and the rest.
-  package var split: (first: Parcel, rest: Parcel) {
-    var first = Parcel()
-    var rest = self
-    first.keys = Array(keys.prefix(Wants.countMax))
-    rest.keys.removeFirst(first.keys.count)
-    var byteCount = 0
-    for text in texts.prefix(Wants.countMax) where byteCount < Parcel.textBytesMax {
-      byteCount += text.bytes.count
-      first.texts.append(text)
+  /// The spaces that it concerns, ascending.
+  package var spaces: [SpaceID] { Set(keys.map(\.space) + texts.map(\.space)).sorted() }
+
+  /// The size of its texts.
+  package var byteCount: Int { texts.reduce(0) { $0 + $1.bytes.count } }
+
+  /// The parcel in parts that fit one message each.
+  package var parts: [Parcel] {
+    var parts: [Parcel] = []
+    var (keys, texts) = (keys[...], texts[...])
+    while !keys.isEmpty || !texts.isEmpty {
+      var part = Parcel()
+      part.keys = Array(keys.prefix(Wants.countMax))
+      keys.removeFirst(part.keys.count)
+      var byteCount = 0
+      while byteCount < Parcel.textBytesMax, part.texts.count < Wants.countMax,
+        let text = texts.popFirst()
+      {
+        byteCount += text.bytes.count
+        part.texts.append(text)
+      }
+      parts.append(part)
     }
-    rest.texts.removeFirst(first.texts.count)
-    return (first, rest)
+    return parts
   }
+
+  /// Whether a write must wait for replicas. A `local` one need not if the writer has the key.
+  package func needsConfirmation(isQuorum: Bool) -> Bool { isQuorum || keys.isEmpty }
 }
 
 /// What a holder of spaces lacks.
@@ -82,11 +98,11 @@ extension Parcel: WireCodable {
   package init(
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) {
-    for _ in 0..<(try cursor.readCount(span, limit: 4_096, bytesEach: 48)) {
+    for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 48)) {
       keys.append(
         Key(space: try cursor.readIdentifier(span), seed: try cursor.readDigest(span)))
     }
-    for _ in 0..<(try cursor.readCount(span, limit: 4_096, bytesEach: 33)) {
+    for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 33)) {
       let memory: MemoryID = try cursor.readIdentifier(span)
       let space: SpaceID = try cursor.readIdentifier(span)
       let bytes = try cursor.readBytes(span, limit: Int(OperationLimits.memoryBytes.upperBound))

@@ -1,0 +1,235 @@
+internal import CoreKit
+internal import Crypto
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// The progress of comparing what a node should store with what it stores.
+struct Audit: Sendable {
+  /// Whether the placement of any space may have changed.
+  var isPlacementStale = true
+  /// Spaces whose placement or keys may have changed.
+  var unchecked: Set<SpaceID> = []
+  /// The spaces that this node replicates, as of their last check.
+  private(set) var replicated: Set<SpaceID> = []
+  /// The sum of their names, which identifies the set in a checkpoint.
+  private(set) var replicatedSum = SpaceID(high: 0, low: 0)
+  /// Newly replicated spaces, whose earlier cards the scan has skipped.
+  var acquired: [SpaceID] = []
+  /// The rest of the memories of one such space.
+  var backlog: [MemoryReference] = []
+  /// The last fact that was scanned; `nil` until the checkpoint is loaded.
+  var cursor: (row: Int64, mark: [UInt8])?
+  var hasMoreFacts = true
+  var recorded: ScanCheckpoint?
+
+  var arePlacementsChecked: Bool { !isPlacementStale && unchecked.isEmpty }
+
+  var isComplete: Bool {
+    arePlacementsChecked && acquired.isEmpty && backlog.isEmpty && !hasMoreFacts
+  }
+
+  /// Returns whether that is a change.
+  mutating func setReplicated(_ isReplicated: Bool, _ space: SpaceID) -> Bool {
+    guard isReplicated ? replicated.insert(space).inserted : replicated.remove(space) != nil else {
+      return false
+    }
+    // The sum is a checksum and is meant to wrap.
+    let sign: UInt64 = isReplicated ? 1 : .max
+    replicatedSum = SpaceID(
+      high: replicatedSum.high &+ sign &* space.high, low: replicatedSum.low &+ sign &* space.low)
+    return true
+  }
+}
+
+/// What one step of the audit has found.
+struct Findings {
+  var changes = TextChanges()
+  var missing: [MemoryReference] = []
+  var expiring: [(memory: MemoryID, milliseconds: UInt64)] = []
+  /// Whether a deleted text must not remain in any file.
+  var mustPurge = false
+}
+
+/// Finding missing and obsolete texts, at a cost proportional to what has changed.
+///
+/// The checkpoint states that the missing list is complete for the facts up to a row and for one
+/// set of replicated spaces. If either differs at a start, all facts are scanned again.
+extension MemoryReplication {
+  /// Spaces, facts or memories that one step examines.
+  static let auditBatch = 1_024
+
+  mutating func continueAudit(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    if audit.isPlacementStale {
+      audit.isPlacementStale = false
+      audit.unchecked.formUnion(directory.spaces)
+    }
+    for space in audit.unchecked.sorted().prefix(MemoryReplication.auditBatch) {
+      audit.unchecked.remove(space)
+      try check(space, store)
+    }
+    guard audit.arePlacementsChecked else { return }
+    if audit.cursor == nil { try loadCheckpoint(store) }
+    var findings = Findings()
+    try scanFacts(store, &findings)
+    try examineBacklog(store, &findings)
+    try commit(findings, checkpoint: nextCheckpoint(), &store, &effects)
+    repair.want(findings.missing, at: now.instant)
+  }
+
+  private mutating func check(_ space: SpaceID, _ store: some ReplicaStore) throws {
+    let isReplicated = replicates(space)
+    if audit.setReplicated(isReplicated, space) {
+      if !isReplicated {
+        repair.abandon(space)
+      } else if audit.cursor != nil {
+        audit.acquired.append(space)
+      }
+    }
+    if isReplicated {
+      try checkKeys(of: space, store)
+    } else if try !store.secrets(of: space).isEmpty || !store.memories(of: space, limit: 1).isEmpty
+    {
+      noteSurplus(of: space)
+    }
+  }
+
+  // MARK: The checkpoint
+
+  private mutating func loadCheckpoint(_ store: some ReplicaStore) throws {
+    audit.recorded = try store.checkpoint()
+    audit.cursor = (0, [])
+    guard let recorded = audit.recorded, recorded.row > 0,
+      let fact = try store.facts(after: recorded.row - 1, limit: 1).first,
+      fact.row == recorded.row, recorded.mark == fact.mark + audit.replicatedSum.bytes
+    else { return }
+    audit.cursor = (fact.row, fact.mark)
+  }
+
+  /// The checkpoint to record, if it has changed. While acquired spaces remain it matches no set.
+  private mutating func nextCheckpoint() -> ScanCheckpoint? {
+    guard let cursor = audit.cursor, cursor.row > 0 || audit.recorded != nil else { return nil }
+    let isWhole = audit.acquired.isEmpty && audit.backlog.isEmpty
+    let next = ScanCheckpoint(
+      row: cursor.row, mark: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
+    defer { audit.recorded = next }
+    return next == audit.recorded ? nil : next
+  }
+
+  // MARK: Cards
+
+  private mutating func scanFacts(_ store: some ReplicaStore, _ findings: inout Findings) throws {
+    let facts = try store.facts(after: audit.cursor?.row ?? 0, limit: MemoryReplication.auditBatch)
+    audit.hasMoreFacts = facts.count == MemoryReplication.auditBatch
+    var seen: Set<MemoryReference> = []
+    for fact in facts {
+      guard let operation = fact.operation, let space = operation.space,
+        let memory = operation.memory.map({ MemoryReference($0, in: space) })
+      else { continue }
+      switch operation {
+      case .remember(let card):
+        cleanup.orphans[card.memory] = nil
+        if try isSettled(card, store, &findings) { continue }
+      case .forget, .restore: break
+      case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support: continue
+      }
+      if seen.insert(memory).inserted { try examine(memory, store, &findings) }
+    }
+    if let last = facts.last { audit.cursor = (last.row, last.mark) }
+  }
+
+  /// The usual cases, which need no other fact: a replica has the text, another node has none.
+  private mutating func isSettled(
+    _ card: MemoryCard, _ store: some ReplicaStore, _ findings: inout Findings
+  ) throws -> Bool {
+    guard audit.replicated.contains(card.space) else {
+      return try store.text(of: .spare(card.digest)) == nil
+    }
+    guard let stored = try store.text(of: card.memory), stored.digest == card.digest else {
+      return false
+    }
+    noteStored(stored, card, &findings)
+    return true
+  }
+
+  private mutating func noteStored(_ text: SealedText, _ card: MemoryCard, _ found: inout Findings)
+  {
+    repair.noteStored(text)
+    if card.expiresMilliseconds > 0 {
+      found.expiring.append((card.memory, card.expiresMilliseconds))
+    }
+  }
+
+  private mutating func examineBacklog(
+    _ store: some ReplicaStore, _ findings: inout Findings
+  ) throws {
+    for _ in 0..<MemoryReplication.auditBatch {
+      if let memory = audit.backlog.popLast() {
+        try examine(memory, store, &findings)
+      } else if let space = audit.acquired.popLast() {
+        audit.backlog = try store.namedMemories(in: space).map { MemoryReference($0, in: space) }
+      } else {
+        return
+      }
+    }
+  }
+
+  /// Brings what is stored under a memory's name in line with its card, or finds it missing.
+  mutating func examine(
+    _ memory: MemoryReference, _ store: some ReplicaStore, _ findings: inout Findings
+  ) throws {
+    guard !directory.isForgotten(memory.space), let lookup = try lookUp(memory, store) else {
+      return
+    }
+    let card = lookup.summary.card
+    var stored = try store.text(of: memory.memory)
+    let isNameTaken = try isClaimed(stored, outside: memory.space, store)
+    var spare: SealedText?
+    for digest in lookup.digests {
+      guard let found = try store.text(of: .spare(digest)) else { continue }
+      if digest == card.digest { spare = found }
+      findings.changes.dropped.append(found.reference)
+    }
+    if isGone(lookup.summary) {
+      repair.abandon(memory.memory)
+      if !isNameTaken { findings.changes.dropped.append(memory) }
+      if lookup.summary.isForgotten, stored != nil || spare != nil { findings.mustPurge = true }
+      return
+    }
+    if !isNameTaken, stored?.digest != card.digest {
+      if let other = stored {
+        findings.changes.dropped.append(memory)
+        if !lookup.digests.contains(other.digest) { keepAsSpare(other, &findings.changes) }
+      }
+      stored = spare.map { SealedText(memory: memory.memory, space: memory.space, bytes: $0.bytes) }
+      findings.changes.kept[memory.memory] = stored
+    }
+    guard audit.replicated.contains(memory.space) else { return }
+    if let stored, !isNameTaken { return noteStored(stored, card, &findings) }
+    findings.missing.append(memory)
+    if card.expiresMilliseconds > 0, !isNameTaken {
+      findings.expiring.append((card.memory, card.expiresMilliseconds))
+    }
+  }
+
+  func commit(
+    _ findings: Findings, checkpoint: ScanCheckpoint? = nil, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws {
+    try findings.changes.commit(to: &store, &effects)
+    if findings.mustPurge { try store.purge() }
+    guard checkpoint != nil || !findings.missing.isEmpty || !findings.expiring.isEmpty else {
+      return
+    }
+    try store.record(checkpoint, missing: findings.missing, expiring: findings.expiring)
+  }
+}
+
+extension MemoryFact {
+  /// What distinguishes this fact from another in the same row after the tables were rebuilt.
+  fileprivate var mark: [UInt8] {
+    Blake2b.hash(operation.map { SwarmOperation.memory($0).encoded } ?? [], .memoryBody).bytes
+  }
+}

@@ -1,0 +1,150 @@
+internal import CoreKit
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// The state of deleting what nobody is to read.
+struct Cleanup: Sendable {
+  let orphanGrace: TimeSpan
+  /// Forgotten spaces whose erasure this node's lane does not confirm yet.
+  var forgotten: Set<SpaceID> = []
+  /// Forgotten spaces that are erased from the store.
+  var erased: Set<SpaceID> = []
+  /// When operations that have not been applied are submitted again.
+  var announcementDue = Instant.origin
+  /// Stored texts without a card, and when they last arrived.
+  var orphans: [MemoryID: Instant] = [:]
+  /// No orphan is older than this.
+  var oldestOrphan: Instant?
+  /// When the sweep over all stored texts continues; `nil` before the first step.
+  var sweepDue: Instant?
+  var sweepSpaces: [SpaceID] = []
+  var sweepTexts: [MemoryReference] = []
+  /// When a deletion continues that did not fit one step.
+  var due: Instant?
+
+  var nextDeadline: Instant? { [sweepDue, due].compactMap(\.self).min() }
+}
+
+/// Erasure, expiry, and the collection of texts whose write was rejected or never finished.
+extension MemoryReplication {
+  private static let announcementPause = TimeSpan.seconds(5)
+  /// Operations that one step submits.
+  private static let announcementsMax = 1_000
+  /// Orphans that are tracked; the next sweep finds the others.
+  private static let orphansMax = 262_144
+  /// The sweep finds orphans from before the start. It is slow, so that nobody notices it.
+  private static let sweepBatch = 256
+  private static let sweepPause = TimeSpan.milliseconds(100)
+  private static let sweepDelay = TimeSpan.seconds(10)
+  private static let sweepPeriod = TimeSpan.seconds(86_400)
+
+  /// Whether the other members can know this node's labels, and so which spaces it replicates.
+  var areLabelsAnnounced: Bool {
+    view.rules < MemoryOperation.rules
+      || view.ownLane.map(directory.labels) ?? [] == view.labels
+  }
+
+  /// Erases forgotten spaces, and only then confirms that in this node's lane.
+  mutating func eraseForgotten(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    var operations: [MemoryOperation] = areLabelsAnnounced ? [] : [.label(NodeLabels(view.labels))]
+    for space in cleanup.forgotten.sorted() {
+      if !cleanup.erased.contains(space) {
+        try store.erase(space)
+        cleanup.erased.insert(space)
+        cleanup.announcementDue = .origin
+        handover.surplus.remove(space)
+        effects.changedKeys.append(space)
+      }
+      if view.ownLane.map(directory.erasures(of: space).contains) == true {
+        cleanup.forgotten.remove(space)
+      } else {
+        operations.append(.erase(SpaceErasure(space: space)))
+      }
+    }
+    guard !operations.isEmpty, view.rules >= MemoryOperation.rules, view.ownLane != nil,
+      cleanup.announcementDue <= now.instant
+    else { return }
+    cleanup.announcementDue = now.instant + MemoryReplication.announcementPause
+    effects.operations += operations.prefix(MemoryReplication.announcementsMax)
+  }
+
+  mutating func suspectOrphan(_ text: MemoryReference) {
+    guard
+      cleanup.orphans.count < MemoryReplication.orphansMax || cleanup.orphans[text.memory] != nil
+    else { return }
+    cleanup.orphans[text.memory] = now.instant
+    cleanup.oldestOrphan = cleanup.oldestOrphan ?? now.instant
+  }
+
+  /// Requires a complete audit.
+  mutating func collectGarbage(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    cleanup.due = nil
+    let retention = MemorySummary.retentionMilliseconds
+    if now.wallMilliseconds > retention,
+      try store.dropEnded(before: now.wallMilliseconds - retention, limit: Wants.countMax)
+    {
+      cleanup.due = now.instant
+    }
+    try continueSweep(&store, &effects)
+    try deleteOrphans(&store, &effects)
+  }
+
+  private mutating func continueSweep(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    let due = cleanup.sweepDue ?? now.instant + MemoryReplication.sweepDelay
+    cleanup.sweepDue = due
+    guard due <= now.instant else { return }
+    if cleanup.sweepSpaces.isEmpty, cleanup.sweepTexts.isEmpty {
+      cleanup.sweepSpaces = try store.spaces()
+      // Expiry deletes texts without naming them.
+      repair.undecryptable = try repair.undecryptable.filter { try store.text(of: $0.key) != nil }
+    }
+    var findings = Findings()
+    for _ in 0..<MemoryReplication.sweepBatch {
+      if let text = cleanup.sweepTexts.popLast() {
+        if let lookup = try lookUp(text, store) {
+          if isGone(lookup.summary) { try examine(text, store, &findings) }
+        } else if cleanup.orphans[text.memory] == nil {
+          suspectOrphan(text)
+        }
+      } else if let space = cleanup.sweepSpaces.popLast() {
+        cleanup.sweepTexts = try store.memories(of: space, limit: .max)
+          .map { MemoryReference($0, in: space) }
+      }
+    }
+    try commit(findings, &store, &effects)
+    let isDone = cleanup.sweepSpaces.isEmpty && cleanup.sweepTexts.isEmpty
+    cleanup.sweepDue =
+      now.instant + (isDone ? MemoryReplication.sweepPeriod : MemoryReplication.sweepPause)
+  }
+
+  /// Deletes texts whose write had timed out before this node caught up with every member (R6).
+  private mutating func deleteOrphans(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    let grace = cleanup.orphanGrace
+    guard view.isCaughtUp, let complete = view.completeAsOf, let oldest = cleanup.oldestOrphan,
+      oldest + grace <= complete
+    else { return }
+    let ripe = cleanup.orphans.filter { $0.value + grace <= complete }.keys.sorted()
+    var changes = TextChanges()
+    for memory in ripe.prefix(MemoryReplication.auditBatch) {
+      cleanup.orphans[memory] = nil
+      guard let text = try store.text(of: memory), try lookUp(text.reference, store) == nil else {
+        continue
+      }
+      changes.dropped.append(text.reference)
+    }
+    try changes.commit(to: &store, &effects)
+    counters.orphansDeleted += UInt64(changes.dropped.count)
+    // order: the minimum does not depend on it
+    cleanup.oldestOrphan = cleanup.orphans.values.min()
+    if ripe.count > MemoryReplication.auditBatch { cleanup.due = now.instant }
+  }
+}

@@ -1,0 +1,124 @@
+internal import CoreKit
+internal import Primitives
+package import Records
+
+/// The state of moving surplus: texts and keys of spaces that this node does not replicate.
+struct Handover: Sendable {
+  /// Spaces that are handed over at the same time.
+  static let activeMax = 8
+
+  /// One parcel on its way to the replicas.
+  struct Batch: Sendable {
+    let number: UInt64
+    let parcel: Parcel
+    var deliveries = SortedMap<NodeID, Delivery>()
+  }
+
+  var surplus: Set<SpaceID> = []
+  /// The spaces that are left in the present pass.
+  var queue: [SpaceID] = []
+  /// When the next pass begins.
+  var due: Instant?
+  var active = SortedMap<SpaceID, Batch>()
+
+  var nextDeadline: Instant? { queue.isEmpty ? due : nil }
+}
+
+/// Handover: surplus is copied to the replicas and then deleted (R2).
+extension MemoryReplication {
+  /// The pause between passes, in which the surplus of further writes accumulates.
+  private static let passPause = TimeSpan.milliseconds(500)
+
+  /// Whether a member is the only replica of some space. O(spaces).
+  package func isSoleReplica(_ member: NodeID) -> Bool {
+    directory.spaces.contains { holders(of: $0) == [member] }
+  }
+
+  /// Schedules a handover if a space belongs elsewhere. Without a description that is unknown.
+  mutating func noteSurplus(of space: SpaceID) {
+    guard directory.space(space) != nil, !isReplica(of: space) else { return }
+    handover.surplus.insert(space)
+    handover.due = handover.due ?? now.instant + MemoryReplication.passPause
+  }
+
+  /// Discards the confirmations received so far, because the placement has changed.
+  mutating func cancelHandover(of space: SpaceID) {
+    guard handover.active[space].take() != nil else { return }
+    handover.queue.append(space)
+  }
+
+  mutating func continueHandover(_ store: some ReplicaStore) throws {
+    // The checkpoint must stop covering a space before its texts are deleted.
+    guard audit.arePlacementsChecked else { return }
+    if handover.nextDeadline.map({ $0 <= now.instant }) == true {
+      (handover.queue, handover.due) = (handover.surplus.sorted(), nil)
+    }
+    while handover.active.count < Handover.activeMax, let space = handover.queue.popLast() {
+      if handover.active[space] == nil { try beginHandover(of: space, store) }
+    }
+  }
+
+  private mutating func beginHandover(of space: SpaceID, _ store: some ReplicaStore) throws {
+    handover.surplus.remove(space)
+    let replicas = holders(of: space)
+    guard directory.space(space) != nil, !replicas.contains(node) else { return }
+    let reachable = replicas.filter(isReachable)
+    guard reachable.count > replicas.count / 2 else { return noteSurplus(of: space) }
+    var parcel = Parcel()
+    parcel.keys = try keys(of: space, store)
+    var byteCount = 0
+    for memory in try store.memories(of: space, limit: Wants.countMax)
+    where byteCount < Parcel.textBytesMax {
+      guard let text = try store.text(of: memory) else { continue }
+      byteCount += text.bytes.count
+      parcel.texts.append(text)
+    }
+    guard !parcel.isEmpty else { return }
+    transfers.lastNumber += 1
+    var batch = Handover.Batch(number: transfers.lastNumber, parcel: parcel)
+    for member in reachable {
+      batch.deliveries[member] = ship(parcel, to: member, for: .handover(space, batch.number))
+    }
+    guard batch.deliveries.entries.contains(where: { $0.value.pendingCount > 0 }) else {
+      return noteSurplus(of: space)
+    }
+    handover.surplus.insert(space)
+    handover.active[space] = batch
+  }
+
+  /// Deletes what all reachable replicas have confirmed; an absent one fetches it from them.
+  mutating func finishHandovers(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    for (space, batch) in handover.active.entries {
+      let deliveries = batch.deliveries.entries.map(\.value)
+      guard deliveries.allSatisfy({ $0.pendingCount == 0 }) else { continue }
+      handover.active[space] = nil
+      guard deliveries.allSatisfy({ $0.isStored && !$0.isForeign }) else {
+        noteSurplus(of: space)
+        continue
+      }
+      guard !directory.isForgotten(space) else { continue }
+      precondition(!isReplica(of: space), "R2: a replica of \(space) deletes its texts")
+      var changes = TextChanges()
+      for text in batch.parcel.texts where try store.text(of: text.memory) == text {
+        changes.dropped.append(text.reference)
+        cleanup.orphans[text.memory] = nil
+      }
+      try changes.commit(to: &store, &effects)
+      if try store.memories(of: space, limit: 1).isEmpty,
+        try keys(of: space, store).allSatisfy(batch.parcel.keys.contains)
+      {
+        try store.erase(space)
+        effects.changedKeys.append(space)
+        handover.surplus.remove(space)
+      } else if batch.parcel.texts.count == Wants.countMax
+        || batch.parcel.byteCount >= Parcel.textBytesMax
+      {
+        handover.queue.append(space)
+      } else {
+        noteSurplus(of: space)
+      }
+    }
+  }
+}

@@ -1,0 +1,192 @@
+internal import CoreKit
+internal import Crypto
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// What the lanes say about one memory.
+struct CardLookup {
+  /// The memory with the card that counts.
+  let summary: MemorySummary
+  /// The digests of all its cards. There are several if a client retried at another node.
+  let digests: [Digest]
+}
+
+/// Storing what members send, and serving their requests.
+///
+/// A write that is retried at another node produces a second ciphertext under the same name, and
+/// only the lanes decide which card counts. So a version that has to make room is kept as a
+/// *spare*, under a name derived from its digest, where its card finds it.
+extension MemoryReplication {
+  /// The response to a member's request; `nil` rejects it.
+  mutating func serve(
+    _ request: ReplicaRequest, of member: NodeID, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws -> [UInt8]? {
+    // A request that cannot be decoded is rejected, whatever is wrong with it.
+    switch request.kind {
+    case .keep:
+      // An edge may be about to be removed, so no write may count on it.
+      guard !isEdge, let parcel = try? Parcel(decoding: request.body) else { return nil }
+      _ = try accept(parcel, &store, &effects)
+      return try receipt(for: parcel, store).encoded
+    case .fetch:
+      guard let wants = try? Wants(decoding: request.body) else { return nil }
+      return try parcel(for: wants, of: member, store)?.encoded
+    }
+  }
+
+  private func receipt(for parcel: Parcel, _ store: some ReplicaStore) throws -> KeepReceipt {
+    var receipt = KeepReceipt()
+    receipt.foreign = parcel.spaces.filter { !replicates($0) }
+    for text in parcel.texts where try !canOpen(text, store) {
+      receipt.unreadable.append(text.memory)
+    }
+    return receipt
+  }
+
+  /// What a member wants, as far as it is stored here, fits one parcel and belongs on that member.
+  /// `nil` if there is only something that does not: an empty parcel would deny having it (R5).
+  private func parcel(
+    for wants: Wants, of member: NodeID, _ store: some ReplicaStore
+  ) throws -> Parcel? {
+    var parcel = Parcel()
+    var isWithholding = false
+    var entitlements: [SpaceID: Bool] = [:]
+    func mayHave(_ space: SpaceID) -> Bool {
+      let isEntitled = entitlements[space] ?? holders(of: space).contains(member)
+      entitlements[space] = isEntitled
+      if !isEntitled { isWithholding = true }
+      return isEntitled && !directory.isForgotten(space)
+    }
+    for space in wants.keys where parcel.keys.count < Wants.countMax {
+      let keys = try keys(of: space, store)
+      if !keys.isEmpty, mayHave(space) { parcel.keys += keys }
+    }
+    var byteCount = 0
+    for memory in wants.texts where byteCount < Parcel.textBytesMax {
+      guard let text = try store.text(of: memory), mayHave(text.space) else { continue }
+      byteCount += text.bytes.count
+      parcel.texts.append(text)
+    }
+    return isWithholding && parcel.isEmpty ? nil : parcel
+  }
+
+  /// Stores a parcel, except what is forgotten (R3). Returns the memories whose cards it satisfies.
+  mutating func accept(
+    _ parcel: Parcel, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws -> Set<MemoryID> {
+    try accept(parcel.keys, &store, &effects)
+    var changes = TextChanges()
+    var satisfied: Set<MemoryID> = []
+    for text in parcel.texts where !directory.isForgotten(text.space) {
+      let summary = try lookUp(text.reference, store)?.summary
+      if let summary, isGone(summary) { continue }
+      let stored = try changes.kept[text.memory] ?? store.text(of: text.memory)
+      if try summary.map({ $0.card.digest != text.digest }) == true
+        || isClaimed(stored, outside: text.space, store)
+      {
+        keepAsSpare(text, &changes)
+        continue
+      }
+      if summary == nil {
+        suspectOrphan(text.reference)
+      } else {
+        satisfied.insert(text.memory)
+        repair.noteStored(text)
+      }
+      if stored == text { continue }
+      if let stored {
+        changes.dropped.append(stored.reference)
+        if summary == nil { keepAsSpare(stored, &changes) }
+      }
+      changes.kept[text.memory] = text
+    }
+    try changes.commit(to: &store, &effects)
+    for space in parcel.spaces { noteSurplus(of: space) }
+    return satisfied
+  }
+
+  private mutating func accept(
+    _ keys: [Parcel.Key], _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    var seen: Set<Parcel.Key> = []
+    var secrets: [(secret: SpaceSecret, space: SpaceID)] = []
+    for key in keys where seen.insert(key).inserted && !directory.isForgotten(key.space) {
+      if try store.secrets(of: key.space).contains(where: { $0.seed == key.seed }) { continue }
+      secrets.append((SpaceSecret(seed: key.seed), key.space))
+      audit.unchecked.insert(key.space)
+      effects.changedKeys.append(key.space)
+    }
+    try store.keep(secrets)
+  }
+
+  mutating func keepAsSpare(_ text: SealedText, _ changes: inout TextChanges) {
+    let spare = SealedText(memory: .spare(text.digest), space: text.space, bytes: text.bytes)
+    changes.kept[spare.memory] = spare
+    suspectOrphan(spare.reference)
+  }
+
+  /// Whether a stored text belongs to a memory of the same name in another space.
+  func isClaimed(
+    _ stored: SealedText?, outside space: SpaceID, _ store: some ReplicaStore
+  ) throws -> Bool {
+    guard let stored, stored.space != space, !directory.isForgotten(stored.space),
+      let summary = try lookUp(stored.reference, store)?.summary
+    else { return false }
+    return !isGone(summary)
+  }
+
+  /// `nil` while the memory has no card.
+  func lookUp(_ memory: MemoryReference, _ store: some ReplicaStore) throws -> CardLookup? {
+    let facts = try store.facts(about: memory)
+    guard !facts.isEmpty else { return nil }
+    var contents = SpaceContents(space: memory.space, owner: directory.space(memory.space)?.owner)
+    var digests: [Digest] = []
+    for fact in facts {
+      guard let operation = fact.operation else { continue }
+      _ = contents.take(operation, at: fact.stamp)
+      if case .remember(let card) = operation { digests.append(card.digest) }
+    }
+    return contents.memory(memory.memory).map { CardLookup(summary: $0, digests: digests) }
+  }
+
+  func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now.wallMilliseconds) }
+
+  func canOpen(_ text: SealedText, _ store: some ReplicaStore) throws -> Bool {
+    try store.secrets(of: text.space).contains { text.isSealed(to: $0.publicKey) }
+  }
+
+  func keys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Parcel.Key] {
+    try store.secrets(of: space).map { Parcel.Key(space: space, seed: $0.seed) }
+  }
+}
+
+/// Changes to stored texts, collected so that a step needs few transactions.
+struct TextChanges {
+  /// A name that is also in `kept` gets the new text.
+  var dropped: [MemoryReference] = []
+  var kept: [MemoryID: SealedText] = [:]
+
+  func commit(to store: inout some ReplicaStore, _ effects: inout ReplicationEffects) throws {
+    let texts = kept.keys.sorted().compactMap { kept[$0] }
+    // A text that is renamed has at least one name at every point where a crash can cut this off.
+    let freed = Set(dropped.map(\.memory))
+    let reusing = texts.filter { freed.contains($0.memory) }
+    try store.keep(texts.filter { !freed.contains($0.memory) })
+    try store.drop(reusing.map(\.memory))
+    try store.keep(reusing)
+    try store.drop(dropped.map(\.memory).filter { kept[$0] == nil })
+    effects.changedTexts += dropped + texts.map(\.reference)
+  }
+}
+
+extension Identifier where Kind == MemoryKind {
+  /// The name under which the text with a digest is kept as a spare.
+  static func spare(_ digest: Digest) -> MemoryID { MemoryID(truncating: digest) }
+}
+
+extension SealedText {
+  var reference: MemoryReference { MemoryReference(memory, in: space) }
+}

@@ -1,0 +1,221 @@
+internal import CoreKit
+internal import Crypto
+package import Primitives
+package import Records
+internal import Wire
+
+/// Anti-entropy: a replica asks the members in turn for the keys and texts that it lacks.
+extension MemoryReplication {
+  /// Spaces whose keys one request asks for: few enough that all their keys fit the response.
+  private static let keyPage = 128
+  /// The pause after a round in which a reachable member did not respond.
+  private static let retryPause = TimeSpan.seconds(1)
+  /// How often what is lost or unavailable is asked for although nothing has changed.
+  private static let fullPeriod = TimeSpan.seconds(600)
+
+  /// The memories of a replicated space whose text or key no member has, ascending; `nil` if this
+  /// node cannot tell.
+  package func lost(in space: SpaceID) -> [MemoryID]? {
+    guard repair.isVerified, view.isCaughtUp, isReplica(of: space) else { return nil }
+    return [repair.lost, repair.undecryptable].flatMap { $0.filter { $0.value == space }.keys }
+      .sorted()
+  }
+
+  /// Whether this replica has found that no member has a key of a space.
+  package func isLost(_ publicKey: Digest, of space: SpaceID) -> Bool {
+    repair.lostKeys[space]?.contains(publicKey) == true
+  }
+
+  private func lackingKeys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Digest] {
+    let stored = try store.secrets(of: space).map(\.publicKey)
+    return (directory.space(space)?.keys ?? []).filter { !stored.contains($0) }
+  }
+
+  mutating func checkKeys(of space: SpaceID, _ store: some ReplicaStore) throws {
+    let lacking = try lackingKeys(of: space, store)
+    if lacking.isEmpty {
+      repair.abandonKeys(of: space)
+    } else if lacking != repair.lostKeys[space] {
+      repair.wantKeys(of: space, at: now.instant)
+    } else {
+      repair.unavailableKeys.remove(space)
+    }
+  }
+
+  /// Notices entries that the store added to the missing list itself, for corrupt texts.
+  mutating func compareMissingList(_ store: some ReplicaStore) throws {
+    repair.missingCount = try store.missingCount()
+    guard repair.round == nil, repair.recent.isEmpty,
+      repair.missingCount > repair.lost.count + repair.unavailable.count
+    else { return }
+    repair.restart()
+  }
+
+  // MARK: Rounds
+
+  mutating func beginRound() {
+    guard repair.nextDeadline.map({ $0 <= now.instant }) == true else { return }
+    let isFull = repair.fullDue.map { $0 <= now.instant } ?? false
+    var keys = isFull ? repair.keyless : repair.recentKeys
+    var texts = isFull ? [] : repair.recent
+    if isFull {
+      (repair.fullDue, repair.retryDue) = (nil, nil)
+    } else if repair.retryDue.map({ $0 <= now.instant }) == true {
+      repair.retryDue = nil
+      keys.formUnion(repair.unavailableKeys)
+      texts += repair.unavailable.sorted { $0.key < $1.key }
+        .map { MemoryReference($0.key, in: $0.value) }
+    }
+    (repair.recent, repair.recentKeys, repair.recentDue, repair.silent) = ([], [], nil, [])
+    repair.round = Repair.Round(
+      isFull: isFull, keysLeft: keys.sorted(), textsLeft: texts, hasMoreRows: isFull)
+  }
+
+  /// Asks the next member, or goes on to the next page, or ends the round.
+  mutating func continueRound(
+    _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    guard repair.canContinue, var round = repair.round.take() else { return }
+    if round.sources.isEmpty || round.keys.isEmpty && round.texts.isEmpty {
+      try concludePage(&round, &store, &effects)
+      guard !round.keysLeft.isEmpty || !round.textsLeft.isEmpty || round.hasMoreRows else {
+        return try endRound(round, store)
+      }
+      try loadPage(&round, &store, &effects)
+    }
+    var wants = Wants()
+    (wants.keys, wants.texts) = (round.keys, round.texts.map(\.memory))
+    if let source = round.sources.first, !wants.isEmpty {
+      round.request = send(ReplicaRequest(.fetch, body: wants.encoded), to: source, &effects)
+    }
+    repair.round = round
+  }
+
+  private mutating func loadPage(
+    _ round: inout Repair.Round, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws {
+    var page = Array(round.textsLeft.suffix(Wants.countMax))
+    round.textsLeft.removeLast(page.count)
+    if round.hasMoreRows {
+      page = try store.missing(after: round.lastRow, limit: Wants.countMax)
+      (round.hasMoreRows, round.lastRow) = (page.count == Wants.countMax, page.last?.memory)
+    }
+    round.texts = try stillMissing(page, isListed: round.isFull, &store, &effects)
+    round.keys = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
+    round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
+    let members = otherMembers
+    let able = members.filter { $0.isReachable && !repair.silent.contains($0.node) }.map(\.node)
+    let replicas = (round.texts.first?.space ?? round.keys.first).map(holders) ?? []
+    round.sources = replicas.filter(able.contains) + able.filter { !replicas.contains($0) }
+    round.isConclusive = view.isCaughtUp && able.count == members.count
+    // Surplus can move from a member that is not yet asked to one that has been (R5).
+    if round.isConclusive { round.sources += round.sources }
+  }
+
+  /// Examines texts again before they are asked for. With `isListed` they come from the missing
+  /// list, which is cleared of those that are not needed.
+  private mutating func stillMissing(
+    _ page: [MemoryReference], isListed: Bool, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws -> [MemoryReference] {
+    var findings = Findings()
+    var seen: Set<MemoryID> = []
+    for memory in page where seen.insert(memory.memory).inserted {
+      let count = findings.missing.count
+      try examine(memory, store, &findings)
+      guard findings.missing.count == count, isListed, findings.changes.kept[memory.memory] == nil
+      else { continue }
+      if try store.text(of: memory.memory) == nil {
+        findings.changes.dropped.append(memory)
+      } else if findings.changes.dropped.last != memory {
+        findings.changes.kept[memory.memory] = try store.text(of: memory.memory)
+      }
+    }
+    try commit(findings, &store, &effects)
+    return findings.missing
+  }
+
+  /// Takes a member's response to a fetch; `nil` if it failed.
+  mutating func takeFetched(
+    _ parcel: Parcel?, from member: NodeID, request: UInt64, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws {
+    let keyChanges = effects.changedKeys.count
+    let satisfied = try parcel.map { try accept($0, &store, &effects) } ?? []
+    counters.textsFetched += UInt64(satisfied.count)
+    guard repair.round?.request == request, var round = repair.round.take() else { return }
+    round.request = nil
+    let wantedCount = round.texts.count
+    round.texts.removeAll { satisfied.contains($0.memory) }
+    if effects.changedKeys.count > keyChanges {
+      round.keys = try round.keys.filter { try !lackingKeys(of: $0, store).isEmpty }
+    }
+    if parcel == nil {
+      repair.silent.insert(member)
+      round.isConclusive = false
+      round.sources.removeAll { $0 == member }
+    } else if round.texts.count == wantedCount, effects.changedKeys.count == keyChanges {
+      round.sources.removeFirst()
+    }
+    repair.round = round
+  }
+
+  /// Classifies what nobody supplied. What was lost stays lost while a member is absent.
+  private mutating func concludePage(
+    _ round: inout Repair.Round, _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
+  ) throws {
+    var findings = Findings()
+    // It may have arrived or been forgotten while the members were asked.
+    for memory in round.texts { try examine(memory, store, &findings) }
+    try commit(findings, &store, &effects)
+    for memory in findings.missing {
+      let isLost = round.isConclusive || repair.lost[memory.memory] != nil
+      repair.abandon(memory.memory)
+      if isLost {
+        repair.lost[memory.memory] = memory.space
+      } else {
+        repair.unavailable[memory.memory] = memory.space
+      }
+    }
+    for space in round.keys where repair.keyless.contains(space) {
+      let lacking = try lackingKeys(of: space, store)
+      repair.unavailableKeys.remove(space)
+      if lacking.isEmpty || lacking == repair.lostKeys[space] { continue }
+      // A key that was named after the page was loaded has not been asked for everywhere.
+      if round.isConclusive, !repair.recentKeys.contains(space), !audit.unchecked.contains(space) {
+        try noteLost(lacking, of: space, store)
+      } else {
+        repair.unavailableKeys.insert(space)
+      }
+    }
+    (round.keys, round.texts) = ([], [])
+  }
+
+  private mutating func noteLost(
+    _ keys: [Digest], of space: SpaceID, _ store: some ReplicaStore
+  ) throws {
+    repair.abandonKeys(of: space)
+    repair.keyless.insert(space)
+    repair.lostKeys[space] = keys
+    for memory in try store.memories(of: space, limit: .max) {
+      guard let text = try store.text(of: memory), keys.contains(where: text.isSealed),
+        let summary = try lookUp(text.reference, store)?.summary, !isGone(summary)
+      else { continue }
+      repair.noteStored(text)
+    }
+  }
+
+  private mutating func endRound(_ round: Repair.Round, _ store: some ReplicaStore) throws {
+    repair.missingCount = try store.missingCount()
+    if round.isFull { repair.isVerified = true }
+    let isAnyUnavailable = !repair.unavailable.isEmpty || !repair.unavailableKeys.isEmpty
+    if isAnyUnavailable, !repair.silent.isEmpty {
+      repair.retryDue = repair.retryDue ?? now.instant + MemoryReplication.retryPause
+    }
+    if isAnyUnavailable || !repair.lost.isEmpty || !repair.lostKeys.isEmpty {
+      repair.fullDue = repair.fullDue ?? now.instant + MemoryReplication.fullPeriod
+    }
+  }
+}

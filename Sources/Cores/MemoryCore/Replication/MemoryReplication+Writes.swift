@@ -1,0 +1,177 @@
+internal import CoreKit
+package import Crypto
+package import OperationCore
+package import Primitives
+package import Records
+
+/// The key with which a write encrypts its texts.
+package struct SealingKey: Sendable {
+  /// The public half.
+  package let publicKey: Digest
+  /// The secret, if this node has it.
+  package let secret: SpaceSecret?
+}
+
+/// A write that waits for replicas.
+struct PendingWrite: Sendable {
+  let write: ReplicaWrite
+  let space: SpaceID
+  /// Until when a write without the secret waits for a replica that has it.
+  let keyDeadline: Instant
+  var deliveries = SortedMap<NodeID, Delivery>()
+  /// Replicas that stored it without having the key, and are being asked again.
+  var keyless: Set<NodeID> = []
+  /// When replicas that failed or lacked the key are tried again.
+  var retryDue: Instant
+  /// When it is evaluated next.
+  var due: Instant
+}
+
+/// Quorum writes and key renewal.
+///
+/// Adding a key to a space is always safe. So a writer never has to prove that a key is lost: if
+/// it has no secret and no replica confirms having one, it adds a key (R1).
+extension MemoryReplication {
+  private static let keyTimeout = TimeSpan.seconds(1)
+  private static let retryPause = TimeSpan.milliseconds(200)
+
+  /// Chooses the key for a write. With `renewing`, after the outcome `needsKey`, it is one whose
+  /// secret this node has; `newSeed` supplies the randomness for a new one.
+  package func sealingKey(
+    of space: SpaceID, renewing: Bool, store: inout some ReplicaStore, newSeed: () -> Digest
+  ) throws -> SealingKey {
+    let named = directory.space(space)?.keys ?? []
+    let secrets = try store.secrets(of: space)
+    for key in named.reversed() {
+      guard let secret = secrets.first(where: { $0.publicKey == key }) else { continue }
+      return SealingKey(publicKey: key, secret: secret)
+    }
+    if let newest = named.last, !renewing, !isLost(newest, of: space) {
+      return SealingKey(publicKey: newest, secret: nil)
+    }
+    // A secret that the space does not name is left from a write that failed.
+    let secret = secrets.first ?? SpaceSecret(seed: newSeed())
+    if secrets.isEmpty { try store.keep([(secret, space)]) }
+    return SealingKey(publicKey: secret.publicKey, secret: secret)
+  }
+
+  /// The operation that must precede the cards of a write, if the space does not name its key yet.
+  package func announcement(
+    of key: SealingKey, in space: SpaceID, by agent: AgentID
+  ) -> MemoryOperation? {
+    guard let known = directory.space(space) else {
+      let isCommon = space == .common
+      return .describe(
+        SpaceDescription(
+          agent: agent, space: space, name: isCommon ? "common" : "own",
+          readers: isCommon ? .swarm : .owner, key: key.publicKey))
+    }
+    if known.keys.contains(key.publicKey) { return nil }
+    if view.rules >= SpaceKey.rules {
+      return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
+    }
+    // Any description adds its key (D2). The owner's also competes with a concurrent change of the
+    // description, which is why `evaluate` does not renew keys in a partition before version 7.
+    var description = known.description
+    (description.agent, description.key) = (agent, key.publicKey)
+    return .describe(description)
+  }
+
+  /// Stores the texts of a write on this node and returns the parcel for the replicas. It has keys
+  /// only if they open all of its texts.
+  package mutating func stage(
+    _ texts: [SealedText], in space: SpaceID, store: inout some ReplicaStore,
+    into effects: inout ReplicationEffects
+  ) throws -> Parcel {
+    precondition(texts.allSatisfy { $0.space == space }, "a write to several spaces")
+    var parcel = Parcel()
+    parcel.texts = texts
+    _ = try accept(parcel, &store, &effects)
+    if try texts.allSatisfy({ try canOpen($0, store) }) { parcel.keys = try keys(of: space, store) }
+    return parcel
+  }
+
+  mutating func begin(_ write: ReplicaWrite, _ effects: inout ReplicationEffects) {
+    let spaces = write.parcel.spaces
+    precondition(spaces.count <= 1, "a write to \(spaces.count) spaces")
+    guard let space = spaces.first else { return effects.outcomes.append((write.id, .replicated)) }
+    guard write.parcel.needsConfirmation(isQuorum: write.isQuorum) else {
+      for member in holders(of: space) where member != node {
+        _ = ship(write.parcel, to: member, for: nil)
+      }
+      return effects.outcomes.append((write.id, .replicated))
+    }
+    // Half of the time is left for the second attempt.
+    let left = max(write.deadline, now.instant).since(now.instant)
+    let timeout = min(MemoryReplication.keyTimeout, TimeSpan(nanoseconds: left.nanoseconds / 2))
+    writes[write.id] = PendingWrite(
+      write: write, space: space, keyDeadline: now.instant + timeout,
+      retryDue: now.instant + MemoryReplication.retryPause, due: now.instant)
+  }
+
+  mutating func continueWrites(
+    _ store: some ReplicaStore, _ effects: inout ReplicationEffects
+  ) throws {
+    for id in writes.entries.filter({ $0.value.due <= now.instant }).map(\.key) {
+      guard var pending = writes[id].take() else { continue }
+      let replicas = holders(of: pending.space)
+      try deliver(&pending, to: replicas, store)
+      if let outcome = evaluate(pending, replicas) {
+        effects.outcomes.append((id, outcome))
+        continue
+      }
+      pending.due = min(pending.retryDue, pending.write.deadline)
+      if now.instant < pending.keyDeadline { pending.due = min(pending.due, pending.keyDeadline) }
+      writes[id] = pending
+    }
+  }
+
+  /// Sends a write to the replicas that have not got it, and again where that may help.
+  private mutating func deliver(
+    _ pending: inout PendingWrite, to replicas: [NodeID], _ store: some ReplicaStore
+  ) throws {
+    let parcel = pending.write.parcel
+    let isRetryDue = pending.retryDue <= now.instant
+    if isRetryDue { pending.retryDue = now.instant + MemoryReplication.retryPause }
+    for member in replicas {
+      if member == node {
+        let hasKey = try parcel.texts.allSatisfy { try canOpen($0, store) }
+        pending.deliveries[member] = Delivery(pendingCount: 0, lacksKey: !hasKey)
+        continue
+      }
+      if let delivery = pending.deliveries[member] {
+        guard isRetryDue, delivery.pendingCount == 0, !isConfirmed(delivery, pending),
+          isReachable(member)
+        else { continue }
+        if delivery.isStored { pending.keyless.insert(member) }
+      }
+      pending.deliveries[member] = ship(parcel, to: member, for: .write(pending.write.id))
+    }
+  }
+
+  private func isConfirmed(_ delivery: Delivery, _ pending: PendingWrite) -> Bool {
+    // The parts of a parcel may overtake the one with the keys.
+    delivery.isStored && (!delivery.lacksKey || !pending.write.parcel.keys.isEmpty)
+  }
+
+  /// The outcome of a write; `nil` while it may still improve.
+  private func evaluate(_ pending: PendingWrite, _ replicas: [NodeID]) -> ReplicaOutcome? {
+    let write = pending.write
+    let deliveries = replicas.compactMap { member in pending.deliveries[member].map { (member, $0) }
+    }
+    let majority = replicas.count / 2 + 1
+    let needed = write.isQuorum ? majority : 1
+    let confirmed = deliveries.count { isConfirmed($0.1, pending) }
+    if confirmed >= needed { return .replicated }
+    let possible = deliveries.filter { member, delivery in
+      member == node || !delivery.hasFailed || isReachable(member)
+    }
+    let isAlone = possible.allSatisfy { $0.0 == node }
+    if write.parcel.keys.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
+      let stored = deliveries.count { $0.1.isStored || pending.keyless.contains($0.0) }
+      if stored >= majority { return .needsKey }
+      if !write.isQuorum, view.rules >= SpaceKey.rules { return .needsKey }
+    }
+    return isAlone || possible.count < needed || write.deadline <= now.instant ? .unavailable : nil
+  }
+}

@@ -1,0 +1,119 @@
+internal import Primitives
+internal import Records
+
+/// The state of anti-entropy: what is to be fetched, and what could not be.
+struct Repair: Sendable {
+  /// How long a text may trail its card before it is fetched: mostly it is on its way.
+  private static let fetchDelay = TimeSpan.milliseconds(100)
+  /// Newly missing texts that are listed in RAM; beyond that the missing list is read.
+  private static let recentMax = 16_384
+
+  /// One pass over missing keys and texts.
+  struct Round: Sendable {
+    /// Whether it covers everything, and not only what was found recently.
+    let isFull: Bool
+    /// What has not been in a page yet.
+    var keysLeft: [SpaceID]
+    var textsLeft: [MemoryReference]
+    /// Where the missing list is read next; only in a full round.
+    var hasMoreRows: Bool
+    var lastRow: MemoryID?
+    /// The page: what is being asked for.
+    var keys: [SpaceID] = []
+    var texts: [MemoryReference] = []
+    /// The members that are yet to be asked for the page, the next one first.
+    var sources: [NodeID] = []
+    /// Whether every member is asked for the page and has responded so far.
+    var isConclusive = false
+    var request: UInt64?
+  }
+
+  var round: Round?
+  /// Whether a full round has ended since the last restart (R4).
+  var isVerified = false
+  var fullDue: Instant? = .origin
+  /// When `recent` and `recentKeys` are fetched.
+  var recentDue: Instant?
+  /// When `unavailable` and `unavailableKeys` are asked for again.
+  var retryDue: Instant?
+  var recent: [MemoryReference] = []
+  var recentKeys: Set<SpaceID> = []
+  /// Replicated spaces of which a key is not stored.
+  var keyless: Set<SpaceID> = []
+  /// Members that failed to respond in the latest round.
+  var silent: Set<NodeID> = []
+  /// The length of the missing list when it was last read.
+  var missingCount = 0
+
+  /// Texts that an absent member may have.
+  var unavailable: [MemoryID: SpaceID] = [:]
+  var unavailableKeys: Set<SpaceID> = []
+  /// Texts that no member has.
+  var lost: [MemoryID: SpaceID] = [:]
+  /// The public halves of keys that no member has.
+  var lostKeys: [SpaceID: [Digest]] = [:]
+  /// Stored texts that were encrypted with such a key.
+  var undecryptable: [MemoryID: SpaceID] = [:]
+
+  /// Whether the round has work that waits for nothing.
+  var canContinue: Bool { round.map { $0.request == nil } ?? false }
+
+  var nextDeadline: Instant? {
+    round == nil ? [fullDue, recentDue, retryDue].compactMap(\.self).min() : nil
+  }
+
+  /// Withdraws readiness until a new full round has ended.
+  mutating func restart() {
+    isVerified = false
+    round = nil
+    fullDue = .origin
+  }
+
+  /// Asks again for everything that could not be fetched, because a member has returned.
+  mutating func retryAll(at now: Instant) {
+    retryDue = now
+    if !lost.isEmpty || !lostKeys.isEmpty { fullDue = min(fullDue ?? now, now) }
+  }
+
+  mutating func want(_ memories: [MemoryReference], at now: Instant) {
+    guard !memories.isEmpty else { return }
+    guard recent.count + memories.count <= Repair.recentMax else { return restart() }
+    recent += memories
+    recentDue = recentDue ?? now + Repair.fetchDelay
+  }
+
+  mutating func wantKeys(of space: SpaceID, at now: Instant) {
+    keyless.insert(space)
+    recentKeys.insert(space)
+    recentDue = recentDue ?? now + Repair.fetchDelay
+  }
+
+  /// Records that the text which a card names is stored.
+  mutating func noteStored(_ text: SealedText) {
+    abandon(text.memory)
+    if lostKeys[text.space]?.contains(where: text.isSealed) == true {
+      undecryptable[text.memory] = text.space
+    }
+  }
+
+  /// Stops reporting a text.
+  mutating func abandon(_ memory: MemoryID) {
+    unavailable[memory] = nil
+    lost[memory] = nil
+    undecryptable[memory] = nil
+  }
+
+  /// Stops reporting anything of a space.
+  mutating func abandon(_ space: SpaceID) {
+    abandonKeys(of: space)
+    unavailable = unavailable.filter { $0.value != space }
+    lost = lost.filter { $0.value != space }
+  }
+
+  mutating func abandonKeys(of space: SpaceID) {
+    keyless.remove(space)
+    unavailableKeys.remove(space)
+    guard lostKeys.removeValue(forKey: space) != nil else { return }
+    undecryptable = undecryptable.filter { $0.value != space }
+  }
+}

@@ -1,0 +1,95 @@
+package import Crypto
+package import OperationCore
+internal import Primitives
+package import Records
+
+/// A memory together with its space.
+package struct MemoryReference: Hashable, Sendable {
+  /// The memory.
+  package let memory: MemoryID
+  /// Its space.
+  package let space: SpaceID
+
+  /// Names a memory in a space.
+  package init(_ memory: MemoryID, in space: SpaceID) {
+    self.memory = memory
+    self.space = space
+  }
+}
+
+/// A durable operation about one memory.
+package struct MemoryFact: Sendable {
+  /// Its position in this node's order of arrival, from 1.
+  package let row: Int64
+  /// The operation; `nil` if this program cannot decode it.
+  package let operation: MemoryOperation?
+  /// Its timestamp.
+  package let stamp: OperationStamp
+
+  /// Describes a stored operation.
+  package init(row: Int64, operation: MemoryOperation?, stamp: OperationStamp) {
+    self.row = row
+    self.operation = operation
+    self.stamp = stamp
+  }
+}
+
+/// A checkpoint of the scan that compares cards with stored texts.
+package struct ScanCheckpoint: Hashable, Sendable {
+  /// The last fact that was scanned.
+  package let row: Int64
+  /// A fingerprint of that fact and of the spaces that the node replicated.
+  package let mark: [UInt8]
+
+  /// Describes a checkpoint.
+  package init(row: Int64, mark: [UInt8]) {
+    self.row = row
+    self.mark = mark
+  }
+}
+
+/// The local state that `MemoryReplication` reads and changes: facts, encrypted texts and keys.
+///
+/// A change is visible at once and durable when the driver has synced the store. A crash may lose
+/// only a suffix of the changes since then. Keys are durable at once.
+package protocol ReplicaStore {
+  /// The facts after a row, in order. Their spaces' descriptions were applied to the core before.
+  func facts(after row: Int64, limit: Int) throws -> [MemoryFact]
+  /// The facts that decide which card of a memory counts and whether it is forgotten.
+  func facts(about memory: MemoryReference) throws -> [MemoryFact]
+  /// Every memory of a space that a fact names.
+  func namedMemories(in space: SpaceID) throws -> [MemoryID]
+
+  /// A text; `nil` if it is not stored.
+  func text(of memory: MemoryID) throws -> SealedText?
+  /// The first memories of a space whose texts are stored.
+  func memories(of space: SpaceID, limit: Int) throws -> [MemoryID]
+  /// The spaces of which a text is stored, ascending.
+  func spaces() throws -> [SpaceID]
+  /// Stores texts whose names are free, and removes all of them from the missing list.
+  mutating func keep(_ texts: [SealedText]) throws
+  /// Deletes texts and their entries in the missing list.
+  mutating func drop(_ memories: [MemoryID]) throws
+  /// Deletes some texts that expired before a time; returns whether there may be more.
+  mutating func dropEnded(before milliseconds: UInt64, limit: Int) throws -> Bool
+  /// Removes every trace of deleted texts from the files.
+  mutating func purge() throws
+
+  /// The stored secrets of a space.
+  func secrets(of space: SpaceID) throws -> [SpaceSecret]
+  /// Stores secrets.
+  mutating func keep(_ secrets: [(secret: SpaceSecret, space: SpaceID)]) throws
+  /// Destroys the keys and texts of a space, and its entries in the missing list.
+  mutating func erase(_ space: SpaceID) throws
+
+  /// The last checkpoint that was recorded.
+  func checkpoint() throws -> ScanCheckpoint?
+  /// Records missing texts, expiry times in milliseconds since 1970 and a checkpoint, atomically.
+  mutating func record(
+    _ checkpoint: ScanCheckpoint?, missing: [MemoryReference],
+    expiring: [(memory: MemoryID, milliseconds: UInt64)]) throws
+  /// A page of the missing list, ascending.
+  func missing(after last: MemoryID?, limit: Int) throws -> [MemoryReference]
+  /// The length of the missing list.
+  func missingCount() throws -> Int
+}

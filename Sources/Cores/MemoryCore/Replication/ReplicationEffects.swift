@@ -1,0 +1,66 @@
+package import OperationCore
+package import Records
+
+/// The outputs of `MemoryReplication`. The driver syncs the store before it carries them out.
+package struct ReplicationEffects: Sendable {
+  /// Requests to send. One that gets no response times out in the core.
+  package var requests: [(id: UInt64, node: NodeID, request: ReplicaRequest)] = []
+  /// Responses to members' requests; `nil` rejects the request.
+  package var responses: [(token: UInt64, body: [UInt8]?)] = []
+  /// Results of writes.
+  package var outcomes: [(write: UInt64, outcome: ReplicaOutcome)] = []
+  /// Operations for this node's lane. They are repeated until they have been applied.
+  package var operations: [MemoryOperation] = []
+  /// Texts that were stored or deleted, for the search index.
+  package var changedTexts: [MemoryReference] = []
+  /// Spaces whose stored keys changed.
+  package var changedKeys: [SpaceID] = []
+
+  /// Creates an empty buffer.
+  package init() {}
+}
+
+/// How complete a node's replicas are.
+package struct ReplicaStatus: Hashable, Sendable {
+  /// Whether every text and key that the node should store was looked for since it caught up and
+  /// since the placement last changed.
+  package var isChecked = false
+  /// Texts that the node should store and does not, for whatever reason.
+  package var missingCount = 0
+  /// Texts and keys that no reachable member has and an absent one may have.
+  package var unavailableCount = 0
+  /// Members that are unreachable or did not respond.
+  package var absent: [NodeID] = []
+  /// Memories of this node's spaces whose text or key no member has.
+  package var lostCount = 0
+  /// Whether the node is an edge, so that it hands over everything.
+  package var isLeaving = false
+  /// Spaces of which it stores something that belongs on other nodes.
+  package var surplusCount = 0
+
+  /// The status of a node that has not checked anything.
+  package init() {}
+
+  /// Whether the node stores everything that it should and that still exists anywhere.
+  package var isReady: Bool {
+    isChecked && unavailableCount == 0 && !(isLeaving && surplusCount > 0)
+  }
+
+  /// Whether the node can be removed without taking a text or key with it.
+  package var isHandedOver: Bool { isLeaving && isChecked && surplusCount == 0 }
+}
+
+/// Counts since the node started.
+package struct ReplicationCounters: Hashable, Sendable {
+  /// Texts that were fetched from other members.
+  package var textsFetched: UInt64 = 0
+  /// Texts that other members confirmed to have stored.
+  package var textsSent: UInt64 = 0
+  /// Texts that were deleted because no card names them.
+  package var orphansDeleted: UInt64 = 0
+  /// Parcels that were not sent because too much was queued for a member.
+  package var parcelsDropped: UInt64 = 0
+
+  /// Creates counters at zero.
+  package init() {}
+}

@@ -1,0 +1,117 @@
+package import Primitives
+package import Records
+
+/// An input of `MemoryReplication`.
+package enum ReplicationEvent: Sendable {
+  /// The node's view of the cluster. It implies `tick`.
+  case cluster(ReplicaView)
+  /// Facts have become durable, or the core's deadline has passed.
+  case tick
+  /// A staged write is to be replicated.
+  case write(ReplicaWrite)
+  /// A member has sent a request; the token identifies it in the response.
+  case request(UInt64, ReplicaRequest, from: NodeID)
+  /// A request of this node has ended, with a response or with `nil` for a failure.
+  case response(UInt64, [UInt8]?)
+}
+
+/// A member of the cluster that is not removed.
+package struct ReplicaMember: Hashable, Sendable {
+  /// The node.
+  package let node: NodeID
+  /// Its lanes, which carry its labels.
+  package let lanes: [LaneID]
+  /// Whether it is an edge, which replicates no space.
+  package var isEdge: Bool
+  /// Whether it is connected and alive.
+  package var isReachable: Bool
+
+  /// Describes a member.
+  package init(node: NodeID, lanes: [LaneID], isEdge: Bool = false, isReachable: Bool = true) {
+    self.node = node
+    self.lanes = lanes
+    self.isEdge = isEdge
+    self.isReachable = isReachable
+  }
+}
+
+/// What replication needs to know about the cluster and its own node.
+package struct ReplicaView: Hashable, Sendable {
+  /// The members, ascending, this node included.
+  package var members: [ReplicaMember]
+  /// The lane that this node writes.
+  package var ownLane: LaneID?
+  /// The labels in this node's configuration.
+  package var labels: [String]
+  /// The protocol version in force.
+  package var rules: UInt16
+  /// Whether lanes and Raft log have caught up, so that cards and members are current.
+  package var isCaughtUp: Bool
+  /// An instant such that this node has every bundle that any member had then.
+  package var completeAsOf: Instant?
+
+  /// Describes the cluster.
+  package init(
+    members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [], rules: UInt16 = 0,
+    isCaughtUp: Bool = false, completeAsOf: Instant? = nil
+  ) {
+    self.members = members
+    self.ownLane = ownLane
+    self.labels = labels
+    self.rules = rules
+    self.isCaughtUp = isCaughtUp
+    self.completeAsOf = completeAsOf
+  }
+}
+
+/// A write whose card waits until its texts are replicated.
+package struct ReplicaWrite: Sendable {
+  /// The driver's identifier, which the outcome carries.
+  package let id: UInt64
+  /// Texts and keys of one space, as `stage` returned them.
+  package let parcel: Parcel
+  /// Whether a majority of the replicas must store it.
+  package let isQuorum: Bool
+  /// When it fails.
+  package let deadline: Instant
+
+  /// Describes a write.
+  package init(id: UInt64, parcel: Parcel, isQuorum: Bool, deadline: Instant) {
+    self.id = id
+    self.parcel = parcel
+    self.isQuorum = isQuorum
+    self.deadline = deadline
+  }
+}
+
+/// The result of replicating a write.
+package enum ReplicaOutcome: Hashable, Sendable {
+  /// The texts are durable and readable at the requested level: the card may be written.
+  case replicated
+  /// No reachable replica has the key: encrypt the texts with an additional key and try again.
+  case needsKey
+  /// Too few replicas stored the texts in time: the card must not be written.
+  case unavailable
+}
+
+/// A request between replicas.
+package struct ReplicaRequest: Hashable, Sendable {
+  /// What is asked.
+  package enum Kind: Hashable, Sendable {
+    /// Store a `Parcel`.
+    case keep
+    /// Return the `Wants`.
+    case fetch
+  }
+
+  /// What is asked.
+  package let kind: Kind
+  /// The encoded argument.
+  package let body: [UInt8]
+
+  /// Describes a request.
+  package init(_ kind: Kind, body: [UInt8]) {
+    self.kind = kind
+    self.body = body
+  }
+}

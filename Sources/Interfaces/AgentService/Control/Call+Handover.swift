@@ -1,0 +1,68 @@
+internal import ControlCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// Letting a member hand over its memories before it leaves.
+///
+/// An edge replicates no space and moves what it stores to the nodes that do. So a live member
+/// becomes an edge first, and is removed when it reports that nothing is left.
+extension Call {
+  private static var handoverPause: TimeSpan { .milliseconds(100) }
+
+  /// Waits until a member can leave without taking memories with it. `isEdge` says that this
+  /// request has already made it an edge.
+  func awaitHandover(of node: NodeID, isEdge: Bool) throws(APIProblem) -> Eventual<Void> {
+    let role = backend.members.first { $0.node == node }?.role
+    // If it is no edge although it was made one, the command was a replay and changed nothing.
+    guard let memories = service.memories, role != nil, !isEdge || role == "edge" else {
+      return .now(())
+    }
+    let state: Eventual<HandoverState> = .later { done in
+      memories.handover(of: node, until: deadline) { done(.success($0)) }
+    }
+    return try state.then { state throws(APIProblem) in
+      switch state {
+      case .complete: return .now(())
+      case .unsupported:
+        throw APIProblem(
+          .notReady,
+          "the member is the only replica of a space, and handing that over on removal needs"
+            + " version \(ProtocolRules.version(knowing: SpaceKey.rules)) on all members; upgrade"
+            + " them, or make it an edge and wait until the others lack no texts", pauseSeconds: 60)
+      case .pending where role != "edge":
+        let name: Identifier<ControlIdempotency>? = commandName.map {
+          Call.identifier(for: "handover", scope: $0.bytes, kind: 4)
+        }
+        return try submit(.setMember(node, role: .edge), named: name, until: deadline).then {
+          _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true)
+        }
+      case .pending, .unknown:
+        return try askAgain(node, isEdge: isEdge, hasAnswered: state == .pending)
+      }
+    }
+  }
+
+  private func askAgain(
+    _ node: NodeID, isEdge: Bool, hasAnswered: Bool
+  ) throws(APIProblem) -> Eventual<Void> {
+    let next = backend.now + Call.handoverPause
+    guard next + Call.handoverPause < deadline else {
+      let state =
+        hasAnswered
+        ? "the member is an edge now and is still handing over its memories"
+        : "the member counts as alive but does not report whether it has handed over its memories"
+      throw APIProblem(
+        .notReady, "\(state); repeat the request, or stop the member to go on without them",
+        pauseSeconds: 1)
+    }
+    let pause: Eventual<Void> = .later { done in
+      backend.wait(for: .control, until: next) {
+        Void?.none
+      } completion: { _ in
+        done(.success(()))
+      }
+    }
+    return try pause.then { _ throws(APIProblem) in try awaitHandover(of: node, isEdge: isEdge) }
+  }
+}

@@ -1,0 +1,73 @@
+internal import AgentService
+internal import CoreKit
+internal import MemoryCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+
+/// The troubles of a node that does not have everything yet. Each is present until the node has
+/// checked, so that their absence means that it is safe to take down the next node.
+extension NodeHost {
+  /// Troubles that every start goes through.
+  static let routineTroubles: [Trouble] = [.catchingUp, .memoriesBehind]
+
+  /// `others` are the cluster's troubles, of which some explain why the node cannot catch up.
+  func readinessTroubles(besides others: [Finding]) -> [Finding] {
+    var catchUp = watch.catchUp
+    let now = moment.instant
+    let lag = ask { catchUp.look(at: $0, now: now) }
+    watch.catchUp = catchUp
+    let isExplained = watch.book.present.contains { told in
+      [.noQuorum, .noLeader, .alone].contains(told.trouble)
+        && others.contains { $0.trouble == told.trouble }
+    }
+    var found: [Finding] = []
+    if let lag, !isExplained { found.append((.catchingUp, NodeHost.reason(for: lag))) }
+    return found + memoryTroubles
+  }
+
+  private static func reason(for lag: CatchUpWatch.Lag) -> String {
+    switch lag {
+    case .raftLog: "this node has not applied what the leader of the Raft log has committed"
+    case .peers(let heard, let needed):
+      "\(heard) other voters have reported their lanes, and it takes \(needed) to be sure of every"
+        + " quorum write"
+    case .lanes: "this node is fetching and applying the bundles that its peers have"
+    case .raftRole: "this node does not have its role in the Raft configuration yet"
+    }
+  }
+
+  private var memoryTroubles: [Finding] {
+    guard let memories else { return [] }
+    let status = memories.status
+    var found: [Finding] = []
+    if let failure = memories.driver.failure {
+      found.append((.memoriesBehind, "the memories of this node cannot be checked: \(failure)"))
+    } else if !watch.catchUp.isCaughtUp {
+      // Until then it is not known what the node should have, and `catching-up` says so.
+    } else if !status.isChecked {
+      found.append(
+        (
+          .memoriesBehind,
+          "this node is checking and fetching its memories; \(status.missingCount) texts are known"
+            + " to be missing"
+        ))
+    } else if status.isLeaving, status.surplusCount > 0 {
+      found.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
+    }
+    if status.isChecked, status.unavailableCount > 0 {
+      let names = status.absent.map(\.key.short).joined(separator: ", ")
+      found.append(
+        (
+          .memoriesUnavailable,
+          "\(status.unavailableCount) texts or keys of memories are on no reachable member"
+            + (names.isEmpty ? "" : "; no response from \(names)")
+        ))
+    }
+    if status.lostCount > 0 {
+      found.append(
+        (.memoriesLost, "no member has the text or key of \(status.lostCount) memories"))
+    }
+    return found
+  }
+}
