@@ -258,6 +258,7 @@ let programs: [Target] = [
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
       "StorageThreads", "SQLiteStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
+      "HTTPClient",
     ]),
   module(
     "Demo", in: "Programs",

@@ -9,7 +9,7 @@ package enum DrillVerbs {
     [
       scenario(launcher), kills(launcher), FinalityDrillVerb.verb(launcher), flipByte(launcher),
       JoinDrillVerb.verb(launcher), HistoryDrillVerb.verb(launcher), HealDrillVerb.verb(launcher),
-      RestoreDrillVerb.verb(launcher),
+      RestoreDrillVerb.verb(launcher), OperationsDrillVerb.verb(launcher),
     ]
   }
 

@@ -1,0 +1,47 @@
+internal import Configuration
+internal import Glibc
+internal import ProgramKit
+
+/// Running this program as an operator would.
+extension DrillGround {
+  /// How long one command may take, in milliseconds.
+  private static let commandMilliseconds = 3_600_000
+  private static let outputBytesMax = 65_536
+
+  /// Runs a command that must succeed; returns its standard output.
+  @discardableResult
+  func command(_ arguments: [String]) throws -> String {
+    let (isSuccess, output, errors) = try execute(arguments)
+    guard isSuccess else {
+      let name = arguments.prefix(2).joined(separator: " ")
+      throw WorkFailure("\(name) failed: \((output + "\n" + errors).suffix(4_096))")
+    }
+    return output
+  }
+
+  /// Runs a command; returns how it ended and what it printed, without the last line feed.
+  func execute(_ arguments: [String]) throws -> (isSuccess: Bool, output: String, errors: String) {
+    let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
+    for file in files where Files.exists(file) { try Files.remove(file) }
+    let process = try ProcessLaunch(
+      program: launcher.program, arguments: arguments, input: .nothing,
+      output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group
+    ).start()
+    var status: Int32 = 0
+    do {
+      let name = arguments.prefix(2).joined(separator: " ")
+      try signals.wait(for: name, milliseconds: DrillGround.commandMilliseconds) {
+        waitpid(process, &status, WNOHANG) == process
+      }
+    } catch {
+      kill(-process, SIGKILL)
+      waitpid(process, &status, 0)
+      throw error
+    }
+    let texts = try files.map { file in
+      let bytes = try Files.readEnd(file, limit: DrillGround.outputBytesMax)
+      return String(decoding: bytes.dropLast(bytes.last == 0x0A ? 1 : 0), as: UTF8.self)
+    }
+    return (status == 0, texts[0], texts[1])
+  }
+}

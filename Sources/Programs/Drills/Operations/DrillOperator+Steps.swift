@@ -1,0 +1,173 @@
+internal import Configuration
+internal import JSONText
+internal import Primitives
+internal import ProgramKit
+internal import Records
+internal import Simulator
+internal import StorageThreads
+
+/// The steps of a plan, each as the manual describes it.
+extension DrillOperator {
+  func perform(_ step: OperationsPlan.Step) throws {
+    switch step {
+    case .restart(let node):
+      try stop(node)
+      try start(node)
+    case .replaceDisk(let node):
+      try stop(node)
+      try loseDisk(of: node)
+      try start(node)
+    case .join(let node, let asVoter): try join(node, role: asVoter ? "voter" : "learner")
+    case .changeValidators(let added, let removed): try changeValidators(added, removed)
+    case .setRole(let node, let isVoter):
+      let body: JSONValue = ["role": isVoter ? "voter" : "learner"]
+      _ = try ask("the role") { try $0.send("PUT", "/v1/members/\(self[node].id)/role", body) }
+    case .loseHost(let node):
+      try cluster.kill(node + 1)
+      try loseDisk(of: node)
+      lost.insert(node)
+    case .remove(let node): try remove(node)
+    case .transferLeadership: try transferLeadership()
+    case .restore(let node, let founders): try restore(from: node, founders: founders)
+    }
+  }
+
+  private func start(_ node: Int) throws {
+    try cluster.start([node + 1])
+    try waitUntilReady(node)
+  }
+
+  private func loseDisk(of node: Int) throws {
+    try Files.removeTree(Files.resolve("data", in: self[node].dir))
+    clients.writes.update { $0.loseDisk(of: node) }
+  }
+
+  private func join(_ node: Int, role: String) throws {
+    precondition(node == cluster.file.nodes.count, "node \(node) joins out of turn")
+    let ticket = try ask("a ticket") { try $0.post("/v1/tickets", ["role": .string(role)]) }
+    let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
+    let (api, quic) = try {
+      // Nodes that are down have not given up their ports.
+      let taken = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
+      let ports = PortReservation()
+      func address(_ kind: PortReservation.Kind) throws -> String {
+        let free = "127.0.0.1:\(try ports.reserve(kind))"
+        return taken.contains { $0.hasSuffix(free) } ? try address(kind) : free
+      }
+      return (try address(.tcp), try address(.udp))
+    }()
+    try ground.command([
+      "node", "init", "--dir", directory, "--name", "node-\(node + 1)", "--listen", quic, "--api",
+      api, "--join", ticket["ticket"]?.string ?? "",
+    ])
+    var file = cluster.file
+    file.nodes.append(
+      ClusterFile.Node(
+        index: node + 1, id: try NodeConfiguration(loading: directory).node.key.hexadecimal, pid: 0,
+        startTicks: 0, api: "http://\(api)", quic: quic, dir: directory))
+    try file.write(in: cluster.directory)
+    cluster = try LocalCluster(opening: cluster.directory, launcher: ground.launcher)
+    try start(node)
+  }
+
+  /// Consent that is still open when an epoch ends has to be given again, so it is repeated.
+  private func changeValidators(_ added: [Int], _ removed: [Int]) throws {
+    let order = NodeOrders.consent(
+      add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
+    let wanted = Set(
+      (roster.validators.filter { !removed.contains($0) } + added).map { self[$0].id })
+    var consent = (atMilliseconds: Int.min, refusal: "none")
+    _ = try ask("the change of validators") { client in
+      let validators = try client.get("/v1/ledger/validators")["validators"]?.array ?? []
+      guard
+        Set(validators.compactMap { $0["node"]?.string }) != wanted
+          || validators.contains(where: { $0["status"]?.string != "active" })
+      else { return }
+      if MonotonicClock.milliseconds > consent.atMilliseconds + 1_000 {
+        for node in roster.validators where !lost.contains(node) {
+          do {
+            try NodeOrders.send(order, to: self[node])
+          } catch {
+            consent.refusal = "\(error)"
+          }
+        }
+        consent.atMilliseconds = MonotonicClock.milliseconds
+      }
+      throw WorkFailure("it is not in force; the last refusal: \(consent.refusal)")
+    }
+  }
+
+  private func remove(_ node: Int) throws {
+    _ = try ask("the removal", besides: node) {
+      try $0.send("DELETE", "/v1/members/\(self[node].id)")
+    }
+    if lost.remove(node) == nil {
+      // A node may end by itself when it hears that it is removed.
+      try cluster.stop([node + 1])
+      try loseDisk(of: node)
+    }
+  }
+
+  private func transferLeadership() throws {
+    let former = try ask("the leader to hand over") { try $0.post("/v1/control/transfer", [:]) }
+    try ask("a leader") { client in
+      guard ControlView(asking: client)?.leader != nil else {
+        throw WorkFailure("there is none since \(former["leader"]?.string ?? "the last") resigned")
+      }
+    }
+  }
+
+  // MARK: Backup and restore
+
+  private func restore(from node: Int, founders: Int) throws {
+    restoreCount += 1
+    let place = Files.resolve("restore-\(restoreCount)", in: ground.directory)
+    let (backups, secret) = ("\(place)-backups", "\(place).secret")
+    let recipient = try ground.command(["backup", "key", secret])
+    // The node has then also applied every command that was acknowledged before.
+    let promised = clients.writes.value.recentFinal
+    _ = try retry("the recipient of backups") {
+      try client(of: node).send(
+        "PUT", "/v1/settings/backupRecipients", ["value": .strings([recipient])])
+    }
+    try backUp(node, to: backups)
+    for member in roster.members { try cluster.kill(member + 1) }
+    clients.writes.update { $0.loseCluster(keeping: promised) }
+    for old in cluster.file.nodes { try Files.removeTree(old.dir) }
+    try ground.command(["backup", "verify", backups, "--secret", secret])
+    let ports = try {
+      let reservation = PortReservation()
+      return (api: try reservation.reserve(.tcp), quic: try reservation.reserve(.udp))
+    }()
+    try ground.command(
+      ["cluster", "plan"] + (1...founders).map { "127.0.0.\($0)" } + [
+        "--port", "\(ports.quic)", "--api-port", "\(ports.api)", "--dir", place, "--from", backups,
+        "--secret", secret,
+      ])
+    cluster = try LocalCluster(opening: place, launcher: ground.launcher)
+    try cluster.start(cluster.indices)
+    for founder in 0..<founders { try waitUntilReady(founder) }
+  }
+
+  /// Makes backups at a node until they hold all that is final at any member now.
+  private func backUp(_ node: Int, to directory: String) throws {
+    let heights = try roster.members.map { member in
+      try retry("the height of node \(member + 1)") {
+        guard let view = FinalityView(asking: try client(of: member)) else {
+          throw WorkFailure("it does not answer")
+        }
+        return view.height
+      }
+    }
+    let height = Int64(clamping: heights.max() ?? 0)
+    try retry("a backup up to height \(height)") {
+      let report = try ground.command(
+        ["backup", "create", self[node].dir, "--to", directory, "-o", "json"])
+      guard try JSONValue.parse(Array(report.utf8))["height"]?.integer ?? 0 < height else { return }
+      // The last block can be final only through the next one, and is in a backup with that.
+      _ = try client(of: node).register(
+        AgentRegistration("operator", "Makes a block"), level: "final")
+      throw WorkFailure("the last one ends before that")
+    }
+  }
+}

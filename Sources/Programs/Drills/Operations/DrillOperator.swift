@@ -1,0 +1,176 @@
+internal import Configuration
+internal import Glibc
+internal import JSONText
+internal import ProgramKit
+internal import ScenarioKit
+internal import Simulator
+internal import StorageThreads
+
+/// The operator of `drill operations`: the nodes' processes, the fault in force, and waiting.
+///
+/// It runs on one thread. A fault ends by itself because every wait looks at its time.
+final class DrillOperator {
+  /// How long one wait may take, in milliseconds.
+  private static let timeoutMilliseconds = 60_000
+  private static let pollMilliseconds = 50
+
+  let ground: DrillGround
+  let clients: OperationsClients
+  /// The current cluster; a restore replaces it.
+  var cluster: LocalCluster
+  var roster: OperationsPlan.Roster
+  /// Nodes whose host is lost and that are not removed yet.
+  var lost: Set<Int> = []
+  /// How often the cluster was restored.
+  var restoreCount = 0
+  private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
+
+  init(_ cluster: LocalCluster, _ ground: DrillGround) throws {
+    self.ground = ground
+    self.cluster = cluster
+    roster = OperationsPlan.Roster(founders: cluster.file.nodes.count)
+    clients = OperationsClients(fixture: try WriteFixture(cluster.file.nodes.map(\.api)))
+    try publishMembers()
+  }
+
+  /// Carries out the steps of an episode with its fault, and waits until all members are ready.
+  func run(_ episode: OperationsPlan.Episode) throws {
+    for (index, step) in episode.steps.enumerated() {
+      if let disturbance = episode.disturbance, disturbance.step == index { try begin(disturbance) }
+      if let node = step.node, fault?.kind == .crash(node) || fault?.kind == .pause(node) {
+        try waitForEndOfFault()
+      }
+      do {
+        try perform(step)
+      } catch {
+        throw WorkFailure("\(step): \(error)")
+      }
+      roster.apply(step)
+      try publishMembers()
+    }
+    try waitForEndOfFault()
+    for node in roster.members { try waitUntilReady(node) }
+  }
+
+  // MARK: Nodes
+
+  /// A node by its number, from 0.
+  subscript(node: Int) -> ClusterFile.Node { cluster.file.nodes[node] }
+
+  /// A client with the operator's token that asks one node once.
+  func client(of node: Int) throws -> APIClient {
+    APIClient(
+      endpoints: [self[node].api], token: try operatorToken(of: node),
+      persistence: .look(milliseconds: 3_000))
+  }
+
+  /// A node that joined has a token of its own.
+  private func operatorToken(of node: Int) throws -> String {
+    try OperatorToken(contentsOf: Files.resolve(OperatorToken.fileName, in: self[node].dir)).text
+  }
+
+  func publishMembers() throws {
+    let members = try roster.members.map { node in
+      OperationsClients.Member(
+        node: node, endpoint: self[node].api, operatorToken: try operatorToken(of: node))
+    }
+    clients.members.update { $0 = members }
+  }
+
+  /// Stops a node as a service manager does.
+  func stop(_ node: Int) throws {
+    guard try cluster.process(node + 1).isAlive else {
+      throw try cluster.notReady(node + 1, "has ended by itself")
+    }
+    guard try cluster.stop([node + 1]).isEmpty else {
+      throw WorkFailure("node \(node + 1) did not end after SIGTERM")
+    }
+  }
+
+  // MARK: Waiting
+
+  /// Tries something until it returns without an error; the last error is told after the timeout.
+  func retry<Value>(_ what: String, _ attempt: () throws -> Value) throws -> Value {
+    let deadline = MonotonicClock.milliseconds + Self.timeoutMilliseconds
+    while true {
+      do {
+        return try attempt()
+      } catch let error as NotReadyError {
+        throw error
+      } catch {
+        guard MonotonicClock.milliseconds < deadline else {
+          throw WorkFailure("waited \(Self.timeoutMilliseconds / 1_000) s for \(what): \(error)")
+        }
+      }
+      try pause()
+    }
+  }
+
+  /// Sends a request to the members in turn until one of them succeeds.
+  func ask<Value>(
+    _ what: String, besides other: Int? = nil, _ request: (APIClient) throws -> Value
+  ) throws -> Value {
+    let members = roster.members.filter { $0 != other }
+    var turn = 0
+    return try retry(what) {
+      turn += 1
+      return try request(try client(of: members[turn % members.count]))
+    }
+  }
+
+  /// Waits until `node health` prints `ready` alone, which the manual says is all it takes.
+  func waitUntilReady(_ node: Int) throws {
+    // Only a lost host may have some texts, until it is removed.
+    let accepted =
+      ["ready"] + (lost.isEmpty ? [] : ["ready, with the troubles memories-unavailable"])
+    try retry("node \(node + 1) to be ready") {
+      if fault?.kind != .crash(node), try !cluster.process(node + 1).isAlive {
+        throw try cluster.notReady(node + 1, "has ended by itself")
+      }
+      let line = try ground.execute(["node", "health", "--dir", self[node].dir]).output
+      guard accepted.contains(line) else { throw WorkFailure(line) }
+    }
+  }
+
+  private func pause() throws {
+    try ground.signals.pause(milliseconds: Self.pollMilliseconds)
+    guard let fault, MonotonicClock.milliseconds >= fault.endMilliseconds else { return }
+    self.fault = nil
+    switch fault.kind {
+    case .crash(let node): try cluster.start([node + 1])
+    case .pause(let node): try cluster.process(node + 1).send(SIGCONT)
+    case .partition: try setLinks(LinkFaults(nodeCount: cluster.file.nodes.count, network: nil))
+    }
+  }
+
+  // MARK: Faults
+
+  private func begin(_ disturbance: OperationsPlan.Disturbance) throws {
+    switch disturbance.kind {
+    case .crash(let node): try cluster.kill(node + 1)
+    case .pause(let node): try cluster.process(node + 1).send(SIGSTOP)
+    case .partition(let side):
+      var links = LinkFaults(nodeCount: cluster.file.nodes.count, network: nil)
+      links.partition([side, roster.members.filter { !side.contains($0) }])
+      try setLinks(links)
+    }
+    let start = MonotonicClock.milliseconds
+    fault = (disturbance.kind, start + Int(disturbance.milliseconds))
+    while MonotonicClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
+  }
+
+  private func waitForEndOfFault() throws {
+    while fault != nil { try pause() }
+  }
+
+  /// Tells the nodes that run. One that starts later blocks nothing, but its peers block both ways.
+  private func setLinks(_ links: LinkFaults) throws {
+    let ids = cluster.file.nodes.map(\.id)
+    for index in cluster.running {
+      let order = NodeOrders.faults(links.links(of: index - 1), ids: ids, seed: 0)
+      // A node that is starting has no admin socket yet, and no faults to end. One that keeps its
+      // faults is never ready, which fails the drill.
+      _ = try? NodeOrders.send(order, to: self[index - 1])
+    }
+  }
+}

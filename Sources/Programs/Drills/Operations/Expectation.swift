@@ -1,0 +1,38 @@
+internal import JSONText
+internal import ProgramKit
+
+/// A read whose result follows from a write that was acknowledged, at every node and for ever.
+struct Expectation: Sendable {
+  /// The expected response.
+  enum Result: Sendable {
+    /// A success whose body passes the test.
+    case body(@Sendable (JSONValue) -> Bool)
+    /// An error with this status.
+    case status(Int)
+  }
+
+  /// The write, in words.
+  let write: String
+  let level: WriteSession.Level
+  /// The node that acknowledged the write, from 0.
+  let node: Int
+  let token: String
+  let path: String
+  /// The body of a read that is a POST.
+  let query: JSONValue?
+  let result: Result
+
+  /// Reads once; what is wrong, or `nil`.
+  func violation(_ client: APIClient) -> String? {
+    let found: String
+    do {
+      let body = try client.send(query == nil ? "GET" : "POST", path, query)
+      if case .body(let isRight) = result, isRight(body) { return nil }
+      found = String(decoding: body.compact.prefix(300), as: UTF8.self)
+    } catch {
+      if case .status(let status) = result, (error as? APIRefusal)?.status == status { return nil }
+      found = "\(error)"
+    }
+    return "\(write), but \(path) returns: \(found)"
+  }
+}

@@ -1,0 +1,122 @@
+internal import HTTPClient
+internal import ProgramKit
+internal import StorageThreads
+
+/// The clients of `drill operations`: the load during an episode, and the checks after it.
+struct OperationsClients: Sendable {
+  /// A running member.
+  struct Member: Sendable {
+    /// Its number, from 0.
+    let node: Int
+    let endpoint: String
+    let operatorToken: String
+  }
+
+  /// How long a node may take to show what was acknowledged, in milliseconds.
+  private static let readMilliseconds = 30_000
+  /// Clients that write at once under load, and the pause after each kind, in milliseconds: the
+  /// load is to overlap every step, not to saturate the host.
+  private static let load = (clients: 2, pauseMilliseconds: 200)
+  /// Errors of a node that is stopped, cut off or still catching up.
+  private static let explainedStatuses: Set = [401, 404, 503, 504]
+
+  let fixture: WriteFixture
+  let writes = Monitor(AcknowledgedWrites())
+  /// The members that the load writes to.
+  let members = Monitor<[Member]>([])
+
+  // MARK: Load
+
+  /// Keeps clients writing every kind at every member while `body` runs.
+  func underLoad(_ body: () throws -> Void) rethrows {
+    let isOver = Monitor(false)
+    let threads = (0..<Self.load.clients).map { client in
+      WorkerThread { writeInTurn(from: client * 5, isCancelled: { isOver.value }) }
+    }
+    defer {
+      isOver.update { $0 = true }
+      for thread in threads { thread.join() }
+    }
+    try body()
+  }
+
+  private func writeInTurn(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
+    let kinds = WriteKind.all.filter { !$0.isSlow }
+    let persistence = Persistence.look(milliseconds: 2 * WriteSession.timeoutMilliseconds)
+    var turn = first
+    while !isCancelled() {
+      let kind = kinds[turn % kinds.count]
+      if let member = members.value.randomElement(), let level = kind.levels.randomElement() {
+        do {
+          try kind.write(session(kind, level, member, persistence, isCancelled))
+        } catch  where Self.isExplained(error) {
+          // Nothing more was acknowledged, so nothing more is expected.
+        } catch {
+          let failure = Self.failure(kind, level, member, error)
+          writes.update { $0.unexplained.append(failure) }
+        }
+      }
+      turn += 1
+      MonotonicClock.pause(milliseconds: Self.load.pauseMilliseconds)
+    }
+  }
+
+  private static func isExplained(_ error: any Error) -> Bool {
+    guard let refusal = error as? APIRefusal else {
+      return error is Interruption || error is HTTPClientError
+    }
+    return explainedStatuses.contains(refusal.status)
+  }
+
+  // MARK: Checks
+
+  /// Writes every kind at every member, at a level that changes with each round; what failed.
+  func writeEverything(round: Int, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
+    let persistence = Persistence.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    return try Threads.map(members.value) { member -> String? in
+      for (index, kind) in WriteKind.all.enumerated() {
+        let level = kind.levels[(round + index + member.node) % kind.levels.count]
+        do {
+          try kind.write(session(kind, level, member, persistence, isCancelled))
+        } catch {
+          // The next kind would mostly wait as long, for the same reason.
+          return Self.failure(kind, level, member, error)
+        }
+      }
+      return nil
+    }.compactMap(\.self)
+  }
+
+  /// Reads this episode's writes at every member, and each earlier one at a member that changes with
+  /// each round, or at all without a round; what cannot be read.
+  func readEverything(round: Int?, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
+    let (writes, members) = (writes.value, members.value)
+    return try Threads.map(Array(members.indices)) { place in
+      let earlier = writes.verified.enumerated().filter { index, _ in
+        round.map { (index + $0) % members.count == place } ?? true
+      }
+      let violations = AcknowledgedWrites.violations(
+        of: earlier.map(\.element) + writes.recent, at: members[place].endpoint,
+        milliseconds: Self.readMilliseconds, isCancelled: isCancelled)
+      return violations.first.map {
+        "\(violations.count) reads fail at node \(members[place].node + 1); the first: \($0)"
+      }
+    }.compactMap(\.self)
+  }
+
+  private func session(
+    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ persistence: Persistence,
+    _ isCancelled: @escaping @Sendable () -> Bool
+  ) -> WriteSession {
+    WriteSession(
+      kind: kind.name, level: level, member: member, persistence: persistence,
+      isCancelled: isCancelled, fixture: fixture, writes: writes,
+      losses: writes.read { $0.losses })
+  }
+
+  private static func failure(
+    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ error: any Error
+  ) -> String {
+    "writing \(kind.name) at \(level.rawValue) fails at node \(member.node + 1): \(error)"
+  }
+}

@@ -1,0 +1,52 @@
+internal import JSONText
+internal import ProgramKit
+
+/// The agents and objects that all kinds of writes share. They are as old as the drill, so every
+/// episode writes to things that have been through all earlier ones.
+struct WriteFixture: Sendable {
+  /// A registered agent.
+  struct Agent: Sendable {
+    let id: String
+    let token: String
+  }
+
+  /// Collections of records, each named like its policy.
+  static let policies = ["lww", "counter", "set"]
+  /// Questions stay open for longer than a drill lasts: no deadline makes a block in an idle episode.
+  static let deadline = JSONValue.number(2_592_000)
+
+  let writer: Agent
+  let partner: Agent
+  /// Spaces of memories that the writer owns and all may use; several, to have different replicas.
+  let spaces: [String]
+  /// A question that nobody answers, so that its topic has no events.
+  let question: String
+
+  /// Writes all of it at `final`.
+  init(_ endpoints: [String]) throws {
+    let persistence = Persistence.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    func register(_ name: String) throws -> Agent {
+      let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
+      let client = APIClient(endpoints: endpoints, persistence: persistence)
+      return Agent(id: try client.register(agent, level: "final"), token: agent.token)
+    }
+    (writer, partner) = (try register("writer"), try register("partner"))
+    let client = APIClient(endpoints: endpoints, token: writer.token, persistence: persistence)
+    func write(_ method: String, _ path: String, _ body: JSONValue) throws -> JSONValue {
+      try client.send(method, "\(path)?consistency=final", body, key: APIClient.freshKey())
+    }
+    for policy in Self.policies {
+      _ = try write("PUT", "/v1/collections/\(policy)", ["policy": .string(policy)])
+    }
+    spaces = try (1...4).map { number in
+      try write("POST", "/v1/spaces", ["name": .string("shared \(number)"), "readers": "swarm"])
+        .id(of: "a space")
+    }
+    question = try write(
+      "POST", "/v1/questions", ["text": "Who never answers?", "deadlineSeconds": Self.deadline]
+    ).id(of: "a question")
+    // A space that a `local` write had made could be lost with one disk, with its key.
+    _ = try write("POST", "/v1/memories", ["text": "The first memory of its own."])
+    _ = try write("POST", "/v1/memories", ["text": "The first common memory.", "space": "common"])
+  }
+}

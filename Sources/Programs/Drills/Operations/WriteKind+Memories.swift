@@ -1,0 +1,79 @@
+internal import JSONText
+internal import ProgramKit
+
+extension WriteKind {
+  /// Memories in spaces that are as old as the drill, one of them replaced and one deleted.
+  static let memory = WriteKind(name: "memories") { session in
+    for space in session.fixture.spaces + ["common"] {
+      _ = try remember("\(session.name) in \(space)", in: space, session)
+    }
+    let old = try remember("\(session.name) at first", in: nil, session)
+    let text = "\(session.name) corrected"
+    let new = try session.create(
+      "/v1/memories", ["text": .string(text), "replaces": [.string(old)]])
+    session.expect("/v1/memories/recall", query: ["query": .string(session.name)]) { body in
+      body["memories"]?.array?.first?["text"]?.string == text
+    }
+    session.expect("/v1/memories/\(new)/history") { $0["memories"]?.array?.count == 2 }
+    let gone = try session.create("/v1/memories", ["text": "To be deleted."])
+    try session.send("DELETE", "/v1/memories/\(gone)")
+    session.expect("/v1/memories/\(gone)", status: 404)
+  }
+
+  /// A batch, and all that can be said about its memories.
+  static let memoryFacts = WriteKind(name: "uses, support and links of memories") { session in
+    let texts = ["cause", "effect"].map { "The \($0) of \(session.name)." }
+    let batch = try session.send(
+      "POST", "/v1/memories/batch",
+      ["memories": .array(texts.map { ["kind": "insight", "text": .string($0)] })])
+    let ids = try (batch["memories"]?.array ?? []).map { try $0.id(of: "a batch") }
+    guard ids.count == 2 else { throw WorkFailure("a batch", lacks: "memories") }
+    let (path, partner) = ("/v1/memories/\(ids[0])", session.fixture.partner)
+    try session.send("POST", "\(path)/uses", ["success": .bool(true)])
+    try session.send("PUT", "\(path)/support", ["supports": .bool(true)], as: partner.token)
+    session.expect(path) { body in
+      body["text"]?.string == texts[0] && body["uses"]?.integer == 1
+        && body["supporters"]?.array?.contains(.string(partner.id)) == true
+    }
+    let (from, to) = (JSONValue.string(ids[0]), JSONValue.string(ids[1]))
+    try session.send("PUT", "/v1/links", ["from": from, "to": to])
+    try session.send(
+      "POST", "/v1/links/observations",
+      ["from": from, "to": to, "with": .bool(true), "outcome": .number(1)])
+    session.expect("\(path)/graph") { $0["links"]?.array?.first?["to"] == to }
+  }
+
+  /// A new space that another agent is admitted to, and one that is erased.
+  static let space = WriteKind(name: "spaces") { session in
+    let partner = session.fixture.partner
+    let kept = try session.create("/v1/spaces", ["name": "new"])
+    try session.send("PUT", "/v1/spaces/\(kept)", ["name": "kept", "readers": "admitted"])
+    try session.send("PUT", "/v1/spaces/\(kept)/readers/\(partner.id)", ["right": "write"])
+    session.expect("/v1/spaces/\(kept)", as: partner.token) { $0["name"]?.string == "kept" }
+    _ = try remember(session.name, in: kept, session, as: partner.token)
+    let erased = try session.create("/v1/spaces", ["name": "erased"])
+    let gone = try session.create(
+      "/v1/memories", ["text": "To be erased.", "space": .string(erased)])
+    try session.send("DELETE", "/v1/spaces/\(erased)")
+    session.expect("/v1/memories/\(gone)", status: 404)
+  }
+
+  /// A new agent that erases all of its memories, and then remembers again.
+  static let ownMemories = WriteKind(name: "an erasure of all memories") { session in
+    let agent = try session.register()
+    let gone = try session.create("/v1/memories", ["text": "To be erased."], as: agent.token)
+    try session.send("DELETE", "/v1/agents/me/memories", as: agent.token)
+    session.expect("/v1/memories/\(gone)", as: agent.token, status: 404)
+    _ = try remember(session.name, in: nil, session, as: agent.token)
+  }
+
+  private static func remember(
+    _ text: String, in space: String?, _ session: WriteSession, as token: String? = nil
+  ) throws -> String {
+    let body: JSONValue =
+      space.map { ["text": .string(text), "space": .string($0)] } ?? ["text": .string(text)]
+    let id = try session.create("/v1/memories", body, as: token)
+    session.expect("/v1/memories/\(id)", as: token) { $0["text"]?.string == text }
+    return id
+  }
+}

@@ -1,0 +1,161 @@
+internal import JSONText
+internal import ProgramKit
+
+/// A kind of write that `drill operations` makes under load, and at every member after each episode.
+///
+/// A feature adds its writes to `all`. A kind states expectations only about things that no later
+/// request changes, since load can be cut off after any request.
+struct WriteKind: Sendable {
+  let name: String
+  /// The consistency levels at which it can be written.
+  var levels: [WriteSession.Level] = [.local, .quorum, .final]
+  /// Whether it waits for deadlines, which the load has no time for.
+  var isSlow = false
+  let write: @Sendable (WriteSession) throws -> Void
+
+  static let all = [
+    debate, agent, question, hiddenAnswer, records, memory, memoryFacts, space, ownMemories, key,
+    lock, webhook, setting,
+  ]
+}
+
+// MARK: - Agents, questions and records
+
+extension WriteKind {
+  private static let agent = WriteKind(name: "an agent and its session") { session in
+    let agent = try session.register()
+    session.expect("/v1/agents/me", as: agent.token) { $0["id"]?.string == agent.id }
+    let made = try session.client(agent.token).post("/v1/sessions", [:])
+    guard let token = made["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
+    try session.send("DELETE", "/v1/sessions", as: agent.token)
+    session.expect("/v1/agents/me", as: token, status: 401)
+  }
+
+  private static let question = WriteKind(name: "a resolved question") { session in
+    let (id, partner) = (try ask(session, [:]), session.fixture.partner)
+    let path = "/v1/questions/\(id)"
+    try session.send("POST", "\(path)/answers", ["value": "yes", "stake": .number(0)])
+    try session.send(
+      "POST", "/v1/agents/me/answers/batch",
+      ["answers": [["question": .string(id), "value": "no"]]], as: partner.token)
+    session.expect("\(path)/answers") { body in
+      body["answers"]?.array?.compactMap { $0["value"]?.string }.sorted() == ["no", "yes"]
+    }
+    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+    session.expect(path) { $0["resolution"]?["value"]?.string == "yes" }
+    guard session.level == .final else { return }
+    session.expect("\(path)?consistency=final") { $0["resolution"]?["value"]?.string == "yes" }
+  }
+
+  private static let hiddenAnswer = WriteKind(name: "a commit-reveal answer") { session in
+    let path = "/v1/questions/\(try ask(session, ["mode": "bft"]))/answers"
+    try session.send("POST", path, ["value": "yes"])
+    session.expect(path) { $0["answers"]?.array?.count == 1 }
+  }
+
+  private static let debate = WriteKind(name: "a debate", isSlow: true) { session in
+    // A round lasts as long as the question was open, and a busy host may miss a short one.
+    for seconds in [2, 8] {
+      do {
+        return try debate(session, seconds: seconds)
+      } catch let refusal as APIRefusal where refusal.status == 409 {
+        continue
+      }
+    }
+    try debate(session, seconds: 32)
+  }
+
+  private static func debate(_ session: WriteSession, seconds: Int) throws {
+    let (writer, partner) = (session.fixture.writer, session.fixture.partner)
+    let terms: JSONValue = [
+      "deadlineSeconds": .number(seconds), "minimumAnswers": .number(2), "rounds": .number(1),
+    ]
+    let path = "/v1/questions/\(try ask(session, terms))"
+    try session.send("POST", "\(path)/answers", ["value": "yes"])
+    try session.send("POST", "\(path)/answers", ["value": "no"], as: partner.token)
+    var patience = Patience(milliseconds: seconds * 1_000 + 30_000)
+    while try session.client().get(path)["phase"]?.string == "OPEN", patience.pause() {}
+    let critique: JSONValue = ["answerOf": .string(partner.id), "text": "That is not so at all."]
+    try session.send("POST", "\(path)/critiques", critique)
+    try session.send("POST", "\(path)/revisions", ["value": "yes"], as: partner.token)
+    try session.send("POST", "\(path)/votes", ["answerOf": .string(writer.id)], as: partner.token)
+    session.expect("\(path)/rounds") { body in
+      ["critiques", "revisions", "votes"].allSatisfy {
+        body["rounds"]?.array?.first?[$0]?.array?.count == 1
+      }
+    }
+    // Otherwise the end of the round would make a block in the next episode, which may be idle.
+    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+  }
+
+  private static func ask(_ session: WriteSession, _ terms: JSONValue) throws -> String {
+    let text = "Does \(session.name) survive?"
+    let usual: JSONValue = [
+      "text": .string(text), "choices": ["yes", "no"], "deadlineSeconds": WriteFixture.deadline,
+    ]
+    let fields = (usual.object ?? []).filter { terms[$0.key] == nil } + (terms.object ?? [])
+    let id = try session.create("/v1/questions", .object(fields))
+    session.expect("/v1/questions/\(id)") { $0["text"]?.string == text }
+    return id
+  }
+
+  private static let records = WriteKind(name: "records") { session in
+    let name = session.name
+    try session.send("PUT", "/v1/collections/\(name)", ["policy": "siblings"])
+    session.expect("/v1/collections/\(name)") { $0["policy"]?.string == "siblings" }
+    try session.send("PUT", "/v1/records/lww/\(name)", ["value": .string(name)])
+    session.expect("/v1/records/lww/\(name)") { $0["value"]?.string == name }
+    try session.send("POST", "/v1/records/counter/\(name)/counter", ["delta": .number(7)])
+    session.expect("/v1/records/counter/\(name)") { $0["total"]?.integer == 7 }
+    try session.send("POST", "/v1/records/set/\(name)/set", ["add": ["red"]])
+    session.expect("/v1/records/set/\(name)") { $0["elements"] == ["red"] }
+    try session.send("PUT", "/v1/records/lww/\(name)-gone", ["value": "gone"])
+    try session.send("DELETE", "/v1/records/lww/\(name)-gone")
+    session.expect("/v1/records/lww/\(name)-gone", status: 404)
+  }
+}
+
+// MARK: - The Raft log
+
+extension WriteKind {
+  private static let key = WriteKind(name: "keys", levels: [.ordered]) { session in
+    let name = session.name
+    try session.send("PUT", "/v1/kv/\(name)", ["value": .string(name), "ifVersion": .number(0)])
+    session.expect("/v1/kv/\(name)") { $0["value"]?.string == name }
+    try session.send("PUT", "/v1/kv/\(name)-gone", ["value": "gone"])
+    try session.send("DELETE", "/v1/kv/\(name)-gone")
+    session.expect("/v1/kv/\(name)-gone", status: 404)
+  }
+
+  private static let lock = WriteKind(name: "a lease and a lock", levels: [.ordered]) { session in
+    let granted = try session.send("POST", "/v1/leases", ["ttlMilliseconds": .number(3_600_000)])
+    guard let lease = granted["lease"]?.integer else {
+      throw WorkFailure("a lease", lacks: "lease")
+    }
+    let path = "/v1/locks/\(session.name)"
+    try session.send("POST", "/v1/leases/\(lease)/keepalive")
+    try session.send("POST", path, ["lease": .number(lease)])
+    try session.send("DELETE", "\(path)?lease=\(lease)")
+    session.expect(path) { $0["holder"]?.isNull ?? true }
+    try session.send("DELETE", "/v1/leases/\(lease)")
+    session.expect("/v1/leases/\(lease)", status: 404)
+  }
+
+  private static let webhook = WriteKind(name: "a webhook", levels: [.ordered]) { session in
+    // Nothing is ever posted: the topic has no events, and the name cannot exist (RFC 2606).
+    let terms: JSONValue = [
+      "url": "https://receiver.invalid/",
+      "rooms": [.string("question:\(session.fixture.question)")],
+    ]
+    let path = "/v1/webhooks/\(try session.create("/v1/webhooks", terms))"
+    try session.send("DELETE", path)
+    session.expect(path, status: 404)
+  }
+
+  private static let setting = WriteKind(name: "a setting", levels: [.ordered]) { session in
+    try session.send(
+      "PUT", "/v1/settings/writesPerMinute", ["value": .number(1_000_000)],
+      as: session.member.operatorToken)
+    session.expect("/v1/settings") { $0["settings"]?["writesPerMinute"]?.integer == 1_000_000 }
+  }
+}
