@@ -49,16 +49,18 @@ import Testing
     try world.run("all are there") { receiver.consensus == (0...3).map(Self.frame) }
   }
 
-  @Test func `a datagram is acknowledged in the turn that reads it`() throws {
+  @Test(arguments: [false, true])
+  func `a datagram is acknowledged in the turn that reads it`(afterStreamData: Bool) throws {
     let world = try World()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)
     let there = try #require(sender.connection(to: receiver))
-    // What opens the channels is acknowledged first, and may wait for that.
-    try world.run("nothing is under way") {
-      sender.transport.statistics(there).map { $0.bytesInFlight == 0 } == true
-    }
     for count in 1...5 {
+      // A busy host does this by itself, when it retransmits what opens the channels.
+      if afterStreamData {
+        #expect(sender.transport.send(frame: [2], on: .consensus, to: there) == .queued)
+        try world.run("the frame arrives") { receiver.consensus.count == count }
+      }
       let sent = receiver.counters.packetsOut
       #expect(sender.transport.send(datagram: [1], to: there) == .queued)
       try world.run("it arrives") { receiver.datagrams.count == count }

@@ -36,6 +36,8 @@ extension Connection {
         let bytes = [UInt8](UnsafeRawBufferPointer(start: data, count: length))
         receiver.transport.counters.datagramsIn += 1
         receiver.emit(.datagram(receiver.id, bytes))
+        // Acknowledged in this turn, also when stream data has come whose acknowledgement may wait.
+        receiver.transport.markDirty(receiver)
       },
       stateless_reset: { connection(behind: $0).wasReset = true })
   }
