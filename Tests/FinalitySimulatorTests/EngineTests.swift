@@ -22,7 +22,7 @@ typealias Kill = (
     (.skipLeaderCheck, "usurper", 4, 1, .leadership),
     (.pruneAboveFloor, "hailstorm", 4, 4, .voteExclusivity),
     (.naiveAmnesia, "lost-journal", 4, 1, .voteExclusivity),
-    (.nullifyInDoubt, "late-votes", 4, 1, .voteExclusivity),
+    (.nullifyInDoubt, "late-votes", 4, 1, .abstention),
     (.ignoreBreach, "two-chains", 4, 1, .breachIsFound),
   ]
 
@@ -59,6 +59,17 @@ typealias Kill = (
     let scenario = try #require(FinalityScenario.named(name))
     let sick = Campaign.run(scenario, validators: validators, seed: seed, mutant: mutant)
     #expect(sick.violations.first?.rule == rule)
+  }
+
+  @Test func `a nullify that contradicts a finalize from before a wipe is found`() throws {
+    let scenario = try #require(FinalityScenario.named("late-votes"))
+    let isFound = (1...20).contains { seed in
+      Campaign.run(scenario, validators: 4, seed: seed, mutant: .nullifyInDoubt).violations.contains
+      {
+        $0.rule == .voteExclusivity && $0.detail.contains("nullifies what it finalized")
+      }
+    }
+    #expect(isFound)
   }
 
   @Test func `there is a run for every bug that can be planted`() {

@@ -62,9 +62,6 @@ extension BFT {
     }
   }
 
-  /// Whether a quorum takes every validator: then none is Byzantine, and none can abstain.
-  private var needsEveryValidator: Bool { validators.faultsTolerated == 0 }
-
   // MARK: Recovering
 
   /// Takes a validator's answer to this node's question.

@@ -119,10 +119,10 @@ extension BFT {
     }
     noteContradiction(vote, into: &effects)
     guard isNew, let state = views[statement.view] else { return }
-    if vote.signer == leader(of: statement.view), statement.kind == .nullify,
-      statement.view == view, vote.signer != own
+    if vote.signer == leader(of: statement.view) || needsEveryValidator,
+      statement.kind == .nullify, statement.view == view, vote.signer != own
     {
-      // The leader gives its view up: nothing is to be waited for.
+      // The view cannot become final without that validator: nothing is to be waited for.
       self.vote(.nullify, in: view, for: .zero, into: &effects)
     }
     let certificate = state.certificate(

@@ -260,6 +260,8 @@ package struct BFT: ProtocolCore {
 
   /// Whether this node is a validator of the epoch.
   package var isValidator: Bool { own != nil }
+  /// Whether a quorum takes every validator: then none may be Byzantine, and none can abstain.
+  var needsEveryValidator: Bool { validators.faultsTolerated == 0 }
   /// Whether there is something to agree on.
   var hasWork: Bool { ownerHasWork || finalized.view < recoveryView }
   /// Whether this node may vote now.

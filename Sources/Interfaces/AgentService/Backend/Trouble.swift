@@ -156,8 +156,8 @@ package enum Trouble: String, CaseIterable, Sendable {
     .votesLost: Row(
       "this node lost its votes, and does not vote yet",
       """
-      start the other validators; if several have lost their votes, see 'swarmoracle validators \
-      resume --help'; restore a cluster of one or two nodes from a backup
+      start the other validators; if several have lost their votes, see 'swarmoracle \
+      validators resume --help'; restore a cluster of one or two nodes from a backup
       """),
     .abstaining: Row(
       "this node lost its votes, and abstains in the views in which it may have voted",
