@@ -1,28 +1,10 @@
 import Crypto
-import Foundation
 import MemoryStorage
 import Primitives
 import Records
 import Testing
 
 struct MemoryStoreTests {
-  private final class Place {
-    let path = NSTemporaryDirectory() + "memories-\(UUID().uuidString)"
-
-    init() throws {
-      try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-    }
-
-    deinit {
-      // What is left in a directory for such files hurts nobody.
-      try? FileManager.default.removeItem(atPath: path)
-    }
-
-    func open(_ secret: UInt64 = 1) throws -> MemoryStore {
-      try MemoryStore(directory: path, secret: Digest(words: secret, 0, 0, 0), reserve: nil)
-    }
-  }
-
   private static let space = SpaceID(high: 1, low: 1)
   private static let other = SpaceID(high: 1, low: 2)
 
@@ -31,7 +13,7 @@ struct MemoryStoreTests {
   }
 
   @Test func `texts and keys are there after a restart, and keys only for the same node`() throws {
-    let place = try Place()
+    let place = try StoreDirectory()
     let secret = SpaceSecret(seed: Digest(words: 7, 7, 7, 7))
     do {
       let store = try place.open()
@@ -48,7 +30,8 @@ struct MemoryStoreTests {
   }
 
   @Test func `what is missing is missed until it comes`() throws {
-    let store = try Place().open()
+    let directory = try StoreDirectory()
+    let store = try directory.open()
     let place = MemoryStore.Place(row: 5, mark: [1])
     try store.note(place, missing: [(text(1).memory, Self.space), (text(2).memory, Self.space)])
     #expect(try store.place() == place)
@@ -62,7 +45,7 @@ struct MemoryStoreTests {
   }
 
   @Test func `secrets that were kept together are told as they are on the disk`() throws {
-    let place = try Place()
+    let place = try StoreDirectory()
     let store = try place.open()
     let secrets = (1...3).map { SpaceSecret(seed: Digest(words: $0, 0, 0, 0)) }
     #expect(try store.secrets(of: Self.space).isEmpty)
@@ -77,7 +60,8 @@ struct MemoryStoreTests {
   }
 
   @Test func `erasing a space leaves the others`() throws {
-    let store = try Place().open()
+    let directory = try StoreDirectory()
+    let store = try directory.open()
     try store.keep([text(1), text(3, in: Self.other)])
     try store.keep(SpaceSecret(seed: .zero), of: Self.space)
     #expect(try store.erase(Self.space))

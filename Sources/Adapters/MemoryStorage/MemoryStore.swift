@@ -4,94 +4,62 @@ package import Records
 package import SQLiteStorage
 package import StorageThreads
 
-/// The texts of memories and the keys that open them, on disk: two databases, so that destroying a
-/// key touches no text, and a copy of the texts holds no key.
+/// The encrypted texts of memories and the keys that open them, on disk: two databases, so that
+/// destroying a key touches no text, and a copy of the texts holds no key.
 ///
 /// A key is on the disk when the call that stored it returns, a text once `sync` has returned,
 /// which serves many calls at once; a crash before that loses the last ones, whole. After a failed
-/// sync nothing more is taken: the kernel may have let go of what it could not write. Used by one
-/// thread at a time.
+/// sync nothing more is accepted: the kernel may have dropped what it could not write.
+///
+/// Every read checks the row's checksum. A corrupt text is deleted and counts as missing; any other
+/// damage is reported by `MemoryMaintenance` and repaired by `MemoryRepair`. Used by one thread at a
+/// time.
 package final class MemoryStore {
-  private static let textsFile = "texts.db"
-  private static let keysFile = "keys.db"
-  /// Pages in a write-ahead log from which on it is moved into its database.
-  private static let checkpointPages = 4_096
-  /// Spaces whose secrets are at hand, at most.
+  /// Spaces whose secrets are cached, at most.
   private static let secretsKnownMax = 16_384
+  /// Texts that one transaction of an erasure deletes, which bounds the write-ahead log.
+  private static let erasedAtOnce = 256
 
-  private let texts: SQLiteConnection
-  private let keys: SQLiteConnection
-  private let reserve: DiskReserve?
-  /// Seals the secrets of spaces: a copy of the file alone opens nothing.
+  let texts: MemoryDatabase
+  let keys: MemoryDatabase
+  private var setAside: SetAsideFiles
+  /// Encrypts the secrets of spaces: a copy of the file alone opens nothing.
   private let ownSecret: SpaceSecret
   /// What `keys` holds of some spaces: deriving a public half takes longer than all else that is
   /// done for a request.
   private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
   /// Whether no text that somebody relies on has yet to come to the disk.
   package private(set) var isSynced = true
-  /// Why nothing more is taken.
+  /// Why nothing more is accepted.
   private var failure: SQLiteError?
-  /// Whether something may stand in a write-ahead log: also what was deleted since.
-  private var hasLogs = true
+  /// Corrupt texts that were deleted since the store was opened.
+  private(set) var corruptCount = 0
 
-  /// Opens or makes both databases in a directory that exists. `secret` is the node's own.
+  /// Opens or creates both databases in a directory that exists. `secret` is the node's own.
   package init(directory: String, secret: Digest, reserve: DiskReserve?) throws(SQLiteError) {
-    self.reserve = reserve
     ownSecret = SpaceSecret(seed: secret)
-    texts = try MemoryStore.open(
-      "\(directory)/\(MemoryStore.textsFile)", isSyncedAtOnce: false,
-      [
-        """
-        CREATE TABLE IF NOT EXISTS text (
-          id INTEGER PRIMARY KEY, memory BLOB NOT NULL UNIQUE, space BLOB NOT NULL,
-          sealed BLOB NOT NULL) STRICT
-        """,
-        "CREATE INDEX IF NOT EXISTS text_space ON text (space, id)",
-        """
-        CREATE TABLE IF NOT EXISTS missing (
-          memory BLOB NOT NULL PRIMARY KEY, space BLOB NOT NULL) STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE IF NOT EXISTS ending (
-          expires INTEGER NOT NULL, memory BLOB NOT NULL, PRIMARY KEY (expires, memory))
-          STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE IF NOT EXISTS place (
-          id INTEGER PRIMARY KEY CHECK (id = 1), row INTEGER NOT NULL, mark BLOB NOT NULL) STRICT
-        """,
-      ])
-    keys = try MemoryStore.open(
-      "\(directory)/\(MemoryStore.keysFile)", isSyncedAtOnce: true,
-      [
-        """
-        CREATE TABLE IF NOT EXISTS secret (
-          space BLOB NOT NULL, public BLOB NOT NULL, sealed BLOB NOT NULL,
-          PRIMARY KEY (space, public)) STRICT, WITHOUT ROWID
-        """
-      ])
+    texts = try MemoryDatabase(.texts, in: directory, reserve: reserve)
+    keys = try MemoryDatabase(.keys, in: directory, reserve: reserve)
+    setAside = SetAsideFiles(directory: directory)
   }
 
-  private static func open(
-    _ path: String, isSyncedAtOnce: Bool, _ tables: [String]
-  ) throws(SQLiteError) -> SQLiteConnection {
-    let connection = try SQLiteConnection(path: path, mode: .create)
-    // Otherwise a commit is a part of the log, which `sync` brings to the disk.
-    try connection.execute("PRAGMA synchronous=\(isSyncedAtOnce ? "FULL" : "NORMAL")")
-    // What is deleted is to be gone from the file.
-    try connection.execute("PRAGMA secure_delete=ON")
-    for table in tables { try connection.execute(table) }
-    // What a killed run had written but not synced is seen again: now it stays.
-    try connection.checkpointAndTruncate()
-    return connection
+  /// Opens both databases for reading only; the node may be running.
+  package init(reading directory: String, secret: Digest) throws(SQLiteError) {
+    ownSecret = SpaceSecret(seed: secret)
+    texts = try MemoryDatabase(reading: .texts, in: directory)
+    keys = try MemoryDatabase(reading: .keys, in: directory)
+    setAside = SetAsideFiles(directory: directory)
   }
+
+  /// Whether no sync has failed and no database is known to be damaged.
+  var isUsable: Bool { failure == nil && texts.damage == nil && keys.damage == nil }
 
   /// Brings to the disk what was stored since the last time.
   package func sync() throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
     do throws(SQLiteError) {
-      try texts.syncLog()
+      try texts.connection.syncLog()
     } catch {
       failure = error
       throw error
@@ -99,31 +67,62 @@ package final class MemoryStore {
     isSynced = true
   }
 
-  /// Changes a database, again and again while its disk has no room. What nobody relies on is found
-  /// out anew when a crash loses it.
-  private func change(
-    _ connection: SQLiteConnection, isReliedOn: Bool = true,
-    _ body: () throws(SQLiteError) -> Void
+  /// Changes a database. What nobody relies on is found out again when a crash loses it.
+  func change(
+    _ database: MemoryDatabase, isReliedOn: Bool = true,
+    _ body: (SQLiteConnection) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     if let failure { throw failure }
-    hasLogs = true
-    if isReliedOn, connection === texts { isSynced = false }
-    try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
-      try connection.transaction(body)
-    }
-    if connection.walPages > MemoryStore.checkpointPages {
-      _ = try connection.checkpointPassively()
-    }
+    if isReliedOn, database === texts { isSynced = false }
+    try database.change(body)
   }
 
   /// Moves what was written into the databases, and empties the write-ahead logs.
   package func emptyLogs() throws(SQLiteError) {
     if let failure { throw failure }
-    guard hasLogs else { return }
-    try texts.checkpointAndTruncate()
-    try keys.checkpointAndTruncate()
-    hasLogs = false
+    // Keys first: an erasure destroys them even if the texts' log finds no room.
+    try keys.truncateLog()
+    try texts.truncateLog()
     isSynced = true
+  }
+
+  /// Destroys the keys of a space, then deletes its texts, and leaves nothing of either in a
+  /// set-aside file or a write-ahead log, also of what was deleted before; whether there was
+  /// anything.
+  package func erase(_ space: SpaceID) throws(SQLiteError) -> Bool {
+    let name = [ColumnValue.bytes(space.bytes)]
+    try removeSetAsideFiles(containing: [space.bytes])
+    secretsKnown[space] = nil
+    var hadAnything = false
+    // `missing` has no index by space, so batches would each scan it; its rows are small.
+    let deletions = [
+      (keys, "secret", "space = ?1"), (texts, "missing", "space = ?1"),
+      (
+        texts, "text",
+        "id IN (SELECT id FROM text WHERE space = ?1 LIMIT \(MemoryStore.erasedAtOnce))"
+      ),
+    ]
+    for (database, table, condition) in deletions {
+      while try database.integer("SELECT 1 FROM \(table) WHERE space = ? LIMIT 1", name) != nil {
+        hadAnything = true
+        try change(database) { (connection) throws(SQLiteError) in
+          try connection.cached("DELETE FROM \(table) WHERE \(condition)").run(name)
+          guard connection.changeCount > 0 || connection !== database.connection else {
+            throw SQLiteError(corruption: "an index names a row that is gone", in: connection)
+          }
+        }
+      }
+    }
+    try emptyLogs()
+    return hadAnything
+  }
+
+  private func removeSetAsideFiles(containing names: [[UInt8]]) throws(SQLiteError) {
+    do throws(FileSystem.Failure) {
+      try setAside.remove(containing: names)
+    } catch {
+      throw SQLiteError(error)
+    }
   }
 }
 
@@ -133,171 +132,118 @@ extension MemoryStore {
   /// Keeps texts, and no longer misses them. One that is here stays as it is.
   package func keep(_ list: [SealedText]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
-    try change(texts) { () throws(SQLiteError) in
-      let insert = try texts.cached(
-        "INSERT INTO text (memory, space, sealed) VALUES (?, ?, ?) ON CONFLICT DO NOTHING")
-      let found = try texts.cached("DELETE FROM missing WHERE memory = ?")
-      for text in list {
-        let name = ColumnValue.bytes(text.memory.bytes)
-        try insert.run([name, .bytes(text.space.bytes), .bytes(text.bytes)])
-        try found.run([name])
+    // Chosen here, so that a rewrite's copy gets the same ones.
+    let lastID = try texts.integer("SELECT max(id) FROM text") ?? 0
+    guard lastID < Int64.max / 2 else { throw texts.noteDamage("a text has the number \(lastID)") }
+    let rows = list.enumerated().map { place, text in
+      MemoryTable.text.withChecksum([
+        .integer(lastID + 1 + Int64(place)), .bytes(text.memory.bytes), .bytes(text.space.bytes),
+        .bytes(text.bytes), .null,
+      ])
+    }
+    // The copy may still lack a text that is here, and must not get a different one in its place.
+    var added = rows
+    if texts.rewrite != nil {
+      added = []
+      for row in rows
+      where try texts.integer("SELECT 1 FROM text WHERE memory = ?", [row[1]]) == nil {
+        added.append(row)
       }
     }
-  }
-
-  /// A text; `nil` when it is not here.
-  package func text(of memory: MemoryID) throws(SQLiteError) -> SealedText? {
-    let statement = try texts.cached("SELECT space, sealed FROM text WHERE memory = ?")
-    return try statement.withBound([.bytes(memory.bytes)]) { () throws(SQLiteError) in
-      guard try statement.step(), let space = SpaceID(statement.bytes(0)) else { return nil }
-      return SealedText(memory: memory, space: space, bytes: statement.bytes(1))
+    try change(texts) { (connection) throws(SQLiteError) in
+      let insert = try connection.cached(MemoryTable.text.insertion)
+      for row in added { try insert.run(row) }
+      let found = try connection.cached("DELETE FROM missing WHERE memory = ?")
+      for row in rows { try found.run([row[1]]) }
     }
   }
 
-  /// Calls `body` with every text of a space that is here.
+  /// A text; `nil` when it is not here, or was corrupt.
+  package func text(of memory: MemoryID) throws(SQLiteError) -> SealedText? {
+    var found: SealedText?
+    try forEachText(where: "memory = ?", memory.bytes) { found = $0 }
+    return found
+  }
+
+  /// Calls `body` with every text of a space that is here and intact.
   package func forEachText(
     of space: SpaceID, _ body: (SealedText) -> Void
   ) throws(SQLiteError) {
-    let statement = try texts.cached("SELECT memory, sealed FROM text WHERE space = ? ORDER BY id")
-    try statement.withBound([.bytes(space.bytes)]) { () throws(SQLiteError) in
-      while try statement.step() {
-        guard let memory = MemoryID(statement.bytes(0)) else { continue }
-        body(SealedText(memory: memory, space: space, bytes: statement.bytes(1)))
+    try forEachText(where: "space = ? ORDER BY id", space.bytes, body)
+  }
+
+  private func forEachText(
+    where condition: String, _ name: [UInt8], _ body: (SealedText) -> Void
+  ) throws(SQLiteError) {
+    var corrupt: [[ColumnValue]] = []
+    try texts.read { (connection) throws(SQLiteError) in
+      let statement = try connection.cached(
+        "SELECT \(MemoryTable.text.selection(version: texts.version)) FROM text WHERE \(condition)")
+      try statement.withBound([.bytes(name)]) { () throws(SQLiteError) in
+        while try statement.step() {
+          let row = statement.row
+          if MemoryTable.text.isIntact(row), let memory = MemoryID(row[1].blob),
+            let space = SpaceID(row[2].blob)
+          {
+            body(SealedText(memory: memory, space: space, bytes: row[3].blob))
+          } else {
+            corrupt.append(Array(row.prefix(3)))
+          }
+        }
       }
     }
+    try discard(corrupt)
+  }
+
+  /// Deletes corrupt rows, each given by its number, memory and space, and notes them as missing.
+  ///
+  /// Where the damage is in a name, SQLite does not find the index entry and reports corruption:
+  /// then the whole file is repaired.
+  func discard(_ rows: [[ColumnValue]]) throws(SQLiteError) {
+    guard !rows.isEmpty, !texts.isReadOnly else { return }
+    try change(texts, isReliedOn: false) { (connection) throws(SQLiteError) in
+      for row in rows {
+        try connection.cached("DELETE FROM text WHERE id = ?").run([row[0]])
+        try connection.cached(MemoryTable.missing.insertion).run([row[1], row[2]])
+      }
+    }
+    corruptCount += rows.count
   }
 
   /// The first memories of a space whose texts are here.
   package func memories(of space: SpaceID, limit: Int) throws(SQLiteError) -> [MemoryID] {
-    let statement = try texts.cached("SELECT memory FROM text WHERE space = ? ORDER BY id LIMIT ?")
-    return try statement.withBound([
-      .bytes(space.bytes), .integer(Int64(limit)),
-    ]) { () throws(SQLiteError) in
-      var found: [MemoryID] = []
-      while try statement.step() { found += [MemoryID(statement.bytes(0))].compactMap(\.self) }
-      return found
-    }
+    try texts.rows(
+      "SELECT memory FROM text WHERE space = ? ORDER BY id LIMIT ?",
+      [.bytes(space.bytes), .integer(Int64(limit))]
+    ).compactMap { MemoryID($0[0].blob) }
   }
 
   /// The spaces of which some text is here, ascending.
   package func spaces() throws(SQLiteError) -> [SpaceID] {
     // One step in the index for each space, however many texts there are.
-    let statement = try texts.cached(
-      "SELECT space FROM text WHERE space > ? ORDER BY space LIMIT 1")
+    let next = "SELECT space FROM text WHERE space > ? ORDER BY space LIMIT 1"
     var found: [SpaceID] = []
     var last: [UInt8] = []
-    while true {
-      let next = try statement.withBound([.bytes(last)]) { () throws(SQLiteError) in
-        try statement.step() ? statement.bytes(0) : nil
+    while let name = try texts.rows(next, [.bytes(last)]).first?[0].blob {
+      guard last.lexicographicallyPrecedes(name) else {
+        throw texts.noteDamage("the index of spaces is out of order")
       }
-      guard let next else { return found }
-      last = next
-      if let space = SpaceID(next) { found.append(space) }
+      last = name
+      if let space = SpaceID(name) { found.append(space) }
     }
+    return found
   }
 
-  /// Deletes texts.
+  /// Deletes texts, and the set-aside files that contain any of them.
   package func drop(_ memories: [MemoryID]) throws(SQLiteError) {
     guard !memories.isEmpty else { return }
-    try change(texts) { () throws(SQLiteError) in
-      for memory in memories {
-        for table in ["text", "missing"] {
-          try texts.cached("DELETE FROM \(table) WHERE memory = ?").run([.bytes(memory.bytes)])
-        }
+    try removeSetAsideFiles(containing: memories.map(\.bytes))
+    try change(texts) { (connection) throws(SQLiteError) in
+      for table in ["text", "missing"] {
+        let delete = try connection.cached("DELETE FROM \(table) WHERE memory = ?")
+        for memory in memories { try delete.run([.bytes(memory.bytes)]) }
       }
     }
-  }
-}
-
-// MARK: - What is missing
-
-extension MemoryStore {
-  /// How far the facts about memories were looked through: the row, and what tells it from another
-  /// one in its place.
-  package struct Place: Hashable, Sendable {
-    /// The row's number in storage.
-    package let row: Int64
-    /// Bytes of the row.
-    package let mark: [UInt8]
-
-    /// Names a place.
-    package init(row: Int64, mark: [UInt8]) {
-      self.row = row
-      self.mark = mark
-    }
-  }
-
-  /// The last place that was noted.
-  package func place() throws(SQLiteError) -> Place? {
-    let statement = try texts.cached("SELECT row, mark FROM place WHERE id = 1")
-    return try statement.withBound([]) { () throws(SQLiteError) in
-      try statement.step() ? Place(row: statement.integer(0), mark: statement.bytes(1)) : nil
-    }
-  }
-
-  /// Notes whose texts were found to be missing, which memories end when, in milliseconds since
-  /// 1970, and up to where facts were looked through, if that has changed.
-  package func note(
-    _ place: Place?, missing: [(memory: MemoryID, space: SpaceID)],
-    ending: [(memory: MemoryID, milliseconds: UInt64)] = []
-  ) throws(SQLiteError) {
-    // To look through everything again is decided once; where the look has come to follows anew.
-    try change(texts, isReliedOn: place?.row == 0) { () throws(SQLiteError) in
-      let insert = try texts.cached("INSERT INTO missing VALUES (?, ?) ON CONFLICT DO NOTHING")
-      for entry in missing {
-        try insert.run([.bytes(entry.memory.bytes), .bytes(entry.space.bytes)])
-      }
-      let end = try texts.cached("INSERT INTO ending VALUES (?, ?) ON CONFLICT DO NOTHING")
-      for entry in ending {
-        try end.run([.integer(Int64(clamping: entry.milliseconds)), .bytes(entry.memory.bytes)])
-      }
-      guard let place else { return }
-      try texts.cached("INSERT OR REPLACE INTO place VALUES (1, ?, ?)")
-        .run([.integer(place.row), .bytes(place.mark)])
-    }
-  }
-
-  /// Deletes some of the texts that ended before a time; whether there may be more.
-  package func dropEnded(before milliseconds: UInt64, limit: Int) throws(SQLiteError) -> Bool {
-    let time = ColumnValue.integer(Int64(clamping: milliseconds))
-    let statement = try texts.cached(
-      "SELECT expires, memory FROM ending WHERE expires < ? ORDER BY expires LIMIT ?")
-    let found = try statement.withBound([time, .integer(Int64(limit))]) { () throws(SQLiteError) in
-      var found: [[ColumnValue]] = []
-      while try statement.step() { found.append(statement.row) }
-      return found
-    }
-    guard !found.isEmpty else { return false }
-    try drop(found.compactMap { if case .bytes(let name) = $0[1] { MemoryID(name) } else { nil } })
-    try change(texts) { () throws(SQLiteError) in
-      let delete = try texts.cached("DELETE FROM ending WHERE expires = ? AND memory = ?")
-      for row in found { try delete.run(row) }
-    }
-    return found.count == limit
-  }
-
-  /// Some memories behind one whose texts are missing, ascending.
-  package func missing(
-    after last: MemoryID?, limit: Int
-  ) throws(SQLiteError) -> [(memory: MemoryID, space: SpaceID)] {
-    let statement = try texts.cached(
-      "SELECT memory, space FROM missing WHERE memory > ? ORDER BY memory LIMIT ?")
-    return try statement.withBound([
-      .bytes(last?.bytes ?? []), .integer(Int64(limit)),
-    ]) { () throws(SQLiteError) in
-      var found: [(memory: MemoryID, space: SpaceID)] = []
-      while try statement.step() {
-        if let memory = MemoryID(statement.bytes(0)), let space = SpaceID(statement.bytes(1)) {
-          found.append((memory, space))
-        }
-      }
-      return found
-    }
-  }
-
-  /// How many texts are missing.
-  package func missingCount() throws(SQLiteError) -> Int {
-    Int(try texts.integer("SELECT count(*) FROM missing") ?? 0)
   }
 }
 
@@ -309,26 +255,35 @@ extension MemoryStore {
     try keep([(secret, space)])
   }
 
-  /// Keeps secrets, with one sync for all. One that is here stays as it is.
+  /// Keeps secrets, with one sync for all. Each replaces a row for the same key, which may be one
+  /// that does not open.
   package func keep(_ list: [(secret: SpaceSecret, space: SpaceID)]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
     // Of spaces that then have no other one nothing need be read.
     var sole: [SpaceID: SpaceSecret] = [:]
-    try change(keys) { () throws(SQLiteError) in
-      let insert = try keys.cached("INSERT INTO secret VALUES (?, ?, ?) ON CONFLICT DO NOTHING")
-      for (secret, space) in list {
-        let name = ColumnValue.bytes(space.bytes)
-        let sealed = ownSecret.seal(secret.seed.bytes, context: space.bytes)
-        secretsKnown[space] = nil
-        let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
-        sole[space] = isFirst ? secret : nil
-        try insert.run([name, .bytes(secret.publicKey.bytes), .bytes(sealed)])
-      }
+    var seen: Set<SpaceID> = []
+    var rows: [[ColumnValue]] = []
+    for (secret, space) in list {
+      let name = ColumnValue.bytes(space.bytes)
+      let sealed = ownSecret.seal(secret.seed.bytes, context: space.bytes)
+      rows.append(
+        MemoryTable.secret.withChecksum([
+          name, .bytes(secret.publicKey.bytes), .bytes(sealed), .null,
+        ]))
+      secretsKnown[space] = nil
+      let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
+      sole[space] = seen.insert(space).inserted && isFirst ? secret : nil
+    }
+    try change(keys) { (connection) throws(SQLiteError) in
+      let insert = try connection.cached("INSERT OR REPLACE INTO secret VALUES (?, ?, ?, ?)")
+      for row in rows { try insert.run(row) }
     }
     for (space, secret) in sole { note([secret], of: space) }
   }
 
   private func note(_ secrets: [SpaceSecret], of space: SpaceID) {
+    // Another process may change what a read-only store reads.
+    guard !keys.isReadOnly else { return }
     if secretsKnown.count >= MemoryStore.secretsKnownMax { secretsKnown.removeAll() }
     secretsKnown[space] = secrets
   }
@@ -336,47 +291,17 @@ extension MemoryStore {
   /// The secrets of a space that are here, in the order of their public halves.
   package func secrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
     if let known = secretsKnown[space] { return known }
-    let found = try readSecrets(of: space)
+    let rows = try keys.rows(
+      "SELECT \(MemoryTable.secret.selection(version: keys.version)) FROM secret"
+        + " WHERE space = ? ORDER BY public", [.bytes(space.bytes)])
+    guard rows.allSatisfy(MemoryTable.secret.isIntact) else {
+      throw keys.noteDamage("a key fails its checksum")
+    }
+    // One that was encrypted for another node, or was corrupt before it got a checksum, does not
+    // open: it counts as absent.
+    let seeds = rows.compactMap { ownSecret.open($0[2].blob, context: space.bytes) }
+    let found = seeds.compactMap { Digest($0) }.map { SpaceSecret(seed: $0) }
     note(found, of: space)
     return found
-  }
-
-  private func readSecrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
-    let statement = try keys.cached("SELECT sealed FROM secret WHERE space = ? ORDER BY public")
-    return try statement.withBound([.bytes(space.bytes)]) { () throws(SQLiteError) in
-      var found: [SpaceSecret] = []
-      while try statement.step() {
-        // One that another node's key has sealed opens nothing here.
-        let seed = ownSecret.open(statement.bytes(0), context: space.bytes).flatMap { Digest($0) }
-        if let seed { found.append(SpaceSecret(seed: seed)) }
-      }
-      return found
-    }
-  }
-
-  /// Destroys the keys of a space, then deletes its texts, and leaves nothing of either in a
-  /// write-ahead log, also of what was deleted before; whether there was anything.
-  package func erase(_ space: SpaceID) throws(SQLiteError) -> Bool {
-    let name = [ColumnValue.bytes(space.bytes)]
-    secretsKnown[space] = nil
-    let hadKey = try keys.integer("SELECT 1 FROM secret WHERE space = ? LIMIT 1", name) != nil
-    if hadKey {
-      try change(keys) { () throws(SQLiteError) in
-        try keys.cached("DELETE FROM secret WHERE space = ?").run(name)
-      }
-    }
-    let hadText =
-      try texts.integer(
-        "SELECT 1 FROM text WHERE space = ?1 UNION ALL SELECT 1 FROM missing WHERE space = ?1"
-          + " LIMIT 1", name) != nil
-    if hadText {
-      try change(texts) { () throws(SQLiteError) in
-        for table in ["text", "missing"] {
-          try texts.cached("DELETE FROM \(table) WHERE space = ?").run(name)
-        }
-      }
-    }
-    try emptyLogs()
-    return hadKey || hadText
   }
 }

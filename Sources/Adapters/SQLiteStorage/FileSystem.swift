@@ -76,6 +76,20 @@ package enum FileSystem {
   /// Whether something has this path.
   package static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
+  /// The names in a directory, in no order; none when it cannot be read.
+  package static func names(in directory: String) -> [String] {
+    guard let stream = unsafe opendir(directory) else { return [] }
+    defer { _ = unsafe closedir(stream) }
+    var names: [String] = []
+    while let entry = unsafe readdir(stream) {
+      // Not by copying `d_name`: an entry is only as long as its name.
+      let offset = MemoryLayout<dirent>.offset(of: \.d_name) ?? 0
+      let name = unsafe UnsafeRawPointer(entry).advanced(by: offset)
+      names.append(unsafe String(cString: name.assumingMemoryBound(to: CChar.self)))
+    }
+    return names.filter { $0 != "." && $0 != ".." }
+  }
+
   /// The size of a file; zero when there is none.
   package static func byteCount(of path: String) -> UInt64 {
     var status = stat()
@@ -94,7 +108,8 @@ package enum FileSystem {
   /// The files that belong to one database: itself, its write-ahead log and the log's index.
   package static let databaseSuffixes = ["", "-wal", "-shm"]
 
-  private static func parent(of path: String) -> String {
+  /// The directory that a path is in.
+  package static func parent(of path: String) -> String {
     let trimmed = path.reversed().drop { $0 == "/" }
     let rest = trimmed.drop { $0 != "/" }
     if trimmed.isEmpty { return "/" }

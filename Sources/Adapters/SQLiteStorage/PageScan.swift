@@ -1,14 +1,16 @@
 internal import Glibc
+package import Records
 
-/// Rows of `bundles` found by looking at every page of a file, whatever the trees say.
+/// A reader of the records of a database that looks at every page, whatever the trees say.
 ///
 /// For a file of which a page is destroyed that leads to others: the root of the tree, or the first
-/// page. Only the form of a row is checked here (sqlite.org/fileformat2.html); whether it is a
-/// bundle that somebody signed is the business of the caller. What stands in a write-ahead log only
-/// is not seen.
-final class PageScan {
+/// page. Only the form of a record is checked here (sqlite.org/fileformat2.html); whether it is
+/// authentic is the business of the caller.
+package final class PageScan {
   private static let pageBytes = 4_096
-  private static let tableLeaf: UInt8 = 13
+  private static let (tableLeaf, indexLeaf, indexInterior): (UInt8, UInt8, UInt8) = (13, 10, 2)
+  /// The most bytes of an index entry that has no overflow pages.
+  private static let indexLocalMax = (pageBytes - 12) * 64 / 255 - 23
   /// The most bytes of a row that stand on its page, and what stands there of a longer one.
   private static let localMax = pageBytes - 35
   private static let localMin = (pageBytes - 12) * 32 / 255 - 23
@@ -18,6 +20,7 @@ final class PageScan {
 
   private let descriptor: Int32
   private let pageCount: Int
+  private let log: LogPages?
 
   private struct Cell {
     let row: Int64
@@ -26,49 +29,68 @@ final class PageScan {
     let byteCount: Int
   }
 
-  /// Opens a file; `nil` when that fails.
-  init?(_ path: String) {
+  /// Opens a file; `nil` when that fails. With `readsLog` the committed pages of its write-ahead
+  /// log take the place of the file's.
+  package init?(_ path: String, readsLog: Bool = false) {
+    log = readsLog ? LogPages(path + "-wal", pageBytes: PageScan.pageBytes) : nil
     descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }
     let bytes = FileSystem.byteCount(of: path)
-    pageCount = Int(clamping: bytes / UInt64(PageScan.pageBytes))
+    pageCount = log?.pageCount ?? Int(clamping: bytes / UInt64(PageScan.pageBytes))
   }
 
   deinit { _ = close(descriptor) }
 
   /// Calls `body` with every row that looks like a bundle, in order of row identifier.
   func forEach(_ body: (StoredBundle) throws(SQLiteError) -> Void) throws(SQLiteError) {
+    try forEachRecord { (record) throws(SQLiteError) in
+      guard record.count == PageScan.columnCount, record[0] == .null,
+        case .bytes(let header) = record[7], case .bytes(let signature) = record[8],
+        case .bytes(let content) = record[9]
+      else { return }
+      try body(StoredBundle(header: header, signature: signature, body: content))
+    }
+  }
+
+  /// Calls `body` with every record of tables, in order of row identifier; or with every short
+  /// record of indexes, which is also where tables without row identifiers keep theirs.
+  package func forEachRecord(
+    inIndexes: Bool = false, _ body: ([ColumnValue]) throws(SQLiteError) -> Void
+  ) throws(SQLiteError) {
     var cells: [Cell] = []
     for page in stride(from: 2, through: pageCount, by: 1) {
-      if let content = read(page) { cells += PageScan.cells(of: content, page) }
+      if let content = read(page) { cells += PageScan.cells(of: content, page, inIndexes) }
     }
     cells.sort { ($0.row, $0.page, $0.offset) < ($1.row, $1.page, $1.offset) }
     for cell in cells {
-      guard let payload = payload(of: cell), let bundle = PageScan.bundle(in: payload) else {
-        continue
-      }
-      try body(bundle)
+      if let record = payload(of: cell).flatMap(PageScan.record) { try body(record) }
     }
   }
 
   /// A page's bytes; `nil` when the disk does not give them.
   private func read(_ page: Int) -> [UInt8]? {
     guard page >= 1, page <= pageCount else { return nil }
+    if let content = log?.read(page) { return content }
     var content = [UInt8](repeating: 0, count: PageScan.pageBytes)
     let offset = off_t((page - 1) * PageScan.pageBytes)
     let count = unsafe pread(descriptor, &content, content.count, offset)
     return count == content.count ? content : nil
   }
 
-  /// The cells of a page that is a leaf of a table.
-  private static func cells(of page: [UInt8], _ number: Int) -> [Cell] {
-    guard page[0] == tableLeaf else { return [] }
+  /// The cells of a page that is a leaf of a table, or any page of an index.
+  private static func cells(of page: [UInt8], _ number: Int, _ inIndexes: Bool) -> [Cell] {
+    let isInterior = page[0] == indexInterior
+    guard inIndexes ? isInterior || page[0] == indexLeaf : page[0] == tableLeaf else { return [] }
+    // An interior page has the number of a child in its header and before each cell.
+    let childBytes = isInterior ? 4 : 0
+    let start = 8 + childBytes
     let count = Int(page[3]) << 8 | Int(page[4])
-    guard count > 0, 8 + count * 2 <= pageBytes else { return [] }
+    guard count > 0, start + count * 2 <= pageBytes else { return [] }
     return (0..<count).compactMap { index in
-      var offset = Int(page[8 + index * 2]) << 8 | Int(page[9 + index * 2])
-      guard let byteCount = varint(page, &offset), let row = varint(page, &offset),
-        (1...UInt64(rowBytesMax)).contains(byteCount)
+      var offset = Int(page[start + index * 2]) << 8 | Int(page[start + 1 + index * 2])
+      offset += childBytes
+      guard let byteCount = varint(page, &offset), let row = inIndexes ? 0 : varint(page, &offset),
+        (1...UInt64(inIndexes ? indexLocalMax : rowBytesMax)).contains(byteCount)
       else { return nil }
       return Cell(
         row: Int64(bitPattern: row), page: number, offset: offset, byteCount: Int(byteCount))
@@ -100,26 +122,35 @@ final class PageScan {
     return wanted <= localMax ? wanted : localMin
   }
 
-  /// The bundle of a row with the columns of `bundles`; `nil` for any other row.
-  private static func bundle(in payload: [UInt8]) -> StoredBundle? {
+  /// The values of a record; `nil` when it is malformed or has more columns than any of ours.
+  private static func record(in payload: [UInt8]) -> [ColumnValue]? {
     var offset = 0
     guard let headerBytes = varint(payload, &offset), headerBytes <= UInt64(payload.count) else {
       return nil
     }
     var types: [UInt64] = []
-    while offset < Int(headerBytes), types.count <= columnCount {
+    while offset < Int(headerBytes), types.count < columnCount {
       guard let type = varint(payload, &offset) else { return nil }
       types.append(type)
     }
-    guard types.count == columnCount, offset == Int(headerBytes), types[0] == 0 else { return nil }
-    var columns: [[UInt8]] = []
+    guard offset == Int(headerBytes) else { return nil }
+    var values: [ColumnValue] = []
     for type in types {
       guard let count = byteCount(of: type), offset + count <= payload.count else { return nil }
-      columns.append(Array(payload[offset..<(offset + count)]))
+      values.append(value(of: type, payload[offset..<(offset + count)]))
       offset += count
     }
-    guard types[7...].allSatisfy({ $0 >= 12 && $0.isMultiple(of: 2) }) else { return nil }
-    return StoredBundle(header: columns[7], signature: columns[8], body: columns[9])
+    return values
+  }
+
+  private static func value(of type: UInt64, _ bytes: ArraySlice<UInt8>) -> ColumnValue {
+    switch type {
+    case 0: .null
+    case 8, 9: .integer(Int64(type) - 8)
+    case 1...6: .integer(bytes.reduce(bytes.first ?? 0 < 0x80 ? 0 : -1) { $0 << 8 | Int64($1) })
+    case _ where type.isMultiple(of: 2): .bytes(Array(bytes))
+    default: .text(String(decoding: bytes, as: UTF8.self))
+    }
   }
 
   /// The bytes of a value of a serial type; `nil` for types that rows do not have.

@@ -51,7 +51,8 @@ package struct RepairBooks: Sendable {
   }
 
   /// The names of databases that repairs are counted of.
-  private static let names = DatabaseFile.allCases.map(\.name) + [ledgerName]
+  private static let names =
+    DatabaseFile.allCases.map(\.name) + [ledgerName, "texts.db", "keys.db"]
 
   /// A book that cannot be read or written.
   package struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
@@ -75,7 +76,9 @@ package struct RepairBooks: Sendable {
     try count(RepairBooks.ledgerName, atMilliseconds: now)
   }
 
-  private func count(_ name: String, atMilliseconds now: UInt64) throws(Failure) {
+  /// Adds durably to the history that damage of a database with this name was found.
+  package func count(_ name: String, atMilliseconds now: UInt64) throws(Failure) {
+    precondition(RepairBooks.names.contains(name), "\(name) is no database")
     let entries = try history() + [Entry(atMilliseconds: now, name: name)]
     try write(
       entries.suffix(RepairBooks.historyMax).map { "\($0.atMilliseconds) \($0.name)" },

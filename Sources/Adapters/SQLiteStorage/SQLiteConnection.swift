@@ -104,6 +104,9 @@ package final class SQLiteConnection {
   /// Pages in the write-ahead log after this connection's last commit; none once it has moved all.
   package var walPages: Int { Int(walPageCount.pointee) }
 
+  /// Rows that the last statement inserted, updated or deleted.
+  package var changeCount: Int { Int(unsafe sqlite3_changes(handle)) }
+
   /// Runs statements that return nothing of interest.
   package func execute(_ sql: String) throws(SQLiteError) {
     try check(unsafe sqlite3_exec(handle, sql, nil, nil, nil), in: sql)

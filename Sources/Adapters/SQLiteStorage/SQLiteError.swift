@@ -19,6 +19,25 @@ package struct SQLiteError: Error, Hashable, Sendable {
     self.path = path
   }
 
+  /// Describes corruption that SQLite itself does not notice.
+  package init(corruption finding: String, in connection: SQLiteConnection) {
+    self.init(
+      code: SQLITE_CORRUPT, message: finding, context: connection.path, path: connection.path)
+  }
+
+  /// Describes a file that a newer program wrote.
+  package init(version: Int64, known: Int64, in connection: SQLiteConnection) {
+    self.init(
+      code: SQLITE_CANTOPEN,
+      message: "the file has version \(version), and this program knows up to \(known)",
+      context: connection.path, path: connection.path)
+  }
+
+  /// Describes a failure with a file beside a database.
+  package init(_ failure: FileSystem.Failure) {
+    self.init(code: SQLITE_IOERR, message: "\(failure)", context: failure.operation)
+  }
+
   /// The primary result code: the low eight bits.
   package var primaryCode: Int32 { code & 0xff }
 
@@ -33,7 +52,7 @@ package struct SQLiteError: Error, Hashable, Sendable {
   }
 
   /// Whether the file is not what this program wrote: damaged pages, or tables missing or changed.
-  var isDamage: Bool {
+  package var isDamage: Bool {
     isCorruption || primaryCode == SQLITE_ERROR || primaryCode == SQLITE_FORMAT
       || primaryCode == SQLITE_MISMATCH
   }
@@ -42,10 +61,11 @@ package struct SQLiteError: Error, Hashable, Sendable {
   var isUnreadable: Bool { isDamage || isReadFailure }
 
   /// Whether another connection was in the way.
-  var isBusy: Bool { primaryCode == SQLITE_BUSY }
+  package var isBusy: Bool { primaryCode == SQLITE_BUSY }
 
-  /// Whether the disk or a quota is full.
-  package var isDiskFull: Bool { primaryCode == SQLITE_FULL }
+  /// Whether the disk or a quota is full. SQLite has another code for the index of a write-ahead
+  /// log that cannot grow (`SQLITE_IOERR_SHMSIZE`).
+  package var isDiskFull: Bool { primaryCode == SQLITE_FULL || code == SQLITE_IOERR | 19 << 8 }
 }
 
 extension SQLiteError: CustomStringConvertible {

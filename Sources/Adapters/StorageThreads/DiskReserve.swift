@@ -63,6 +63,9 @@ package final class DiskReserve: Sendable {
     return isEnded == nil
   }
 
+  /// Takes note that a write found no room, which its writer does not wait for.
+  package func noteFull() { _ = release() }
+
   /// Lets writes that find no room fail from now on, because their owner stops.
   package func end() {
     phase.update { $0 = .ended }
@@ -154,6 +157,16 @@ package struct DiskSpace: Sendable {
     hasNoFiles = status.f_files > 0 && status.f_favail == 0
   }
 
-  /// Whether hardly anything can be written.
-  package var isFull: Bool { bytes < 1 << 20 || hasNoFiles }
+  /// Whether hardly anything can be written in a directory. It is tried, since the free space of a
+  /// file system says nothing about a quota.
+  package static func isFull(_ directory: String) -> Bool {
+    let space = DiskSpace(of: directory)
+    if space.bytes < 1 << 20 || space.hasNoFiles { return true }
+    var name = Array("\(directory)/probe-XXXXXX".utf8CString)
+    let descriptor = unsafe mkstemp(&name)
+    guard descriptor >= 0 else { return errno == ENOSPC || errno == EDQUOT }
+    defer { _ = close(descriptor) }
+    _ = unsafe unlink(name)
+    return [ENOSPC, EDQUOT].contains(posix_fallocate(descriptor, 0, 1 << 20))
+  }
 }

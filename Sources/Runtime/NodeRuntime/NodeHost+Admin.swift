@@ -66,6 +66,7 @@ extension NodeHost {
     case .resumeVoting: return try main.resumeVoting()
     case .scrub:
       main.beginScrub()
+      memoryStore.beginScrub()
       return NodeHost.object { writer in
         writer.key("scrubbing")
         writer.bool(true)

@@ -6,6 +6,7 @@ internal import CoordinatorCore
 internal import FinalityStorage
 internal import GossipCore
 internal import MembershipCore
+internal import MemoryStorage
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
@@ -51,6 +52,7 @@ extension NodeHost: Measured {
     text.write(main.finality.join)
     if let backup { text.write(backup) }
     if let memories { text.write(memories.counters) }
+    text.write(memoryStore.statistics)
     waits.writeMetrics(into: &text)
     text.family(
       "swarmoracle_clock_offset_seconds", .gauge,

@@ -70,6 +70,8 @@ final class NodeHost {
   var backup: BackupOffice?
   /// Who keeps what agents remember.
   var memories: MemoryOffice?
+  /// Who acts on damage of the memory databases.
+  private(set) lazy var memoryStore = MemoryStoreWatch(of: self)
   /// What keeps the node from serving as it should.
   var watch = TroubleWatch()
   /// What the process takes of its host.

@@ -70,7 +70,9 @@ package enum NodeProgram {
           configuration, logger, isNeeded: isRejoining, &state)
       else { return 0 }
       if isRejoining { try Rejoin.finish(configuration, logger) }
+      let repair = try MemoryStoreWatch.repair(configuration, logger)
       let process = try NodeProcess(configuration, logger, join, &state, places)
+      if let repair { process.node.memoryStore.noteDamage(repair) }
       process.equip(output, memory, service)
       isUp = true
       return try process.run()
@@ -78,7 +80,7 @@ package enum NodeProgram {
       // Where the process replaces itself, it is the same service.
       service?.returnVariables()
       if error is LaneLeft { return NodeRepair.beginAnew(logger) }
-      if DiskSpace(of: configuration.directory).isFull {
+      if [configuration.directory, configuration.dataDirectory].contains(where: DiskSpace.isFull) {
         logger.log(
           .error,
           isUp ? "the node ends: its disk is full" : "the node cannot start: its disk is full",
@@ -88,7 +90,7 @@ package enum NodeProgram {
           ])
         return 1
       }
-      if error is LedgerDamage { return NodeRepair.beginAnew(logger) }
+      if error is LedgerDamage || error is MemoryDamage { return NodeRepair.beginAnew(logger) }
       if let needed = NodeRepair.needOfSnapshot(error) {
         return NodeRepair.rejoin(needed, configuration, logger)
       }

@@ -79,13 +79,7 @@ enum NodeRepair {
     let directory = directory(configuration)
     let books = RepairBooks(directory: directory)
     guard let marker = try books.marker() else { return }
-    guard try books.isExhausted(atMilliseconds: WallClock.milliseconds()) == false else {
-      throw StartError(
-        "\(marker.damage); the databases in \(directory) were repaired "
-          + "\(RepairBooks.repairsMax) times within an hour, so the disk or the memory of this "
-          + "host is likely at fault; check them, then run: swarmoracle recover "
-          + "\(ShellText.quoted(configuration.directory)) --apply")
-    }
+    try requireFewRepairs("\(marker.damage)", configuration)
     if Rejoin.hasBases(configuration) {
       // Neither rows nor lanes below a base can be made from what is held.
       try Rejoin.note(
@@ -111,6 +105,17 @@ enum NodeRepair {
       ]
     }
     logger.log(.warning, "the database is repaired; peers give what is missing", fields)
+  }
+
+  /// Refuses to start a node that has repaired its databases too often lately.
+  static func requireFewRepairs(_ damage: String, _ configuration: NodeConfiguration) throws {
+    let books = RepairBooks(directory: directory(configuration))
+    guard try books.isExhausted(atMilliseconds: WallClock.milliseconds()) else { return }
+    throw StartError(
+      "\(damage); the databases in \(books.directory) were repaired "
+        + "\(RepairBooks.repairsMax) times within an hour, so the disk or the memory of this "
+        + "host is likely at fault; check them, then run: swarmoracle recover "
+        + "\(ShellText.quoted(configuration.directory)) --apply")
   }
 
   /// Writes down what is damaged; false, with a line in the log, when that cannot be done.

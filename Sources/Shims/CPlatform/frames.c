@@ -59,7 +59,7 @@ static bool ends_transaction(const uint8_t *header) {
   return (header[4] | header[5] | header[6] | header[7]) != 0;
 }
 
-int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, int64_t offset) {
+static int64_t write_or_gather(int descriptor, const void *data, size_t length, int64_t offset) {
   if (run.bytes == NULL) return cplatform_write(descriptor, data, length, offset);
   bool follows = descriptor == run.descriptor && offset == run.offset + (int64_t)run.count;
   bool is_page = follows && run.lacks_page;
@@ -80,4 +80,11 @@ int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, 
   bool is_written = flush();
   run.bytes = NULL;
   return is_written ? (int64_t)length : -1;
+}
+
+int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, int64_t offset) {
+  int64_t count = write_or_gather(descriptor, data, length, offset);
+  // SQLite reports only ENOSPC as a full disk, and an exceeded quota as an I/O error.
+  if (count < 0 && errno == EDQUOT) errno = ENOSPC;
+  return count;
 }

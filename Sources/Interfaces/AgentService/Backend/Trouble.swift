@@ -36,6 +36,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case oldMembers = "old-members"
   case snapshotFailed = "snapshot-failed"
   case rescueAwaited = "rescue-awaited"
+  case memoriesDamaged = "memories-damaged"
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
   case noAdminSocket = "no-admin-socket"
@@ -186,6 +187,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .rescueAwaited: Row(
       "bundles that a repair rescued wait for what was lost",
       "start the members that are away: one of them has it", patience: 10),
+    .memoriesDamaged: Row(
+      "stored memories were damaged, and are fetched again from other replicas",
+      "wait, start members that are down, and suspect the disk and the memory of this host"),
     .laneForked: Row(
       "a lane forked, and nothing more of it is taken",
       "see the log of the node that wrote it, which has to return with a new lane"),

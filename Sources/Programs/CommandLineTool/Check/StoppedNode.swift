@@ -52,6 +52,7 @@ struct StoppedNode {
   /// Checks everything.
   func parts(wantsNewLane: Bool) throws -> [Part] {
     var parts = try databaseParts(wantsNewLane: wantsNewLane)
+    parts += MemoryFilesCheck(swarm: databases)?.parts ?? []
     if Files.isDirectory(control) { parts.append(try controlPart()) }
     let votes = Files.resolve("finality/votes", in: data)
     if Files.isDirectory(votes) {

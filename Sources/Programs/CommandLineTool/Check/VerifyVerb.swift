@@ -39,6 +39,9 @@ enum VerifyVerb {
         show(place, report, console)
       }
     }
+    let memories = places.compactMap(MemoryFilesCheck.init(swarm:))
+    isSound = isSound && memories.allSatisfy(\.findings.isEmpty)
+    if !arguments.wantsJSON { for check in memories { check.show(console) } }
     var logs: [JSONValue] = []
     for place in places.compactMap(controlLog) {
       let check = try ControlLogCheck(place)
@@ -50,6 +53,7 @@ enum VerifyVerb {
         [
           "sound": .bool(isSound),
           "directories": .array(entries),
+          "memories": .array(memories.map(\.json)),
           "controlLogs": .array(logs),
         ] as JSONValue
       console.write(all)

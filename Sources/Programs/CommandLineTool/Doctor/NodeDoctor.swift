@@ -130,12 +130,16 @@ struct NodeDoctor {
             part.findings.map { "\(part.path): \($0); see '\(command)'" }
           })
       }
-      let reports = try StoredSwarms.places(in: directory).map { try StoredSwarms.verify($0) }
+      let places = try StoredSwarms.places(in: directory)
+      let reports = try places.map { try StoredSwarms.verify($0) }
+      let findings =
+        reports.flatMap(\.findings).map(\.description)
+        + places.compactMap(MemoryFilesCheck.init(swarm:)).flatMap(\.findings)
       let control = Files.resolve(ControlLogCheck.name, in: data)
       let isSound = Files.isDirectory(control) ? try ControlLogCheck(control).isSound : true
       return Examination(
         "data", "\(reports.reduce(0) { $0 + $1.bundles }) bundles",
-        reports.flatMap(\.findings).map { "\($0); a running node repairs that by itself" }
+        findings.map { "\($0); a running node repairs that by itself" }
           + (isSound ? [] : ["the control log is damaged: stop the node, then recover it"]))
     } catch {
       return Examination("data", "it could not be checked", ["\(error)"])

@@ -1,10 +1,11 @@
 internal import Memories
+internal import MemoryStorage
 internal import StorageThreads
 
 /// The thread on which a library lives: what it is asked for waits in one bounded queue.
 ///
 /// One sync of the disk serves everything that waited together; only then is anybody answered who
-/// wrote, or read what was written.
+/// wrote, or read what was written. Between such groups the store is maintained, a step at a time.
 final class LibraryThread: Sendable {
   /// Answers, with what kept the disk from having everything, if something did.
   typealias Answer = @Sendable ((any Error)?) -> Void
@@ -19,21 +20,31 @@ final class LibraryThread: Sendable {
   private struct Queue {
     var works: [Work] = []
     var isStopping = false
+    var isScrubWanted = false
   }
 
   private let queue: Monitor<Queue>
   private let thread: WorkerThread
 
   /// Opens the library on the new thread.
-  init(_ open: @escaping @Sendable () throws -> Library) {
+  init(watchedBy watch: MemoryStoreWatch, _ open: @escaping @Sendable () throws -> Library) {
     let queue = Monitor(Queue())
     self.queue = queue
-    thread = WorkerThread {
+    watch.requestScrub = { queue.update { $0.isScrubWanted = true } }
+    thread = WorkerThread { [report = watch.makeReporter(), seconds = watch.scrubSeconds] in
       WorkerThread.writeGently()
-      let library = Result { try open() }.mapError { LibraryClosed(reason: "\($0)") }
-      while let works = LibraryThread.next(queue) { LibraryThread.perform(works, library) }
-      // What is in the write-ahead logs is on the disk; the next start takes it from there.
-      if case .success(let library) = library { try? library.close() }
+      do {
+        let library = try open()
+        LibraryThread.serve(library, queue, scrubSeconds: seconds, report)
+        // What is in the write-ahead logs is on the disk; the next start takes it from there.
+        try? library.close()
+      } catch {
+        report(.notOpened(error))
+        let closed = LibraryClosed(reason: "\(error)")
+        while let works = LibraryThread.next(queue, within: .max) {
+          LibraryThread.perform(works, .failure(closed))
+        }
+      }
     }
   }
 
@@ -57,8 +68,30 @@ final class LibraryThread: Sendable {
     thread.join()
   }
 
-  private static func next(_ queue: Monitor<Queue>) -> [Work]? {
-    queue.wait { queue -> [Work]?? in
+  private static func serve(
+    _ library: Library, _ queue: Monitor<Queue>, scrubSeconds: Int,
+    _ report: (MemoryStoreWatch.Report) -> Void
+  ) {
+    let start = SuspendingClock.now
+    var now: UInt64 = 0
+    var maintenance = MemoryMaintenance(library.store, scrubSeconds: scrubSeconds, at: now)
+    while let works = next(queue, within: maintenance.nextStep - min(now, maintenance.nextStep)) {
+      perform(works, .success(library))
+      if queue.read({ $0.isScrubWanted }) {
+        queue.update { $0.isScrubWanted = false }
+        maintenance.scrubNow()
+      }
+      let before = maintenance.statistics
+      now = UInt64(clamping: start.duration(to: .now).attoseconds / 1_000_000_000)
+      let events = maintenance.step(at: now)
+      guard !events.isEmpty || maintenance.statistics != before else { continue }
+      report(.maintained(events, maintenance.statistics))
+    }
+  }
+
+  /// The next group, which is empty when nothing came in time; `nil` at the end.
+  private static func next(_ queue: Monitor<Queue>, within nanoseconds: UInt64) -> [Work]? {
+    let group = queue.wait(nanoseconds: nanoseconds) { queue -> [Work]?? in
       if !queue.works.isEmpty {
         let group = Array(queue.works.prefix(groupMax))
         queue.works.removeFirst(group.count)
@@ -66,6 +99,7 @@ final class LibraryThread: Sendable {
       }
       return queue.isStopping ? .some(nil) : nil
     }
+    return group ?? []
   }
 
   private static func perform(_ works: [Work], _ library: Result<Library, LibraryClosed>) {

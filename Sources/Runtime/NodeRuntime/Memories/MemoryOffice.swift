@@ -61,7 +61,7 @@ final class MemoryOffice: NodePart, MemoryBackend {
       let file = settings.keyFile.map { Files.resolve($0, in: node.configuration.directory) }
       return Embedder(settings, key: try file.map { try SecretFile.read($0) }, node.logger)
     }
-    thread = LibraryThread {
+    thread = LibraryThread(watchedBy: node.memoryStore) {
       let reader = try storage.makeReader()
       return try Library(
         reading: { try reader.rows($0, parameters: $1, limit: $2) },

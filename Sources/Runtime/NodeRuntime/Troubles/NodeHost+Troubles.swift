@@ -106,6 +106,7 @@ extension NodeHost {
       found.append((.fewConnections, "\(count) agents can connect at a time"))
     }
     if main.rescue != nil { found.append((.rescueAwaited, nil)) }
+    if let reason = memoryStore.lookAtDamage() { found.append((.memoriesDamaged, reason)) }
     if let reason = backup?.lateness { found.append((.backupLate, reason)) }
     if let reason = watch.adminFault { found.append((.noAdminSocket, reason)) }
     return found

@@ -1,0 +1,45 @@
+internal import Records
+internal import SQLiteStorage
+
+/// The offline check of one memory database: every page, index and checksum.
+///
+/// It changes nothing, and the node may be running.
+package struct MemoryCheck: Sendable {
+  private static let findingsMax = 20
+
+  /// The database.
+  package let file: MemoryFile
+  /// The number of texts or keys.
+  package private(set) var count = 0
+  /// How many of them an earlier program wrote without a checksum.
+  package private(set) var uncheckedCount = 0
+  /// What is wrong; empty when the database is sound, or does not exist yet.
+  package private(set) var findings: [String] = []
+
+  /// Checks a database of a directory.
+  package init(_ file: MemoryFile, in directory: String) {
+    self.file = file
+    if let finding = MemoryRepair(directory: directory).markedFinding(file) {
+      findings.append("the node found: \(finding)")
+    }
+    guard FileSystem.byteCount(of: file.path(in: directory)) > 0 else { return }
+    do throws(SQLiteError) {
+      try read(MemoryDatabase(reading: file, in: directory))
+    } catch {
+      findings.append("\(error)")
+    }
+  }
+
+  private mutating func read(_ database: MemoryDatabase) throws(SQLiteError) {
+    var scan = TableScan(file, version: database.version)
+    var corruptCount = 0
+    while let batch = try scan.next(from: database.connection) {
+      guard batch.table.name == file.content.name else { continue }
+      count += batch.rows.count
+      uncheckedCount += batch.rows.count { $0.last == .null }
+      corruptCount += batch.rows.count { !batch.table.isIntact($0) }
+    }
+    if corruptCount > 0 { findings.append("\(corruptCount) of \(count) rows fail their checksum") }
+    findings += try database.connection.integrityCheck(limit: MemoryCheck.findingsMax)
+  }
+}

@@ -1,0 +1,104 @@
+internal import Records
+internal import SQLiteStorage
+internal import StorageThreads
+
+/// The online migration of a file that was made without auto-vacuum.
+///
+/// SQLite can turn auto-vacuum on only by a `VACUUM`, which blocks for as long as the file is large.
+/// Instead the rows are copied in batches to a new file, which also receives every change meanwhile
+/// and then replaces the old one by a rename. Until then the old file alone counts: after a crash or
+/// any failure the copy is deleted and begun again.
+extension MemoryDatabase {
+  /// A copy in progress.
+  struct Rewrite {
+    let copy: SQLiteConnection
+    var scan: TableScan
+  }
+
+  /// Disk space that a rewrite leaves free.
+  private static let spareBytes: UInt64 = 64 << 20
+
+  private var rewritePath: String { path + ".rewrite" }
+
+  /// Whether the file cannot shrink until it is rewritten.
+  func needsRewrite() throws(SQLiteError) -> Bool {
+    try integer("PRAGMA auto_vacuum") == 0
+  }
+
+  /// Copies one batch, or replaces the file after the last; false when the disk lacks the space.
+  func continueRewrite() throws -> Bool {
+    if rewrite == nil {
+      let used = try (integer("PRAGMA page_count") ?? 0) - (integer("PRAGMA freelist_count") ?? 0)
+      let needed = UInt64(clamping: used) * 4_096 + MemoryDatabase.spareBytes
+      guard DiskSpace(of: directory).bytes >= needed else { return false }
+    }
+    do {
+      try copyBatch()
+    } catch {
+      removeRewrite()
+      throw error
+    }
+    return true
+  }
+
+  private func copyBatch() throws {
+    if rewrite == nil {
+      let copy = try MemoryDatabase.connect(file, at: rewritePath)
+      rewrite = Rewrite(copy: copy, scan: TableScan(file, version: version))
+    }
+    guard var scan = rewrite?.scan else { return }
+    let batch = try read { (connection) throws(SQLiteError) in try scan.next(from: connection) }
+    rewrite?.scan = scan
+    guard let batch else { return try replaceByRewrite() }
+    guard let copy = rewrite?.copy else { return }
+    try copy.transaction { () throws(SQLiteError) in
+      let insert = try copy.cached(batch.table.insertion)
+      for row in batch.rows { try insert.run(batch.table.withChecksum(row)) }
+    }
+    _ = try copy.checkpointPassively()
+  }
+
+  private func replaceByRewrite() throws {
+    // Both logs are empty from here on, so either file is complete by itself.
+    try rewrite?.copy.checkpointAndTruncate()
+    try truncateLog()
+    guard rewrite != nil else { return }
+    rewrite = nil
+    connection = try SQLiteConnection(path: "", mode: .memory)
+    do {
+      // The index of a log describes the file that it was made for.
+      for suffix in FileSystem.databaseSuffixes.dropFirst() {
+        try FileSystem.remove(path + suffix)
+        try FileSystem.remove(rewritePath + suffix)
+      }
+      try FileSystem.move(rewritePath, to: path)
+      try FileSystem.syncDirectory(directory)
+      connection = try MemoryDatabase.connect(file, at: path)
+    } catch {
+      // Without a connection nothing can be stored: the node restarts, as after damage.
+      throw noteDamage("\(path) could not be replaced: \(error)")
+    }
+  }
+
+  /// Applies a change to the copy, if there is one.
+  func changeRewrite(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) {
+    withRewrite { (copy) throws(SQLiteError) in
+      try copy.transaction { () throws(SQLiteError) in try body(copy) }
+    }
+  }
+
+  /// Uses the copy, if there is one, and gives it up if that fails.
+  func withRewrite(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) {
+    guard let copy = rewrite?.copy else { return }
+    do throws(SQLiteError) { try body(copy) } catch { removeRewrite() }
+  }
+
+  /// Deletes the copy.
+  func removeRewrite() {
+    rewrite = nil
+    for suffix in FileSystem.databaseSuffixes.reversed() {
+      // A directory in which nothing can be removed fails the next write, which reports it.
+      try? FileSystem.remove(rewritePath + suffix)
+    }
+  }
+}

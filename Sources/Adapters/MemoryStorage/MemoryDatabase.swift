@@ -1,0 +1,180 @@
+internal import Records
+internal import SQLiteStorage
+internal import StorageThreads
+
+/// The connection to one memory database: transactions, checkpoints, and detection of damage.
+final class MemoryDatabase {
+  /// Pages in a write-ahead log from which on it is checkpointed.
+  private static let checkpointPages = 4_096
+
+  let file: MemoryFile
+  let directory: String
+  let isReadOnly: Bool
+  /// The version of the schema; only a read-only database can have an older one.
+  let version: Int64
+  let reserve: DiskReserve?
+  var connection: SQLiteConnection
+  /// The first sign of damage; the file has to be repaired before it is used again.
+  private(set) var damage: SQLiteError?
+  /// The copy that is to replace a file without auto-vacuum, while it is being made.
+  var rewrite: Rewrite?
+  /// Whether something may be in the write-ahead log, including what was deleted since.
+  private var hasLog = true
+
+  var path: String { file.path(in: directory) }
+
+  /// Opens or creates a database, and migrates its schema.
+  init(_ file: MemoryFile, in directory: String, reserve: DiskReserve?) throws(SQLiteError) {
+    self.file = file
+    self.directory = directory
+    self.reserve = reserve
+    isReadOnly = false
+    connection = try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+      try MemoryDatabase.connect(file, at: file.path(in: directory))
+    }
+    version = try MemoryDatabase.version(of: connection, file)
+    removeRewrite()
+    // What a killed process wrote but did not sync is visible again, so it has to be durable.
+    try connection.syncLog()
+    do throws(SQLiteError) {
+      try truncateLog()
+    } catch  where error.isDiskFull || error.isBusy {
+      // An erasure truncates it again before it is confirmed.
+    }
+  }
+
+  /// Opens a database without changing it, also beside a running node.
+  init(reading file: MemoryFile, in directory: String) throws(SQLiteError) {
+    self.file = file
+    self.directory = directory
+    reserve = nil
+    isReadOnly = true
+    connection = try SQLiteConnection(path: file.path(in: directory), mode: .readOnly)
+    version = try MemoryDatabase.version(of: connection, file)
+  }
+
+  static func connect(_ file: MemoryFile, at path: String) throws(SQLiteError) -> SQLiteConnection {
+    let connection = try SQLiteConnection(path: path, mode: .create)
+    // Texts are synced in groups, by `MemoryStore.sync`.
+    try connection.execute("PRAGMA synchronous=\(file == .keys ? "FULL" : "NORMAL")")
+    // What is deleted is to be gone from the file.
+    try connection.execute("PRAGMA secure_delete=ON")
+    if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
+      // Switching to write-ahead logging has written the header, so the mode needs a VACUUM.
+      try connection.execute("PRAGMA auto_vacuum=INCREMENTAL; VACUUM")
+    }
+    _ = try Migration.apply(file.migrations, to: connection)
+    return connection
+  }
+
+  /// Reads the version, and checks that the file has the tables and columns of that version.
+  private static func version(
+    of connection: SQLiteConnection, _ file: MemoryFile
+  ) throws(SQLiteError) -> Int64 {
+    let found = try connection.integer("PRAGMA user_version") ?? 0
+    let known = file.migrations.last?.version ?? 0
+    guard found <= known else { throw SQLiteError(version: found, known: known, in: connection) }
+    for table in TableScan(file, version: found).tables {
+      _ = try connection.prepare("SELECT \(table.selection(version: found)) FROM \(table.name)")
+    }
+    return found
+  }
+
+  /// Runs queries, and takes note if they meet damage.
+  func read<Value>(
+    _ body: (SQLiteConnection) throws(SQLiteError) -> Value
+  ) throws(SQLiteError) -> Value {
+    do throws(SQLiteError) {
+      return try body(connection)
+    } catch {
+      if error.isCorruption { note(damage: error) }
+      throw error
+    }
+  }
+
+  /// All rows of a query that bounds their number.
+  func rows(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> [[ColumnValue]] {
+    try read { (connection) throws(SQLiteError) in
+      let statement = try connection.cached(sql)
+      return try statement.withBound(values) { () throws(SQLiteError) in
+        var rows: [[ColumnValue]] = []
+        while try statement.step() { rows.append(statement.row) }
+        return rows
+      }
+    }
+  }
+
+  /// The first column of the first row of a query; `nil` without a row.
+  func integer(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> Int64? {
+    try read { (connection) throws(SQLiteError) in try connection.integer(sql, values) }
+  }
+
+  func note(damage error: SQLiteError) { damage = damage ?? error }
+
+  /// Takes note of damage that SQLite does not see, and returns the error to throw.
+  func noteDamage(_ finding: String) -> SQLiteError {
+    let error = SQLiteError(corruption: finding, in: connection)
+    note(damage: error)
+    return error
+  }
+
+  /// Runs a transaction, waiting while the disk is full. During a rewrite `body` runs on the copy,
+  /// too.
+  func change(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) throws(SQLiteError) {
+    // A write to a damaged file might not be salvaged, so it must not be acknowledged.
+    if let damage { throw damage }
+    hasLog = true
+    try read { (connection) throws(SQLiteError) in
+      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+        do throws(SQLiteError) {
+          try connection.transaction { () throws(SQLiteError) in try body(connection) }
+        } catch {
+          if error.isDiskFull { removeRewrite() }
+          throw error
+        }
+      }
+    }
+    changeRewrite(body)
+    try checkpointIfDue()
+  }
+
+  /// Checkpoints a long write-ahead log. Without room it stays: its transactions are committed.
+  private func checkpointIfDue() throws(SQLiteError) {
+    guard connection.walPages > MemoryDatabase.checkpointPages else { return }
+    do throws(SQLiteError) {
+      _ = try read { (connection) throws(SQLiteError) in try connection.checkpointPassively() }
+    } catch  where error.isDiskFull || error.isBusy {
+      if error.isDiskFull { reserve?.noteFull() }
+    }
+  }
+
+  /// Moves the write-ahead log into the database, syncs that, and empties the log.
+  func truncateLog() throws(SQLiteError) {
+    guard hasLog else { return }
+    do throws(SQLiteError) {
+      try read { (connection) throws(SQLiteError) in try connection.checkpointAndTruncate() }
+    } catch {
+      if error.isDiskFull { reserve?.noteFull() }
+      throw error
+    }
+    withRewrite { (copy) throws(SQLiteError) in try copy.checkpointAndTruncate() }
+    hasLog = false
+  }
+
+  /// Returns up to `pagesMax` free pages to the file system; how many bytes those were.
+  func vacuum(pagesMin: Int64, pagesMax: Int64) throws(SQLiteError) -> Int {
+    let free = try integer("PRAGMA freelist_count") ?? 0
+    guard free >= pagesMin else { return 0 }
+    hasLog = true
+    // Not by `change`: nobody is to wait for room because of housekeeping.
+    try read { (connection) throws(SQLiteError) in
+      try connection.execute("PRAGMA incremental_vacuum(\(pagesMax))")
+    }
+    // The file shrinks at a checkpoint.
+    if free - pagesMax < pagesMin { try truncateLog() } else { try checkpointIfDue() }
+    return Int(min(free, pagesMax)) * 4_096
+  }
+
+  /// The size of the database and its write-ahead log.
+  var byteCount: UInt64 { FileSystem.byteCount(of: path) + FileSystem.byteCount(of: path + "-wal") }
+}

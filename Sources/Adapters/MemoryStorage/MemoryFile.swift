@@ -1,0 +1,147 @@
+internal import Crypto
+internal import Primitives
+internal import Records
+internal import SQLiteStorage
+
+/// One of the two databases of a `MemoryStore`, with its schema.
+package enum MemoryFile: String, CaseIterable, Sendable {
+  case texts = "texts.db"
+  case keys = "keys.db"
+
+  /// The name of the directory that holds both, inside the directory of a swarm.
+  package static let directoryName = "memories"
+
+  /// The path of the database in a directory.
+  package func path(in directory: String) -> String { "\(directory)/\(rawValue)" }
+
+  /// The table that cannot be rebuilt locally: its rows have checksums, and a repair salvages them.
+  var content: MemoryTable {
+    switch self {
+    case .texts: .text
+    case .keys: .secret
+    }
+  }
+
+  /// All tables of the current version.
+  var tables: [MemoryTable] {
+    switch self {
+    case .texts: [.text, .missing, .ending, .place, .salvaged]
+    case .keys: [.secret, .salvaged]
+    }
+  }
+
+  /// Version 0, written by programs up to 0.7, has the tables but no checksums.
+  var migrations: [Migration] {
+    let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
+    let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
+    return [Migration(version: 1, statements: firstStatements + [checksum, salvaged])]
+  }
+
+  private var firstStatements: [String] {
+    switch self {
+    case .texts:
+      [
+        """
+        CREATE TABLE IF NOT EXISTS text (
+          id INTEGER PRIMARY KEY, memory BLOB NOT NULL UNIQUE, space BLOB NOT NULL,
+          sealed BLOB NOT NULL) STRICT
+        """,
+        "CREATE INDEX IF NOT EXISTS text_space ON text (space, id)",
+        """
+        CREATE TABLE IF NOT EXISTS missing (
+          memory BLOB NOT NULL PRIMARY KEY, space BLOB NOT NULL) STRICT, WITHOUT ROWID
+        """,
+        """
+        CREATE TABLE IF NOT EXISTS ending (
+          expires INTEGER NOT NULL, memory BLOB NOT NULL, PRIMARY KEY (expires, memory))
+          STRICT, WITHOUT ROWID
+        """,
+        """
+        CREATE TABLE IF NOT EXISTS place (
+          id INTEGER PRIMARY KEY CHECK (id = 1), row INTEGER NOT NULL, mark BLOB NOT NULL) STRICT
+        """,
+        // Texts without a checksum may be corrupt already: a scan compares each with its card.
+        "DELETE FROM place",
+      ]
+    case .keys:
+      [
+        """
+        CREATE TABLE IF NOT EXISTS secret (
+          space BLOB NOT NULL, public BLOB NOT NULL, sealed BLOB NOT NULL,
+          PRIMARY KEY (space, public)) STRICT, WITHOUT ROWID
+        """
+      ]
+    }
+  }
+}
+
+/// A table of a memory database, described for code that scans or copies any of them.
+struct MemoryTable: Sendable {
+  static let text = MemoryTable(
+    "text", key: ["id"], others: ["memory", "space", "sealed", "checksum"], checksummed: [1, 2, 3])
+  /// The public key is left out of the checksum: it follows from the secret.
+  static let secret = MemoryTable(
+    "secret", key: ["space", "public"], others: ["sealed", "checksum"], checksummed: [0, 2])
+  static let missing = MemoryTable("missing", key: ["memory"], others: ["space"])
+  static let ending = MemoryTable("ending", key: ["expires", "memory"])
+  static let place = MemoryTable("place", key: ["id"], others: ["row", "mark"])
+  /// The names of set-aside files whose rows are in this database.
+  static let salvaged = MemoryTable("salvaged", key: ["name"])
+
+  private static let checksumBytes = 16
+
+  let name: String
+  /// The columns of the primary key, which come first.
+  let key: [String]
+  let columns: [String]
+  /// The columns that the last one is the checksum of; empty when the table has none.
+  private let checksummed: [Int]
+
+  private init(_ name: String, key: [String], others: [String] = [], checksummed: [Int] = []) {
+    self.name = name
+    self.key = key
+    columns = key + others
+    self.checksummed = checksummed
+  }
+
+  /// The statement that adds a whole row unless its key is taken.
+  var insertion: String {
+    let marks = columns.map { _ in "?" }.joined(separator: ", ")
+    return "INSERT INTO \(name) VALUES (\(marks)) ON CONFLICT DO NOTHING"
+  }
+
+  /// The columns for a `SELECT` of whole rows from a file of a version.
+  func selection(version: Int64) -> String {
+    columns.map { $0 == "checksum" && version == 0 ? "NULL" : $0 }.joined(separator: ", ")
+  }
+
+  /// A row with its checksum, which is computed if it is NULL.
+  func withChecksum(_ row: [ColumnValue]) -> [ColumnValue] {
+    guard !checksummed.isEmpty, row.last == .null else { return row }
+    return row.dropLast() + [.bytes(checksum(of: row))]
+  }
+
+  /// Whether a row matches its checksum, if it has one.
+  ///
+  /// Either half of the checksum suffices, so that damage to the checksum alone does not cost what
+  /// may be the only copy of a row.
+  func isIntact(_ row: [ColumnValue]) -> Bool {
+    guard !checksummed.isEmpty, let last = row.last, last != .null else { return true }
+    let (stored, expected) = (last.blob, checksum(of: row))
+    let half = MemoryTable.checksumBytes / 2
+    return stored.prefix(half) == expected.prefix(half)
+      || stored.suffix(half) == expected.suffix(half)
+  }
+
+  private func checksum(of row: [ColumnValue]) -> [UInt8] {
+    // Only the last value varies in length, so the concatenation is unambiguous.
+    var bytes: [UInt8] = []
+    for column in checksummed { bytes += row[column].blob }
+    return Array(Blake2b.hash(bytes, .storedValues).bytes.prefix(MemoryTable.checksumBytes))
+  }
+}
+
+extension ColumnValue {
+  /// The bytes of a blob; empty for any other value.
+  var blob: [UInt8] { if case .bytes(let bytes) = self { bytes } else { [] } }
+}

@@ -1,0 +1,208 @@
+internal import Glibc
+package import Primitives
+internal import Records
+internal import SQLiteStorage
+
+/// The background work of a `MemoryStore`: rewriting old files, vacuuming and scrubbing.
+///
+/// The store's thread calls `step` between requests. A step reads or moves about 1 MiB at most.
+package struct MemoryMaintenance {
+  /// Something that the owner of the store has to log, count or act on.
+  package enum Event: Hashable, Sendable {
+    /// A database has to be repaired; the store accepts no more changes to it.
+    case damaged(MemoryFile, finding: String)
+    /// This many texts were corrupt. They count as missing.
+    case corruptRows(Int)
+    /// A scrub has read both databases, of this many bytes.
+    case scrubbed(bytes: UInt64)
+    /// A step has failed for another reason than damage, and is retried later.
+    case failed(String)
+  }
+
+  /// Free pages from which on a database is vacuumed, and how many one step returns.
+  private static let vacuumPages: (min: Int64, max: Int64) = (64, 256)
+  /// Durations in nanoseconds.
+  private static let firstScrubDelay: UInt64 = 10_000_000_000
+  private static let idlePause: UInt64 = 1_000_000_000
+  private static let retryPause: UInt64 = 60_000_000_000
+  private static let stepPause: UInt64 = 5_000_000
+  private static let scrubPause: UInt64 = 25_000_000
+
+  /// A scrub in progress. It has connections of its own: the store's cache could hide damage.
+  private struct Scrub {
+    var files = MemoryFile.allCases[...]
+    var reading: (database: MemoryDatabase, scan: TableScan)?
+    var byteCount: UInt64 = 0
+  }
+
+  private let store: MemoryStore
+  private let scrubPeriod: UInt64
+  private var scrub: Scrub?
+  private var scrubDue: UInt64
+  private var compactionDue: UInt64
+  private var reportedDamage: Set<MemoryFile> = []
+  /// When `step` has something to do next, on the clock of `now`.
+  package private(set) var nextStep: UInt64
+  /// The counters.
+  package private(set) var statistics = MemoryStoreStatistics()
+
+  /// Plans the work on a store. `now` is in nanoseconds of a monotonic clock.
+  package init(_ store: MemoryStore, scrubSeconds: Int, at now: UInt64) {
+    self.store = store
+    scrubPeriod = UInt64(scrubSeconds) * 1_000_000_000
+    scrubDue = now + min(scrubPeriod, MemoryMaintenance.firstScrubDelay)
+    compactionDue = now
+    nextStep = now
+  }
+
+  /// Begins a scrub at the next step, in place of one that is in progress.
+  package mutating func scrubNow() {
+    scrub = nil
+    (scrubDue, nextStep) = (0, 0)
+  }
+
+  /// Does one step if it is due, and returns what the store has found since the last call.
+  package mutating func step(at now: UInt64) -> [Event] {
+    var events: [Event] = []
+    if now >= nextStep {
+      nextStep = now + MemoryMaintenance.idlePause
+      if store.isUsable { work(at: now, &events) }
+      statistics.bytes = store.texts.byteCount + store.keys.byteCount
+    }
+    let corruptCount = store.corruptCount - Int(statistics.corruptRows)
+    if corruptCount > 0 { events.append(.corruptRows(corruptCount)) }
+    statistics.corruptRows = UInt64(store.corruptCount)
+    for database in [store.texts, store.keys] {
+      guard let damage = database.damage, reportedDamage.insert(database.file).inserted else {
+        continue
+      }
+      events.append(.damaged(database.file, finding: "\(damage)"))
+    }
+    return events
+  }
+
+  private mutating func work(at now: UInt64, _ events: inout [Event]) {
+    do {
+      if now >= compactionDue, try compact(at: now) {
+        nextStep = now + MemoryMaintenance.stepPause
+        return
+      }
+    } catch {
+      compactionDue = now + MemoryMaintenance.retryPause
+      if store.isUsable { events.append(.failed("disk space was not reclaimed: \(error)")) }
+    }
+    guard now >= scrubDue, store.isUsable else { return }
+    do throws(SQLiteError) {
+      guard let byteCount = try continueScrub() else {
+        nextStep = now + MemoryMaintenance.scrubPause
+        return
+      }
+      statistics.scrubRounds += 1
+      scrubDue = now + scrubPeriod
+      events.append(.scrubbed(bytes: byteCount))
+    } catch {
+      scrubDue = now + min(scrubPeriod, MemoryMaintenance.retryPause)
+      if store.isUsable { events.append(.failed("the scrub was interrupted: \(error)")) }
+    }
+    scrub = nil
+  }
+
+  /// Does a step of rewriting or vacuuming; false when there is none to do.
+  private mutating func compact(at now: UInt64) throws -> Bool {
+    for database in [store.keys, store.texts] {
+      if try database.needsRewrite() {
+        let before = database.byteCount
+        guard try database.continueRewrite() else {
+          throw FileSystem.Failure(code: ENOSPC, operation: "rewrite \(database.path)")
+        }
+        // Its connection would outlive the file.
+        scrub = nil
+        statistics.reclaimedBytes += before - min(before, database.byteCount)
+        return true
+      }
+      let (pagesMin, pagesMax) = MemoryMaintenance.vacuumPages
+      let byteCount = try database.vacuum(pagesMin: pagesMin, pagesMax: pagesMax)
+      statistics.reclaimedBytes += UInt64(byteCount)
+      if byteCount > 0 { return true }
+    }
+    return false
+  }
+
+  /// Checks one batch; after the last one, returns the bytes of the whole round.
+  private mutating func continueScrub() throws(SQLiteError) -> UInt64? {
+    var round = scrub ?? Scrub()
+    defer { scrub = round }
+    guard let file = round.files.first else { return round.byteCount }
+    let own = file == .texts ? store.texts : store.keys
+    do throws(SQLiteError) {
+      var reading =
+        if let reading = round.reading { reading } else {
+          (
+            database: try MemoryDatabase(reading: file, in: own.directory),
+            scan: TableScan(file, version: own.version)
+          )
+        }
+      guard let batch = try reading.scan.next(from: reading.database.connection) else {
+        round.files.removeFirst()
+        round.reading = nil
+        return nil
+      }
+      round.reading = reading
+      round.byteCount += UInt64(batch.byteCount)
+      statistics.scrubBytes += UInt64(batch.byteCount)
+      if batch.table.name == file.content.name { try check(batch, of: reading.database) }
+      return nil
+    } catch {
+      if error.isDamage { own.note(damage: error) }
+      throw error
+    }
+  }
+
+  private func check(_ batch: TableScan.Batch, of database: MemoryDatabase) throws(SQLiteError) {
+    let connection = database.connection
+    let corrupt = batch.rows.filter { !batch.table.isIntact($0) }
+    guard database.file == .texts else {
+      guard !corrupt.isEmpty else { return }
+      throw SQLiteError(corruption: "\(corrupt.count) keys fail their checksum", in: connection)
+    }
+    // A text that an index has lost cannot be read, or erased.
+    for row in batch.rows {
+      let isIndexed = try connection.integer(
+        """
+        SELECT ?1 = (SELECT id FROM text WHERE memory = ?2)
+          AND EXISTS (SELECT 1 FROM text INDEXED BY text_space WHERE space = ?3 AND id = ?1)
+        """, Array(row.prefix(3)))
+      guard isIndexed == 1 else {
+        throw SQLiteError(corruption: "an index lacks a text", in: connection)
+      }
+    }
+    try store.discard(corrupt)
+  }
+}
+
+/// The counters of a `MemoryMaintenance`, since its store was opened.
+package struct MemoryStoreStatistics: Hashable, Sendable {
+  package internal(set) var bytes: UInt64 = 0
+  package internal(set) var reclaimedBytes: UInt64 = 0
+  package internal(set) var scrubRounds: UInt64 = 0
+  package internal(set) var scrubBytes: UInt64 = 0
+  package internal(set) var corruptRows: UInt64 = 0
+
+  /// Starts at zero.
+  package init() {}
+}
+
+extension MemoryStoreStatistics: Measured {
+  package static let metrics: Metrics<MemoryStoreStatistics> = [
+    "swarmoracle_memory_database_bytes": Metric(
+      "Size of texts.db and keys.db with their write-ahead logs.", \.bytes),
+    "swarmoracle_memory_reclaimed_bytes_total": Metric(
+      "Bytes of the memory databases that were returned to the file system.", \.reclaimedBytes),
+    "swarmoracle_memory_scrub_rounds_total": Metric(
+      "Completed scrubs of the memory databases.", \.scrubRounds),
+    "swarmoracle_memory_scrub_bytes_total": Metric(
+      "Bytes of the memory databases that scrubs have checked.", \.scrubBytes),
+    "swarmoracle_memory_corrupt_rows_total": Metric(
+      "Texts of memories that were found corrupt and are fetched again.", \.corruptRows),
+  ]
+}

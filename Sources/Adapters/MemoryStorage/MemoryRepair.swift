@@ -1,0 +1,160 @@
+internal import Glibc
+internal import Records
+internal import SQLiteStorage
+
+/// The repair of memory databases that no process has open.
+///
+/// ```
+/// marker ─► set aside ─► marker removed ─► new database ─► rows salvaged ─► file noted as salvaged
+/// ```
+///
+/// A crash can follow any step: the next run salvages every set-aside file that the database does
+/// not list. A salvage reads pages without following any tree, and keeps each row that matches its
+/// checksum. The new database has no scan position, so the node then fetches what it lacks.
+package struct MemoryRepair: Sendable {
+  /// The outcome of salvaging one file.
+  package struct Salvage: Hashable, Sendable {
+    /// The set-aside file.
+    package let path: String
+    /// Rows that were readable and intact.
+    package var keptCount = 0
+    /// Rows that were readable and failed their checksum.
+    package var corruptCount = 0
+  }
+
+  /// The directory of the databases.
+  package let directory: String
+
+  /// Refers to the databases of a directory.
+  package init(directory: String) {
+    self.directory = directory
+  }
+
+  // MARK: Finding damage
+
+  private func markerPath(_ file: MemoryFile) -> String { file.path(in: directory) + ".repair" }
+
+  /// Records durably that a database has to be repaired before it is opened again.
+  package func mark(_ file: MemoryFile, finding: String) throws {
+    try FileSystem.replace(markerPath(file), with: Array(finding.utf8))
+  }
+
+  /// The finding that a marker records, if there is one.
+  package func markedFinding(_ file: MemoryFile) -> String? {
+    FileSystem.contents(of: markerPath(file)).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  /// The damage that keeps a database from being opened, if any; reads only header and schema.
+  package func findingAtOpening(_ file: MemoryFile) throws -> String? {
+    guard FileSystem.exists(file.path(in: directory)) else { return nil }
+    do throws(SQLiteError) {
+      _ = try MemoryDatabase(file, in: directory, reserve: nil)
+      return nil
+    } catch  where error.isDamage {
+      return "\(error)"
+    }
+  }
+
+  // MARK: Repairing
+
+  /// Renames a damaged database, and removes its marker.
+  package func setAside(_ file: MemoryFile) throws {
+    if FileSystem.exists(file.path(in: directory)) {
+      try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
+    }
+    try FileSystem.remove(markerPath(file))
+    try FileSystem.syncDirectory(directory)
+  }
+
+  /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
+  /// they may hold the only copies, and erasure has to reach them.
+  package func adopt(_ other: String) throws {
+    guard FileSystem.exists(directory) else {
+      try FileSystem.move(other, to: directory)
+      return try FileSystem.syncDirectory(FileSystem.parent(of: directory))
+    }
+    for file in MemoryFile.allCases {
+      let own = file.path(in: other)
+      for source in [own] + SetAsideFiles.paths(of: file, in: other) where FileSystem.exists(source)
+      {
+        let target = SetAside(directory: directory, files: [file.rawValue]).path(of: file.rawValue)
+        // The database last: an interrupted move is repeated, and no log is left behind.
+        for suffix in FileSystem.databaseSuffixes.reversed() {
+          try FileSystem.move(source + suffix, to: target + suffix)
+        }
+        try FileSystem.syncDirectory(directory)
+      }
+    }
+  }
+
+  /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,
+  /// which is created if necessary. `didAdvance` is called after each batch.
+  package func salvage(_ file: MemoryFile, didAdvance: () -> Void = {}) throws -> [Salvage] {
+    let paths = SetAsideFiles.paths(of: file, in: directory)
+    guard let newest = paths.last else { return [] }
+    let path = file.path(in: directory)
+    if !FileSystem.exists(path) {
+      // A crash interrupted `setAside`: SQLite would delete a log that has no database.
+      for suffix in FileSystem.databaseSuffixes.dropFirst() {
+        try FileSystem.move(path + suffix, to: newest + suffix)
+      }
+    }
+    let database = try MemoryDatabase(file, in: directory, reserve: nil)
+    var salvages: [Salvage] = []
+    for source in paths.reversed() {
+      let name = [ColumnValue.bytes(Array(source.utf8.dropFirst(directory.utf8.count + 1)))]
+      guard try database.connection.integer("SELECT 1 FROM salvaged WHERE name = ?", name) == nil
+      else { continue }
+      salvages.append(try copyRows(of: source, into: database, didAdvance))
+      try database.change { (connection) throws(SQLiteError) in
+        try connection.cached(MemoryTable.salvaged.insertion).run(name)
+        if file == .texts { try connection.execute("DELETE FROM place") }
+      }
+      try database.truncateLog()
+    }
+    return salvages
+  }
+
+  private func copyRows(
+    of source: String, into database: MemoryDatabase, _ didAdvance: () -> Void
+  ) throws -> Salvage {
+    guard let pages = PageScan(source, readsLog: true) else {
+      throw FileSystem.Failure(code: errno, operation: "open \(source)")
+    }
+    var salvage = Salvage(path: source)
+    var batch = TableScan.Batch(table: database.file.content)
+    func store() throws(SQLiteError) {
+      try database.change { [batch] (connection) throws(SQLiteError) in
+        let insert = try connection.cached(batch.table.insertion)
+        for row in batch.rows { try insert.run(batch.table.withChecksum(row)) }
+      }
+      batch = TableScan.Batch(table: batch.table)
+      didAdvance()
+    }
+    try pages.forEachRecord(inIndexes: database.file == .keys) { (record) throws(SQLiteError) in
+      guard let row = MemoryRepair.row(of: database.file, in: record) else { return }
+      guard batch.table.isIntact(row) else { return salvage.corruptCount += 1 }
+      salvage.keptCount += 1
+      batch.rows.append(row)
+      batch.byteCount += row.reduce(0) { $0 + $1.blob.count }
+      if batch.rows.count >= TableScan.rowsMax || batch.byteCount >= TableScan.bytesMax {
+        try store()
+      }
+    }
+    try store()
+    return salvage
+  }
+
+  /// The row of the content table that a record is; `nil` for records of other tables.
+  private static func row(of file: MemoryFile, in record: [ColumnValue]) -> [ColumnValue]? {
+    let count = file.content.columns.count
+    // A row that was written before the checksum column existed ends before it.
+    let row = record.count == count - 1 ? record + [.null] : record
+    guard row.count == count, !row[count - 2].blob.isEmpty else { return nil }
+    switch file {
+    case .texts:
+      return row[0] == .null && row[1].blob.count == 16 && row[2].blob.count == 16 ? row : nil
+    case .keys: return row[0].blob.count == 16 && row[1].blob.count == 32 ? row : nil
+    }
+  }
+}

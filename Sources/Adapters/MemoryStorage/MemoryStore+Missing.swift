@@ -1,0 +1,84 @@
+internal import Primitives
+package import Records
+package import SQLiteStorage
+
+/// The bookkeeping of replication, which follows from the cards: missing texts, expiry times, and
+/// the position of the scan.
+extension MemoryStore {
+  /// How far the facts about memories were scanned: the row, and what tells it from another one in
+  /// its place.
+  package struct Place: Hashable, Sendable {
+    /// The row's number in storage.
+    package let row: Int64
+    /// Bytes of the row.
+    package let mark: [UInt8]
+
+    /// Names a place.
+    package init(row: Int64, mark: [UInt8]) {
+      self.row = row
+      self.mark = mark
+    }
+  }
+
+  /// The last place that was noted; `nil` in a new, repaired or migrated database.
+  package func place() throws(SQLiteError) -> Place? {
+    guard let row = try texts.rows("SELECT row, mark FROM place WHERE id = 1").first,
+      case .integer(let number) = row[0]
+    else { return nil }
+    return Place(row: number, mark: row[1].blob)
+  }
+
+  /// Notes whose texts were found to be missing, which memories end when, in milliseconds since
+  /// 1970, and up to where facts were scanned, if that has changed.
+  package func note(
+    _ place: Place?, missing: [(memory: MemoryID, space: SpaceID)],
+    ending: [(memory: MemoryID, milliseconds: UInt64)] = []
+  ) throws(SQLiteError) {
+    // To scan everything again is decided once; how far a scan has come is found out again.
+    try change(texts, isReliedOn: place?.row == 0) { (connection) throws(SQLiteError) in
+      let insert = try connection.cached(MemoryTable.missing.insertion)
+      for entry in missing {
+        try insert.run([.bytes(entry.memory.bytes), .bytes(entry.space.bytes)])
+      }
+      let end = try connection.cached(MemoryTable.ending.insertion)
+      for entry in ending {
+        try end.run([.integer(Int64(clamping: entry.milliseconds)), .bytes(entry.memory.bytes)])
+      }
+      guard let place else { return }
+      try connection.cached("INSERT OR REPLACE INTO place VALUES (1, ?, ?)")
+        .run([.integer(place.row), .bytes(place.mark)])
+    }
+  }
+
+  /// Deletes some of the texts that ended before a time; whether there may be more.
+  package func dropEnded(before milliseconds: UInt64, limit: Int) throws(SQLiteError) -> Bool {
+    let found = try texts.rows(
+      "SELECT expires, memory FROM ending WHERE expires < ? ORDER BY expires LIMIT ?",
+      [.integer(Int64(clamping: milliseconds)), .integer(Int64(limit))])
+    guard !found.isEmpty else { return false }
+    try drop(found.compactMap { MemoryID($0[1].blob) })
+    try change(texts) { (connection) throws(SQLiteError) in
+      let delete = try connection.cached("DELETE FROM ending WHERE expires = ? AND memory = ?")
+      for row in found { try delete.run(row) }
+    }
+    return found.count == limit
+  }
+
+  /// Some memories after one whose texts are missing, ascending.
+  package func missing(
+    after last: MemoryID?, limit: Int
+  ) throws(SQLiteError) -> [(memory: MemoryID, space: SpaceID)] {
+    try texts.rows(
+      "SELECT memory, space FROM missing WHERE memory > ? ORDER BY memory LIMIT ?",
+      [.bytes(last?.bytes ?? []), .integer(Int64(limit))]
+    ).compactMap { row in
+      guard let memory = MemoryID(row[0].blob), let space = SpaceID(row[1].blob) else { return nil }
+      return (memory, space)
+    }
+  }
+
+  /// How many texts are missing.
+  package func missingCount() throws(SQLiteError) -> Int {
+    Int(try texts.integer("SELECT count(*) FROM missing") ?? 0)
+  }
+}

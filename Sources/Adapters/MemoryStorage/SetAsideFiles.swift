@@ -1,0 +1,105 @@
+internal import Glibc
+internal import SQLiteStorage
+
+/// The damaged databases that repairs have set aside, as far as erasure concerns them.
+///
+/// Rows cannot be deleted reliably from a damaged file. So such a file is kept until a memory or a
+/// space that it contains is deleted, and is then removed whole; what was readable of it has been
+/// salvaged before. The names it contains are found by searching its bytes for record headers, which
+/// needs no intact page.
+struct SetAsideFiles {
+  /// Bytes that are searched at once.
+  private static let chunkBytes = 1 << 20
+  /// Bytes around a match that hold its record header and both names.
+  private static let overlapBytes = 64
+
+  private struct File {
+    let kind: MemoryFile
+    let path: String
+    /// Hashes of the memories and spaces in it; read at the first deletion.
+    var names: Set<UInt64>?
+  }
+
+  private let directory: String
+  private var files: [File]
+
+  init(directory: String) {
+    self.directory = directory
+    files = MemoryFile.allCases.flatMap { kind in
+      SetAsideFiles.paths(of: kind, in: directory).map { File(kind: kind, path: $0) }
+    }
+  }
+
+  /// The set-aside copies of a database, oldest first.
+  static func paths(of file: MemoryFile, in directory: String) -> [String] {
+    let names = FileSystem.names(in: directory).filter { name in
+      name.hasPrefix(file.rawValue + SetAside.infix)
+        && !FileSystem.databaseSuffixes.dropFirst().contains(where: name.hasSuffix)
+    }
+    return names.sorted().map { "\(directory)/\($0)" }
+  }
+
+  /// Removes, durably, every file that contains one of these memories or spaces.
+  mutating func remove(containing names: [[UInt8]]) throws(FileSystem.Failure) {
+    for index in files.indices.reversed() {
+      let file = files[index]
+      let held = file.names ?? SetAsideFiles.names(in: file)
+      files[index].names = held
+      // One that cannot be read may contain anything.
+      guard held.map({ held in names.contains { held.contains(Self.key($0[...])) } }) ?? true
+      else { continue }
+      for suffix in FileSystem.databaseSuffixes.reversed() {
+        try FileSystem.remove(file.path + suffix)
+      }
+      try FileSystem.syncDirectory(directory)
+      files.remove(at: index)
+    }
+  }
+
+  /// Folds a name of 16 bytes. A collision only removes a file earlier than necessary.
+  private static func key(_ name: ArraySlice<UInt8>) -> UInt64 {
+    // FNV-1a, which is meant to wrap.
+    name.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+  }
+
+  private static func names(in file: File) -> Set<UInt64>? {
+    var names: Set<UInt64> = []
+    for path in [file.path, file.path + "-wal"] where FileSystem.exists(path) {
+      let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+      guard descriptor >= 0 else { return nil }
+      defer { _ = close(descriptor) }
+      var chunk = [UInt8](repeating: 0, count: chunkBytes + overlapBytes)
+      for offset in stride(from: 0, to: FileSystem.byteCount(of: path), by: chunkBytes) {
+        let count = unsafe pread(descriptor, &chunk, chunk.count, off_t(offset))
+        guard count >= 0 else { return nil }
+        search(chunk, count: count, file.kind, into: &names)
+      }
+    }
+    return names
+  }
+
+  /// Finds records by the serial types that follow the length of their header
+  /// (sqlite.org/fileformat2.html, 2.1): 0 is NULL, 44 a blob of 16 bytes, 76 one of 32.
+  private static func search(
+    _ bytes: [UInt8], count: Int, _ kind: MemoryFile, into names: inout Set<UInt64>
+  ) {
+    let (types, nameCount): ([UInt8], Int) = kind == .texts ? ([0, 44, 44], 2) : ([44, 76], 1)
+    var start = 1
+    while start < count {
+      let match = bytes.withUnsafeBytes { (buffer) -> Int? in
+        guard let base = buffer.baseAddress else { return nil }
+        let found = unsafe memchr(base + start, 44, count - start)
+        return found.map { base.distance(to: UnsafeRawPointer($0)) }
+      }
+      guard let match else { return }
+      start = match + 1
+      let header = match - (kind == .texts ? 2 : 1)
+      guard header >= 0, bytes[(header + 1)...].starts(with: types), bytes[header] <= 9 else {
+        continue
+      }
+      let body = header + Int(bytes[header])
+      guard body + nameCount * 16 <= count else { continue }
+      for place in 0..<nameCount { names.insert(key(bytes[(body + place * 16)...].prefix(16))) }
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import Crypto
+import Glibc
+import MemoryStorage
+import Primitives
+import Records
+import SQLiteStorage
+import StorageThreads
+import Testing
+
+struct DiskSpaceTests {
+  @Test(arguments: [false, true])
+  func `erasing returns disk space in bounded steps`(isReleased: Bool) throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<1_200, spaces: 1, byteCount: 4_000)
+    try isReleased ? directory.fillAsReleased(texts) : directory.fill(texts)
+    #expect(directory.byteCount > 4_800_000)
+    let store = try directory.open()
+    #expect(try store.erase(Sample.space(0)))
+    var maintainer = Maintainer(store)
+    _ = maintainer.step()
+    if !isReleased { #expect(maintainer.statistics.reclaimedBytes == 1 << 20) }
+    let findings = try maintainer.scrub()
+    #expect(findings.isEmpty)
+    #expect(directory.byteCount < 500_000)
+  }
+
+  @Test(arguments: 1...4 as ClosedRange<UInt64>)
+  func `a file of the released program is migrated while it is changed`(seed: UInt64) throws {
+    let directory = try StoreDirectory()
+    var texts = Sample.texts(0..<1_500, spaces: 3, byteCount: 60)
+    try directory.fillAsReleased(texts)
+    #expect(MemoryCheck(.texts, in: directory.path).uncheckedCount == 1_500)
+    let secret = Digest(words: 1, 0, 0, 0)
+    #expect(try MemoryStore(reading: directory.path, secret: secret).holding(texts) == texts)
+    var random = Xoshiro256(seed: seed, purpose: "migration")
+    var dropped: [SealedText] = []
+    // The first run ends in the middle of the copy, like a crash.
+    for (run, stepCount) in [(0, 4), (1, 12)] as [(UInt64, UInt64)] {
+      let store = try directory.open()
+      var maintainer = Maintainer(store)
+      for step in 0..<stepCount {
+        let events = maintainer.step()
+        #expect(events.isEmpty)
+        let gone = [texts.remove(at: random.next(below: texts.count)), texts.removeLast()]
+        try store.drop(gone.map(\.memory))
+        dropped += gone
+        let first = 2_000 + run * 100 + step * 3
+        let added = Sample.texts(first..<first + 3, spaces: 3)
+        let old = texts[random.next(below: texts.count)]
+        try store.keep(added + [SealedText(memory: old.memory, space: old.space, bytes: [1])])
+        texts += added
+      }
+      try store.emptyLogs()
+      #expect(directory.names.contains("texts.db.rewrite") == (run == 0))
+      #expect(try !dropped.contains { try directory.contains($0.bytes) })
+    }
+    let check = MemoryCheck(.texts, in: directory.path)
+    #expect(check.findings.isEmpty && check.uncheckedCount == 0 && check.count == texts.count)
+    let store = try directory.open()
+    #expect(try store.holding(texts) == texts)
+    #expect(try store.place() == nil)
+    #expect(try store.secrets(of: Sample.space(2)).count == 1)
+  }
+
+  /// On a small file system of its own, which only root can make.
+  @Test(.enabled(if: geteuid() == 0))
+  func `a checkpoint without room fails no write, and reports a full disk`() throws {
+    let directory = try StoreDirectory()
+    let path = directory.path
+    // Not every container lets root do this.
+    guard system("mount -t tmpfs -o size=26m none '\(path)' 2>/dev/null") == 0 else { return }
+    defer { _ = system("umount -l '\(path)'") }
+    let reserve = DiskReserve(directory: path, byteCount: 256 << 10) { _ in }
+    defer { reserve.end() }
+    let store = try directory.open(reserve: reserve)
+    // The log takes 18 MB, and the database finds no room for as much again.
+    let texts = Sample.texts(0..<200, byteCount: 90_000)
+    try store.keep(texts)
+    try store.sync()
+    #expect(reserve.isReleased)
+    #expect(try store.holding(texts).count == texts.count)
+    #expect(system("mount -o remount,size=64m '\(path)'") == 0)
+    try store.emptyLogs()
+    #expect(directory.findings(.texts).isEmpty)
+  }
+}

@@ -1,0 +1,162 @@
+import Crypto
+import Foundation
+import MemoryStorage
+import Primitives
+import Records
+import SQLiteStorage
+import Testing
+
+struct MemoryRepairTests {
+  private func isDamaged(_ file: MemoryFile, _ events: [MemoryMaintenance.Event]) -> Bool {
+    events.contains { if case .damaged(file, _) = $0 { true } else { false } }
+  }
+
+  @Test(arguments: [false, true])
+  func `a corrupt text is found, counts as missing, and can be stored again`(byScrub: Bool) throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<50)
+    try directory.fill(texts)
+    #expect(directory.findings(.texts).isEmpty)
+    try directory.flipBit(at: directory.offset(of: texts[9].bytes, in: .texts) + 100, of: .texts)
+    #expect(directory.findings(.texts) == ["1 of 50 rows fail their checksum"])
+    let store = try directory.open()
+    var maintainer = Maintainer(store)
+    if !byScrub { #expect(try store.text(of: texts[9].memory) == nil) }
+    let events = try byScrub ? maintainer.scrub() : maintainer.step()
+    #expect(events == [.corruptRows(1)])
+    #expect(try store.missing(after: nil, limit: 9).map(\.memory) == [texts[9].memory])
+    try store.keep([texts[9]])
+    #expect(try store.holding(texts) == texts)
+    #expect(try store.missingCount() == 0)
+    #expect(directory.findings(.texts).isEmpty)
+  }
+
+  @Test func `damage to a checksum alone does not cost the text`() throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<3)
+    try directory.fill(texts)
+    try directory.flipBit(at: directory.offset(of: texts[1].bytes, in: .texts) + 203, of: .texts)
+    #expect(try directory.open().holding(texts) == texts)
+  }
+
+  @Test func `a corrupt key has its file repaired, and the other keys stay`() throws {
+    let directory = try StoreDirectory()
+    try directory.fill(Sample.texts(0..<100, spaces: 100))
+    let victim = Sample.space(40)
+    let key = Sample.secret(of: victim).publicKey.bytes
+    try directory.flipBit(at: directory.offset(of: key, in: .keys) + 80, of: .keys)
+    #expect(!directory.findings(.keys).isEmpty)
+    do {
+      var maintainer = Maintainer(try directory.open())
+      let events = try maintainer.scrub()
+      #expect(isDamaged(.keys, events))
+    }
+    #expect(try directory.repairNow(.keys).map { [$0.keptCount, $0.corruptCount] } == [[99, 1]])
+    let store = try directory.open()
+    for space in (0..<100).map(Sample.space) {
+      let expected = space == victim ? [] : [Sample.secret(of: space).seed]
+      #expect(try store.secrets(of: space).map(\.seed) == expected)
+    }
+  }
+
+  @Test(arguments: MemoryFile.allCases, [false, true])
+  func `everything is salvaged from a file whose first page is gone`(
+    file: MemoryFile, isReleased: Bool
+  ) throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<60, spaces: 60) + Sample.texts(60..<63, byteCount: 20_000)
+    try isReleased ? directory.fillAsReleased(texts) : directory.fill(texts)
+    try directory.zeroPage(1, of: file)
+    #expect(!directory.findings(file).isEmpty)
+    #expect(try directory.repair.findingAtOpening(file) != nil)
+    try directory.repairNow(file)
+    #expect(directory.findings(file).isEmpty)
+    #expect(directory.setAside(file).count == 1)
+    #expect(try directory.repair.salvage(file).isEmpty)
+    let store = try directory.open()
+    #expect(try store.holding(texts) == texts)
+    #expect(try texts.allSatisfy { try store.secrets(of: $0.space).count == 1 })
+    if file == .texts { #expect(try store.place() == nil) }
+  }
+
+  @Test func `texts that were only in the write-ahead log are salvaged`() throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<40)
+    try directory.fill(Array(texts[..<20]))
+    try directory.fill(Array(texts[20...]), isCheckpointed: false)
+    try directory.zeroPage(1, of: .texts)
+    // A crash between the renaming of the database and that of its log.
+    let path = MemoryFile.texts.path(in: directory.path)
+    try FileSystem.move(path, to: path + ".damaged-20260101T000000Z")
+    #expect(try directory.repair.salvage(.texts).map(\.keptCount) == [40])
+    #expect(try directory.open().holding(texts) == texts)
+  }
+
+  @Test(arguments: 1...40 as ClosedRange<UInt64>)
+  func `after any flipped bit no wrong text is returned and few are lost`(seed: UInt64) throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<60)
+    try directory.fill(texts)
+    var random = Xoshiro256(seed: seed, purpose: "flips")
+    // Half of the flips hit names, which indexes have as well.
+    let size = Int(FileSystem.byteCount(of: MemoryFile.texts.path(in: directory.path)))
+    let name = try directory.offset(of: texts[random.next(below: 60)].memory.bytes, in: .texts)
+    let offset = seed % 2 == 0 ? random.next(below: size) : name + random.next(below: 32)
+    try directory.flipBit(at: offset, of: .texts)
+    var needsRepair = try directory.repair.findingAtOpening(.texts) != nil
+    if !needsRepair {
+      var maintainer = Maintainer(try directory.open())
+      needsRepair = isDamaged(.texts, try maintainer.scrub())
+    }
+    if needsRepair { try directory.repairNow(.texts) }
+    let store = try directory.open()
+    let found = try texts.compactMap { try store.text(of: $0.memory) }
+    #expect(found.allSatisfy(texts.contains))
+    #expect(found.count >= 59)
+    #expect(try needsRepair || store.missingCount() == 60 - found.count)
+  }
+
+  @Test func `a set-aside file stays until something in it is erased`() throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<40)
+    try directory.fill(texts)
+    // Rows of a page without its header are not salvaged, but are still in the file.
+    let start = try directory.offset(of: texts[20].bytes, in: .texts) / 4_096 * 4_096
+    try directory.flipBit(at: start, of: .texts)
+    for file in MemoryFile.allCases { try directory.repairNow(file) }
+    let store = try directory.open()
+    #expect(try store.text(of: texts[20].memory) == nil)
+    let later = Sample.texts(107..<108, spaces: 100)
+    try store.keep(later)
+    try store.drop(later.map(\.memory))
+    _ = try store.erase(later[0].space)
+    #expect(MemoryFile.allCases.map { directory.setAside($0).count } == [1, 1])
+    try store.drop([texts[20].memory])
+    #expect(try !directory.contains(texts[20].bytes))
+    #expect(directory.setAside(.keys).count == 1)
+    _ = try store.erase(Sample.space(1))
+    #expect(try !directory.contains(Sample.secret(of: Sample.space(1)).publicKey.bytes))
+    #expect(try store.holding([texts[0]]) == [texts[0]])
+  }
+
+  @Test(arguments: [false, true])
+  func `memories of a directory that was set aside are taken back`(hasOwn: Bool) throws {
+    let (directory, aside) = (try StoreDirectory(), try StoreDirectory())
+    let texts = Sample.texts(0..<20)
+    try aside.fill(Array(texts[(hasOwn ? 10 : 0)...]), isCheckpointed: false)
+    try hasOwn ? directory.fill(Array(texts[..<10])) : FileSystem.removeDirectory(directory.path)
+    try directory.repair.adopt(aside.path)
+    for file in MemoryFile.allCases { _ = try directory.repair.salvage(file) }
+    #expect(try directory.open().holding(texts) == texts)
+    #expect(aside.names.isEmpty)
+  }
+
+  @Test func `a marked database is reported until it is repaired`() throws {
+    let directory = try StoreDirectory()
+    try directory.fill(Sample.texts(0..<3))
+    try directory.repair.mark(.texts, finding: "a page")
+    #expect(directory.findings(.texts) == ["the node found: a page"])
+    try directory.repairNow(.texts)
+    #expect(directory.findings(.texts).isEmpty)
+  }
+}
