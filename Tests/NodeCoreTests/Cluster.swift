@@ -3,6 +3,7 @@ import CoreKit
 import Crypto
 import MembershipCore
 import NodeCore
+import OperationCore
 import Primitives
 import RaftCore
 import Records
@@ -24,7 +25,11 @@ struct Cluster {
   var disconnects: [(node: Int, reason: String)] = []
   private var effects: [NodeEffects]
 
-  init(_ count: Int, lives: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil) throws {
+  /// Makes the nodes. The last `edgeCount` are no founders, and are started as edges.
+  init(
+    _ count: Int, lives: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil, rules: UInt16 = 1,
+    edgeCount: Int = 0
+  ) throws {
     let keys = (0..<count).map { SigningKey(seed: Digest(words: 7, 7, 7, UInt64($0))) }
     ids = keys.map { NodeID(key: $0.publicKey) }
     effects = Array(repeating: NodeEffects(), count: count)
@@ -32,20 +37,33 @@ struct Cluster {
     for (index, key) in keys.enumerated() {
       let attributes = try #require(
         MemberAttributes(
-          address: "n\(index)", apiAddress: "", region: "", zone: "", role: .voter,
-          protocolVersion: 1))
+          address: "n\(index)", apiAddress: "", region: "", zone: "",
+          role: index < count - edgeCount ? .voter : .edge,
+          protocolVersion: rules == 1 ? 1 : ProtocolRules.known))
       var control = ControlPlaneConfiguration(
-        node: ids[index], cluster: cluster, founders: ids, attributes: attributes,
+        node: ids[index], cluster: cluster, founders: ids.dropLast(edgeCount),
+        attributes: attributes,
         seed: UInt64(index + 1))
       control.commandsMax = 8
+      control.firstRules = rules
       let swarm = SwarmConfiguration(
         key: key, epoch: Identifier(high: 1, low: UInt64(index)), cluster: cluster,
         swarm: SwarmID(named: "tests", in: cluster), seed: UInt64(index))
       let start = Cluster.moment(.origin)
+      var stored = SwarmRecovery()
+      for (place, edge) in ids.suffix(edgeCount).enumerated() {
+        let announcement = MemberAnnouncement(
+          node: edge, role: .learner, transportAddress: "192.0.2.1:1", apiAddress: "http://edge")
+        let stamp = OperationStamp(
+          time: HybridTime(milliseconds: 1, counter: 0), lane: LaneID(digest: .zero), number: 1,
+          index: place)
+        var rows: [Row] = []
+        stored.tables.apply(SwarmOperation.announce(announcement).encoded, at: stamp, into: &rows)
+      }
       machines.append(
         try NodeMachine(
           control, recovery: recoveries?[index] ?? ControlRecovery(life: lives?[index] ?? 0),
-          main: SwarmMachine(swarm, recovery: SwarmRecovery(), at: start), at: start))
+          main: SwarmMachine(swarm, recovery: stored, at: start), at: start))
     }
     for from in 0..<count {
       for to in 0..<count where to != from {

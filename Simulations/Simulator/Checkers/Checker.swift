@@ -60,8 +60,8 @@ package enum Checker: String, CaseIterable, Sendable {
   case finalIsKept = "final-is-kept"
   /// A node lets go only of what is final, old, and held by all who were not away for long.
   case historyIsKept = "history-is-kept"
-  /// A program is sent nothing that came with rules unknown to it, and in the end all follow the
-  /// highest rules.
+  /// A program is sent nothing that came with rules unknown to it, a restart never lowers the
+  /// version in force, and in the end all follow the highest rules.
   case rulesAreKnown = "rules-are-known"
   /// No node halts, or finds itself at odds with what others vouch for.
   case agreementGoesOn = "agreement-goes-on"

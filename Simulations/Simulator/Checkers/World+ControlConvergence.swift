@@ -25,8 +25,9 @@ extension World {
       node.withMachine { $0.control.raft.isTermEstablished } == true
     }
     if !isLed { return (nil, "nobody leads the control log") }
+    if let edge = findVotingEdge() { return edge }
     var reference: ControlView?
-    for node in nodes where !removed.contains(node.index) && !node.isEdge {
+    for node in nodes where !removed.contains(node.index) && !lacksControlLog(node) {
       guard let view = view(of: node) else { return (node.index, "is not running") }
       if view.isJoint { return (node.index, "is still changing voters") }
       if view.applied != view.lastIndex {

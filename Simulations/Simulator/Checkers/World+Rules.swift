@@ -46,6 +46,20 @@ extension World {
     }
   }
 
+  /// Remembers the protocol version in force at a node whose process is about to end.
+  func noteRulesBeforeCrash(of index: Int) {
+    guard place == .main, let rules = nodes[index].withSwarm({ $0.rules }) else { return }
+    nodes[index].chain?.rulesBeforeCrash = rules
+  }
+
+  /// Checks that a node that has just started, and has heard nobody, is not at a lower version.
+  func checkRulesAfterStart(of index: Int) {
+    guard place == .main, let before = nodes[index].chain?.rulesBeforeCrash,
+      let rules = nodes[index].withSwarm({ $0.rules }), rules < before
+    else { return }
+    report(.rulesAreKnown, index, "starts with protocol version \(rules) after \(before)")
+  }
+
   /// A node that does not follow the highest rules, though every program knows them.
   func findRulesBehind() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }

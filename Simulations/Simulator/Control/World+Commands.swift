@@ -22,7 +22,7 @@ extension World {
     guard !isHealing, commands.clients[client].open == nil else { return }
     let step = commands.next(client)
     let alive = nodes.indices.filter {
-      nodes[$0].isAlive && !nodes[$0].isEdge && !removed.contains($0)
+      nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removed.contains($0)
     }
     guard !alive.isEmpty else {
       queue.add(.command(client), at: now + .milliseconds(50))

@@ -35,6 +35,8 @@ struct SimulatedChain {
   private let founders: ValidatorSet
   /// The rules of the first epoch.
   private let rules: UInt16
+  /// The protocol version in force when the process last ended; it is lost with the ledger.
+  var rulesBeforeCrash: UInt16?
 
   init(chain: ChainID, founders: ValidatorSet, rules: UInt16) {
     self.chain = chain

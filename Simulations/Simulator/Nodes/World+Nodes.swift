@@ -49,6 +49,7 @@ extension World {
     audit.mix(0x5a, UInt64(index), nodes[index].life)
     note { "node \(index + 1) starts, life \(nodes[index].life), replays \(found.replayed)" }
     checkEqualFrontiers(index)
+    checkRulesAfterStart(of: index)
     if scenario.pruning != nil {
       tellSnapshots(index)
       queue.add(.rescue(node: index, life: nodes[index].life), at: now + .milliseconds(20))
@@ -118,6 +119,7 @@ extension World {
     guard nodes[index].isAlive else { return }
     for guest in guests { guest.crashNode(index) }
     collectProbes(of: index)
+    noteRulesBeforeCrash(of: index)
     nodes[index].setMachine(nil)
     picture?.noteCrash(index, at: now)
     let loss = nodes[index].disk.crash(&diskRandom)

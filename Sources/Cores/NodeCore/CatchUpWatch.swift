@@ -114,16 +114,8 @@ package struct CatchUpWatch: Sendable {
 
   // MARK: The Raft log
 
-  /// Before protocol version 7 an edge does not receive the log.
-  private static func isWithoutLog(_ control: ControlPlane) -> Bool {
-    let isEdge =
-      control.membership.own.attributes.role == .edge
-      || control.desiredRole(of: control.member.node) == .edge
-    return isEdge && control.rules < 7
-  }
-
   private static func isLogCurrent(_ control: ControlPlane, at now: Instant) -> Bool {
-    if isWithoutLog(control) { return true }
+    if control.isEdgeWithoutLog { return true }
     guard let freshAt = control.freshAt else { return false }
     // A leader that loses its majority steps down by itself.
     return control.raft.isLeader
@@ -132,7 +124,7 @@ package struct CatchUpWatch: Sendable {
 
   /// Whether the node is listed in its present incarnation, and votes if it is to.
   private static func hasRole(_ control: ControlPlane) -> Bool {
-    if isWithoutLog(control) { return true }
+    if control.isEdgeWithoutLog { return true }
     let (own, configuration) = (control.member, control.raft.configuration)
     guard configuration.member(own.id) != nil,
       !configuration.members(of: own.node).contains(where: {

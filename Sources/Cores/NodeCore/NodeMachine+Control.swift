@@ -54,7 +54,7 @@ extension NodeMachine {
 
   /// Tells every swarm what is known of the cluster.
   mutating func tellSwarms(at now: Moment, into effects: inout NodeEffects) {
-    cluster.rules = control.rules
+    cluster.rules = control.usableRules
     cluster.commonRules = control.commonRules
     cluster.writesPerMinute = control.state.settings.writesPerMinute
     cluster.doubtEnds = time.doubtEnds
@@ -102,7 +102,7 @@ extension NodeMachine {
       control.hasMembersChanged = false
       updateVoters()
       tellSwarms(at: now, into: &effects)
-    } else if control.rules != cluster.rules || control.commonRules != cluster.commonRules
+    } else if control.usableRules != cluster.rules || control.commonRules != cluster.commonRules
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
     {
       tellSwarms(at: now, into: &effects)

@@ -48,6 +48,7 @@ package struct NodeMachine: ProtocolCore {
     swarms = [main]
     var effects = NodeEffects()
     followMain(at: now, into: &effects)
+    control.rulesAtStart = control.finalRules
     updateMembers(at: now, into: &effects.control)
     updateVoters()
     tellSwarms(at: now, into: &effects)

@@ -43,6 +43,9 @@ static const cscenarios_text scenarios[] = {
     {"damaged-log", TEXT{
 #embed "scenarios/damaged-log.txt" suffix(, 0)
     }},
+    {"edges", TEXT{
+#embed "scenarios/edges.txt" suffix(, 0)
+    }},
     {"election-storm", TEXT{
 #embed "scenarios/election-storm.txt" suffix(, 0)
     }},

@@ -110,6 +110,7 @@ extension ControlPlane {
     guard raft.role == .leader else { return }
     reconcileDue = now.instant + ControlPlane.reconcilePeriod
     raiseRules(at: now, into: &effects)
+    assignEdgeRoles(at: now, into: &effects)
     if let since = diskWaitsSince, now.instant.since(since) >= ControlPlane.diskPatience {
       // Others can commit without this disk, and this node cannot: it should not lead them.
       counters.diskHandovers += 1

@@ -14,6 +14,14 @@ extension ControlPlane {
   /// The rules in force for the control state.
   package var rules: UInt16 { UInt16(clamping: state.settings.rules) }
 
+  /// The protocol version that swarms may use, as far as the control plane is concerned.
+  ///
+  /// The stored commit index lags, so after a restart the control state can be older than it was,
+  /// until a leader is heard. The ledger is durable before its version is used, and never has a
+  /// lower one than the control state; so it keeps the version from going back. A command that
+  /// reaches the log ahead of its version is skipped by all members, and sent again.
+  var usableRules: UInt16 { max(rules, rulesAtStart) }
+
   /// Finds the highest rules that every member knows that was not removed; 0 while one has not been
   /// heard of.
   mutating func updateCommonRules() {

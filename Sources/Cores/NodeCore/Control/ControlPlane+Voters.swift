@@ -40,7 +40,7 @@ extension ControlPlane {
     var members = SortedMap<RaftID, RaftMember>()
     for old in current.members where desiredRole(of: old.node) != nil { members[old.id] = old }
     for node in known.map(\.node) {
-      guard let role = desiredRole(of: node), role != .edge, let present = presentLife(of: node)
+      guard desiredRole(of: node) != nil, !isExcludedEdge(node), let present = presentLife(of: node)
       else { continue }
       // A life more of a node that takes part may replace one; others come while there is room.
       let isKnown = current.members.contains { $0.node == node }
@@ -55,9 +55,8 @@ extension ControlPlane {
   /// Forgets learners that are earlier lives of a node that is here in another one.
   private func dropReplaced(_ members: inout SortedMap<RaftID, RaftMember>, _ voters: [RaftID]) {
     for old in members.entries.map(\.value) where !voters.contains(old.id) {
-      let isEdge = desiredRole(of: old.node) == .edge
       let isReplaced = presentLife(of: old.node).map { $0 != old } ?? false
-      if isEdge || isReplaced { members[old.id] = nil }
+      if isExcludedEdge(old.node) || isReplaced { members[old.id] = nil }
     }
   }
 

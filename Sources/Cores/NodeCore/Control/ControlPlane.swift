@@ -85,6 +85,8 @@ package struct ControlPlane: Sendable {
   package internal(set) var commonRules: UInt16 = 0
   /// The rules in the final state.
   var finalRules = ProtocolRules.released
+  /// The same when this process started.
+  var rulesAtStart = ProtocolRules.released
 
   // Steps.
   var nextStep: UInt64 = 1

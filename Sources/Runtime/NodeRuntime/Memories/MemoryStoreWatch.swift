@@ -59,7 +59,7 @@ final class MemoryStoreWatch {
   /// The reason for the trouble `memories-damaged`, while the node has it.
   func lookAtDamage() -> String? {
     if let damage, damage.noticedAt <= node.moment.instant,
-      node.memories?.counters.textsMissing == 0
+      node.memories?.isComplete == true
     {
       self.damage = nil
     }

@@ -81,10 +81,10 @@ extension SwarmHost {
 
   func covers(_ position: SwarmPosition) -> Bool {
     for entry in position.lanes where !isDurable(entry.lane, to: entry.number) { return false }
-    // Without a final ledger nobody reads here what is final; an edge answers nothing about the
-    // control state from its own.
+    // Without a final ledger nobody reads here what is final; an edge without the log answers
+    // nothing about the control state from its own.
     return (finality.executed.height >= position.height || !ask { $0.hasFinality })
-      && (isEdge || controlRevision >= position.revision)
+      && (controlRevision >= position.revision || node.ask { $0.control.isEdgeWithoutLog })
   }
 
   /// Whether every lane whose name begins so is on this disk up to a bundle, and there is one.
@@ -99,10 +99,5 @@ extension SwarmHost {
       index += 1
     }
     return true
-  }
-
-  private var isEdge: Bool {
-    let own = configuration.node
-    return configuration.settings.isEdge || node.ask { $0.control.desiredRole(of: own) } == .edge
   }
 }
