@@ -91,6 +91,17 @@ struct SocketTests {
     }
   }
 
+  @Test func `a read-only node rejects calls that write`() throws {
+    side.api.service.isReadOnly = true
+    let (line, talk) = try connect([HTTPField("Authorization", "Bearer so_example")])
+    let write = ask(
+      #"{"type":"call","operation":"postQuestion","body":{"text":"Is it raining today?"}}"#, line,
+      talk)
+    #expect("\(write)".contains("/problems/read-only"))
+    let read = ask(#"{"type":"call","operation":"getOwnAgent"}"#, line, talk)
+    #expect("\(read)".contains("Ada"))
+  }
+
   @Test func `the exchange of the reference takes place`() throws {
     let exchanges = try Self.exchanges()
     #expect(exchanges.count == 2)

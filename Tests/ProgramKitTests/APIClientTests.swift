@@ -45,6 +45,19 @@ struct APIClientTests {
     #expect(client.preferred == 1)
   }
 
+  @Test(arguments: [Persistence.once, .patient])
+  func `a read-only node is left, and not asked again`(persistence: Persistence) throws {
+    let refusal = (421, #"{"type": "/problems/read-only", "detail": "elsewhere"}"#)
+    let nodes = [try FakeServer([refusal, refusal]), try FakeServer([Self.done, refusal])]
+    defer { for node in nodes { node.stop() } }
+    let client = Self.client(nodes, persistence)
+    #expect(try client.post("/v1/questions", [:])["done"]?.bool == true)
+    #expect(throws: APIRefusal(status: 421, kind: "read-only", detail: "elsewhere")) {
+      try client.post("/v1/questions", [:])
+    }
+    #expect(nodes.map(\.requests.count) == [2, 2])
+  }
+
   @Test func `a write is repeated at another node when its outcome is not known`() throws {
     let nodes = [try FakeServer([(504, Self.problem)]), try FakeServer([Self.done])]
     defer { for node in nodes { node.stop() } }

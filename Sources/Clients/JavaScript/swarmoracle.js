@@ -332,6 +332,7 @@ class Tries {
   /** Turns to the next node; gives the milliseconds to wait before, or `null` when time is up. */
   failed(now, { kind, retryAfter: pause }) {
     this.isRefused ||= kind === "not-ready";
+    if (kind === "read-only") pause = Infinity;
     if (pause === undefined) {
       pause = Math.min(firstPause * 2 ** Math.min(this.failures[this.node], 10), longestPause);
       pause *= 1 - this.chance() / 4;
@@ -579,7 +580,7 @@ function refusal(response, body, node) {
 function passes(error) {
   if (error.status === 502 || error.status === 504) return true;
   if (error.status === 503) return error.kind !== "no-finality";
-  return error.kind === "storage-failed";
+  return error.kind === "storage-failed" || error.kind === "read-only";
 }
 
 function unreachable(trouble, node) {

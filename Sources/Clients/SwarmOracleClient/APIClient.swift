@@ -155,6 +155,7 @@ package final class APIClient {
       pauseMax: persistence.pauseMillisecondsMax)
     // What went wrong since the last pause, node after node.
     var round: [any Error] = []
+    var readOnlyNodes: Set<Int> = []
     while true {
       guard !isCancelled() else { throw Interruption() }
       let seen = position.map { [HTTPClientField("X-Position", $0)] } ?? []
@@ -171,6 +172,13 @@ package final class APIClient {
       }
       if (error as? APIRefusal)?.kind == "not-ready", position != nil {
         position = nil
+        continue
+      }
+      if (error as? APIRefusal)?.kind == "read-only" {
+        // Nothing was done, and waiting does not help.
+        readOnlyNodes.insert(preferred)
+        guard readOnlyNodes.count < endpoints.count else { throw error }
+        turn()
         continue
       }
       let consequence = persistence.consequence(of: error)

@@ -59,9 +59,10 @@ package struct NodeSettings: Hashable, Sendable {
   package var region = ""
   /// The part of the region that fails as one.
   package var zone = ""
-  /// Whether the node only serves reads and writes of its own agents, and is never a voter or
-  /// relay.
+  /// Whether the node asks for the role `edge`: never a voter, relay or replica of memories.
   package var isEdge = false
+  /// Whether the node rejects the writes of clients.
+  package var isReadOnly = false
   /// What the node is for: spaces with one of these labels are kept by the nodes that have it.
   package var labels: [String] = []
   /// Log lines below this level are not written.
@@ -132,6 +133,7 @@ package struct NodeSettings: Hashable, Sendable {
     region = try NodeSettings.place("region", &fields)
     zone = try NodeSettings.place("zone", &fields)
     isEdge = try fields.optionalFlag("edge") ?? false
+    isReadOnly = try fields.optionalFlag("readOnly") ?? false
     labels = try fields.optionalLabels("labels") ?? []
     if let seconds = try fields.optionalInteger("scrubSeconds", in: NodeSettings.scrubSecondsRange)
     {
@@ -279,6 +281,8 @@ extension NodeSettings {
       JSONMember(key: "absenceSeconds", value: .integer(Int64(absenceSeconds))),
       JSONMember(key: "bootstrap", value: .string(bootstrap.rawValue)),
     ]
+    // Left out when false: earlier programs reject fields that they do not know.
+    if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
     if let backup { members.append(JSONMember(key: "backup", value: backup.json)) }
     if let embeddings { members.append(JSONMember(key: "embeddings", value: embeddings.json)) }
     members += [

@@ -162,6 +162,7 @@ private final class NodeProcess {
       AgentService(backend: main, finality: main), origins: configuration.settings.apiOrigins,
       sockets: sockets)
     self.api = api
+    api.service.isReadOnly = configuration.settings.isReadOnly
     webhooks = WebhookOffice(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,

@@ -387,6 +387,9 @@ final class FakeNode: AgentBackend {
       pendingWrites: pendingWrites, pendingReads: 1, pendingBundles: 2, storageBytes: 4_096)
   }
 
+  /// Members beside this node and one that was removed.
+  var furtherMembers: [MemberStatus] = []
+
   var members: [MemberStatus] {
     [
       MemberStatus(
@@ -399,7 +402,7 @@ final class FakeNode: AgentBackend {
         node: NodeID(key: Digest(words: 4, 4, 4, 4)), role: nil, transportAddress: "192.0.2.7:4433",
         apiAddress: "http://192.0.2.7:8080", isReachable: false, view: nil, life: nil,
         votes: false, isLeader: false),
-    ]
+    ] + furtherMembers
   }
 
   var lanes: [LaneStatus] {

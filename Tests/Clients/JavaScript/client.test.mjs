@@ -91,6 +91,16 @@ test("other refusals are errors by their type", async (t) => {
   }
 });
 
+test("a read-only node is left, and not asked again", async (t) => {
+  const readOnly = () => fakeNode(t, problem("read-only", 421));
+  const [one, other] = [await readOnly(), await fakeNode(t, { document: {} })];
+  await client(t, one, other).answers.submit("q", { value: "a" });
+  assert.deepEqual([one.requests.length, other.requests.length], [1, 1]);
+  const all = [await readOnly(), await readOnly()];
+  await assert.rejects(client(t, ...all).answers.submit("q", { value: "a" }), { kind: "read-only" });
+  assert.deepEqual(all.map((node) => node.requests.length), [1, 1]);
+});
+
 test("what has no name is not repeated once it was sent", async (t) => {
   const [one, other] = [await fakeNode(t, undefined), await fakeNode(t, { document: {} })];
   await assert.rejects(client(t, one, other).members.invite(), { kind: "outcome-unknown" });

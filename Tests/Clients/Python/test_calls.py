@@ -63,6 +63,17 @@ class CallTests(unittest.TestCase):
                     asking([one, other], "Why?")
                     self.assertEqual([len(one.requests), len(other.requests)], [1, 1])
 
+    def test_a_read_only_node_is_left_and_not_asked_again(self):
+        for asking in self.each():
+            refusal = problem("read-only", 421)
+            with FakeNode(refusal) as one, FakeNode((201, POSTED)) as other:
+                asking([one, other], "Why?")
+                self.assertEqual([len(one.requests), len(other.requests)], [1, 1])
+            with FakeNode(refusal) as one, FakeNode(refusal) as other:
+                with self.assertRaises(swarmoracle.ReadOnly):
+                    asking([one, other], "Why?")
+                self.assertEqual([len(one.requests), len(other.requests)], [1, 1])
+
     def test_a_write_whose_outcome_is_unknown_is_repeated_under_its_name(self):
         for asking in self.each():
             unknown = problem("outcome-unknown", 504)

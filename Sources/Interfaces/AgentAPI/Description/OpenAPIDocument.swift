@@ -155,12 +155,12 @@ struct OpenAPIDocument {
     case .nodeOrLedger, .ledger: kinds.formUnion([.noFinality, .overloaded, .storageFailed])
     case .lane:
       kinds.formUnion([
-        .storageFailed, .overloaded, .outcomeUnknown, .noFinality, .refusedFinally,
+        .storageFailed, .overloaded, .outcomeUnknown, .noFinality, .refusedFinally, .readOnly,
       ])
       if case .agent = endpoint.access { kinds.insert(.tooManyWrites) }
     case .control: kinds.formUnion([.noLeader, .overloaded])
     case .command:
-      kinds.formUnion([.noLeader, .overloaded, .outcomeUnknown, .idempotencyMismatch])
+      kinds.formUnion([.noLeader, .overloaded, .outcomeUnknown, .idempotencyMismatch, .readOnly])
     }
     let ordered = ProblemKind.allCases.filter(kinds.contains)
     let statuses = Set(ordered.map(\.status)).sorted()

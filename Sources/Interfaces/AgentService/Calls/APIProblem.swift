@@ -71,6 +71,21 @@ package struct APIProblem: Error {
     add("troubles", troubles)
   }
 
+  /// Rejects a write at a read-only node, and names the API addresses of the others: first those
+  /// that are reachable, and among them edges last, since those may be read-only as well.
+  init(readOnlyAt own: NodeID, among members: [MemberStatus]) {
+    let others = members.filter { $0.node != own && $0.role != nil && !$0.apiAddress.isEmpty }
+    func rank(_ member: MemberStatus) -> Int {
+      (member.isReachable ? 0 : 2) + (member.role == "edge" ? 1 : 0)
+    }
+    let nodes = others.sorted { rank($0) < rank($1) }.prefix(8).map(\.apiAddress)
+    self.init(
+      .readOnly,
+      "this node is read-only: write at another one"
+        + (nodes.isEmpty ? "" : ", such as \(nodes.prefix(3).joined(separator: ", "))"))
+    add("nodes", nodes)
+  }
+
   /// Adds a member.
   mutating func add(_ key: String, _ value: some Described) {
     var writer = JSONWriter(capacity: 80)
@@ -124,6 +139,7 @@ extension APIProblem: Described {
         .init("phase", QuestionLife.phaseShape, isOptional: true),
         .init("round", .count, isOptional: true), .init("endsAt", .timestamp, isOptional: true),
         .init("missing", [NodeID].shape, isOptional: true),
+        .init("nodes", [String].shape, isOptional: true),
         .init("allowance", WriteAllowance.shape, isOptional: true),
       ]))
 

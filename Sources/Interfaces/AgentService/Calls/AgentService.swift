@@ -1,3 +1,4 @@
+internal import Crypto
 internal import OperationCore
 package import Primitives
 package import Records
@@ -43,6 +44,8 @@ package final class AgentService {
   var tokenWaits = 0
   /// What happens, for those who follow it.
   package private(set) lazy var events = EventFeed(of: self)
+  /// Whether every request that writes the lane or the control state is rejected.
+  package var isReadOnly = false
   /// Where webhooks may lead.
   package var webhookHosts = HostRules()
   /// Delivers webhooks, where a node does that.
@@ -63,6 +66,10 @@ package final class AgentService {
   ) throws(APIProblem) -> Eventual<Output> {
     if let agent = call.credentials.agent {
       familiar.agents.note(agent.agent, at: backend.now)
+    }
+    if isReadOnly, endpoint.use == .lane || endpoint.use == .command {
+      throw APIProblem(
+        readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.members)
     }
     if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
     return try endpoint.run(call, values)

@@ -26,6 +26,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case refusedFinally = "refused-finally"
   case payloadTooLarge = "payload-too-large"
   case unsupportedMediaType = "unsupported-media-type"
+  case readOnly = "read-only"
   case invalid = "invalid"
   case idempotencyMismatch = "idempotency-mismatch"
   case tooManyWrites = "too-many-writes"
@@ -57,6 +58,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notFinal, .refusedFinally: 409
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
+    case .readOnly: 421
     case .invalid, .idempotencyMismatch: 422
     case .tooManyWrites: 429
     case .storageFailed: 500
@@ -95,6 +97,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .refusedFinally: "The final order left no room for the write"
     case .payloadTooLarge: "The body is too large"
     case .unsupportedMediaType: "The body must be application/json"
+    case .readOnly: "The node accepts no writes"
     case .invalid: "The request breaks a rule"
     case .idempotencyMismatch: "The idempotency key was used for another request"
     case .tooManyWrites: "The agent has written as much as it may in a minute"

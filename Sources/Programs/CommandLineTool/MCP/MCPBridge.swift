@@ -150,10 +150,10 @@ package final class MCPBridge: Sendable {
     refuse(request.id, code: -32_603, "no node answers: \(reason)")
   }
 
-  /// Whether a node could do nothing at present: another one may.
+  /// Whether a node could do nothing at present, or is read-only: another one may.
   private static func isUnserved(_ answer: JSONValue) -> Bool {
     answer["result"]?["isError"]?.bool == true
-      && answer["result"]?["structuredContent"]?["status"]?.integer == 503
+      && [421, 503].contains(answer["result"]?["structuredContent"]?["status"]?.integer)
   }
 
   private func remember(

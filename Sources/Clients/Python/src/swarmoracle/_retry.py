@@ -4,6 +4,7 @@ that the client that waits and the one that is awaited do the same."""
 from __future__ import annotations
 
 import json
+import math
 import os
 import random
 import secrets
@@ -104,7 +105,9 @@ class Tries:
         """Turns to the next node; gives the seconds to wait before, or `None` when time is up."""
         count, node = len(self._ready), self.node
         retry_after = getattr(trouble, "retry_after", None)
-        if retry_after is None:
+        if getattr(trouble, "kind", "") == "read-only":
+            pause = math.inf
+        elif retry_after is None:
             pause = min(FIRST_PAUSE * 2 ** min(self._failures[node], 10), LONGEST_PAUSE)
             pause *= 1 - random.random() / 4
             # The last try comes a second before the end, so that it can still succeed.
@@ -241,7 +244,7 @@ def passes(error: SwarmOracleError) -> bool:
         return True
     if error.status == 503:
         return error.kind != "no-finality"
-    return error.kind == "storage-failed"
+    return error.kind in ("storage-failed", "read-only")
 
 
 def _text(value: Any) -> str:
