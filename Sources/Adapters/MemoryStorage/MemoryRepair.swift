@@ -50,7 +50,8 @@ package struct MemoryRepair: Sendable {
     do throws(SQLiteError) {
       _ = try MemoryDatabase(file, in: directory, reserve: nil)
       return nil
-    } catch  where error.isDamage {
+    } catch {
+      guard error.isDamage else { throw error }
       return "\(error)"
     }
   }
@@ -123,14 +124,6 @@ package struct MemoryRepair: Sendable {
     }
     var salvage = Salvage(path: source)
     var batch = TableScan.Batch(table: database.file.content)
-    func store() throws(SQLiteError) {
-      try database.change { [batch] (connection) throws(SQLiteError) in
-        let insert = try connection.cached(batch.table.insertion)
-        for row in batch.rows { try insert.run(batch.table.withChecksum(row)) }
-      }
-      batch = TableScan.Batch(table: batch.table)
-      didAdvance()
-    }
     try pages.forEachRecord(inIndexes: database.file == .keys) { (record) throws(SQLiteError) in
       guard let row = MemoryRepair.row(of: database.file, in: record) else { return }
       guard batch.table.isIntact(row) else { return salvage.corruptCount += 1 }
@@ -138,11 +131,23 @@ package struct MemoryRepair: Sendable {
       batch.rows.append(row)
       batch.byteCount += row.reduce(0) { $0 + $1.blob.count }
       if batch.rows.count >= TableScan.rowsMax || batch.byteCount >= TableScan.bytesMax {
-        try store()
+        try MemoryRepair.flush(&batch, to: database)
+        didAdvance()
       }
     }
-    try store()
+    try MemoryRepair.flush(&batch, to: database)
     return salvage
+  }
+
+  private static func flush(
+    _ batch: inout TableScan.Batch, to database: MemoryDatabase
+  ) throws(SQLiteError) {
+    let (table, rows) = (batch.table, batch.rows)
+    try database.change { (connection) throws(SQLiteError) in
+      let insert = try connection.cached(table.insertion)
+      for row in rows { try insert.run(table.withChecksum(row)) }
+    }
+    batch = TableScan.Batch(table: table)
   }
 
   /// The row of the content table that a record is; `nil` for records of other tables.
