@@ -172,7 +172,8 @@ let interfaces: [Target] = [
     "Archives", in: "Interfaces",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
-      "SnapshotCore", "Compression", "FinalityStorage", "Configuration",
+      "SnapshotCore", "Compression", "FinalityStorage", "Configuration", "OperationCore",
+      "MemoryCore", "SQLiteStorage", "MemoryStorage",
     ]),
   module(
     "Memories", in: "Interfaces",
@@ -185,7 +186,7 @@ let interfaces: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "OperationCore",
       "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles", "FeedCore", "WebhookCore",
-      "MemoryCore", "Memories",
+      "MemoryCore", "Memories", "Configuration",
     ]),
   module(
     "AgentAPI", in: "Interfaces",
@@ -380,8 +381,7 @@ let testTargets: [Target] = [
       "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "HTTPServer", "OperationCore",
       "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire", "CSQLite",
       "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
-      "MemoryCore",
-      "AllocationCounter",
+      "MemoryCore", "AllocationCounter", "Configuration",
     ], exclude: ["Golden"]),
   tests(
     "ProofFilesTests",
@@ -401,7 +401,7 @@ let testTargets: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "OperationCore",
       "ControlCore", "ExecutionCore", "SnapshotCore", "FinalityStorage", "Configuration",
-      "Archives",
+      "Archives", "MemoryCore", "MemoryStorage", "SQLiteStorage", "StorageThreads",
     ], exclude: ["Golden"]),
   tests(
     "SimulatorTests",

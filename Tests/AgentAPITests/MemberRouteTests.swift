@@ -1,4 +1,5 @@
 import AgentService
+import Configuration
 import ControlCore
 import HTTPServer
 import JSONText
@@ -70,6 +71,26 @@ struct MemberRouteTests {
     #expect(send(.put, "/v1/settings/votersMax", #"{"value":8}"#).errors == ["value range"])
     #expect(send(.put, "/v1/settings/votersMax", #"{"value":0}"#).status == 422)
     #expect(send(.put, "/v1/settings/colour", #"{"value":3}"#).status == 404)
+  }
+
+  @Test func `backup recipients are a list that is validated, and can be emptied`() {
+    let path = "/v1/settings/backupRecipients"
+    let secret = ArchiveSecret.make()
+    let text = secret.recipient.text
+    func listed() -> JSONValue? { send(.get, "/v1/settings").json["settings"]?["backupRecipients"] }
+    #expect(listed() == .array([]))
+    let set = send(.put, path, #"{"value":["\#(text)"," \#(text)"]}"#)
+    #expect(set.json["value"] == .array([.string(text)]))
+    #expect(send(.put, path, #"{"value":["\#(text.dropLast())"]}"#).errors == ["value[0] format"])
+    #expect(send(.put, path, #"{"value":["\#(secret.text)"]}"#).errors == ["value[0] format"])
+    #expect(send(.put, path, #"{"value":3}"#).errors == ["value type"])
+    let many = (0...16).map { _ in #""\#(ArchiveSecret.make().recipient.text)""# }
+    #expect(
+      send(.put, path, #"{"value":[\#(many.joined(separator: ","))]}"#).errors == ["value count"])
+    #expect(send(.put, "/v1/settings/votersMax", #"{"value":[]}"#).errors == ["value type"])
+    #expect(listed() == .array([.string(text)]))
+    #expect(send(.put, path, #"{"value":[]}"#).status == 200)
+    #expect(listed() == .array([]))
   }
 
   @Test func `the control plane is shown`() {

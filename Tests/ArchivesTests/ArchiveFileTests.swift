@@ -120,7 +120,7 @@ struct ArchiveFileTests {
     let whole = try Data(contentsOf: URL(filePath: path))
     for (bytes, expected) in [
       (Data(), "the file is empty"), (Data("PK".utf8), "this is no archive"),
-      (Data("SOARCH02".utf8) + whole.dropFirst(8), "a newer program has made it"),
+      (Data("SOARCH03".utf8) + whole.dropFirst(8), "a newer program has made it"),
       (whole.dropLast(9), "it ends too early"),
     ] {
       let file = folder.file("wrong.soar")

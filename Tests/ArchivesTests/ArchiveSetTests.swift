@@ -1,4 +1,5 @@
 import Archives
+import Configuration
 import Foundation
 import Testing
 

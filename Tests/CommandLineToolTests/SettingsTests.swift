@@ -1,4 +1,5 @@
 import CommandLineTool
+import Configuration
 import JSONText
 import ProgramTestKit
 import Testing
@@ -31,7 +32,33 @@ import Testing
     #expect(try JSONValue.parse(Array(request.body.utf8))["value"]?.integer == 60)
   }
 
+  @Test func `take recipients in the forms that people type, and never send a secret`() throws {
+    let directory = try TestDirectory()
+    let token = directory.file("operator.token")
+    try SecretText.write("so_operator\n", to: token)
+    let server = try FakeServer { _ in (200, #"{"setting":"backupRecipients","value":[]}"#) }
+    defer { server.stop() }
+    func set(_ values: [String]) -> (status: Int32, output: String, errors: String) {
+      let transcript = Transcript()
+      let options = ["--api", server.url, "--token-file", token]
+      let status = tool.run(
+        ["settings", "backupRecipients"] + values + options, console: transcript.console())
+      return (status, transcript.output, transcript.errors)
+    }
+    let secret = ArchiveSecret.make()
+    let (one, two) = (secret.recipient.text, ArchiveSecret.make().recipient.text)
+    #expect(set([secret.text]).errors.contains("this is a secret"))
+    #expect(server.requests.isEmpty)
+    for values in [[one, two], ["\(one), \(two)"], [#"["\#(one)","\#(two)"]"#]] {
+      #expect(set(values).status == 0)
+      #expect(server.requests.last?.body == #"{"value":["\#(one)","\#(two)"]}"#)
+    }
+    #expect(set(["none"]).output.contains("backupRecipients   none"))
+    #expect(server.requests.last?.body == #"{"value":[]}"#)
+  }
+
   @Test(arguments: [
+    (["backupRecipients", ""], "VALUE is empty"), (["votersMax", "3", "5"], "takes one VALUE"),
     (["writesPerMinute"], "the new VALUE is missing"),
     (["writesPerMinute", "many"], "VALUE is 'many': expected a whole number"),
     (["a/b", "1"], "'a/b' is no setting"),

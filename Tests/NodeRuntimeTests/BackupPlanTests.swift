@@ -57,6 +57,24 @@ import Testing
     }
   }
 
+  @Test func `keys are never encrypted to a recipient that only the command names`() {
+    let (cluster, node, command) = (
+      [ArchiveSecret.make().recipient], [ArchiveSecret.make().recipient],
+      [ArchiveSecret.make().recipient]
+    )
+    func expect(_ found: BackupRecipients, archive: [ArchiveRecipient], keys: [ArchiveRecipient]) {
+      #expect(found.archive == archive.sorted() && found.keys == keys)
+    }
+    expect(.init(cluster: [], node: [], command: []), archive: [], keys: [])
+    expect(.init(cluster: cluster, node: [], command: []), archive: cluster, keys: cluster)
+    expect(.init(cluster: [], node: node, command: []), archive: node, keys: node)
+    expect(.init(cluster: [], node: node, command: command), archive: command, keys: [])
+    expect(.init(cluster: cluster, node: node, command: []), archive: cluster + node, keys: cluster)
+    expect(
+      .init(cluster: cluster, node: node, command: command), archive: cluster + command,
+      keys: cluster)
+  }
+
   private func plan(_ change: (inout BackupSettings) -> Void = { _ in }) -> BackupPlan {
     var settings = BackupSettings(directory: "/archives")
     change(&settings)

@@ -28,7 +28,7 @@ struct BackupTests {
   /// Makes an archive of a voter that does not run.
   private func archive(
     _ swarm: TestSwarm, isFull: Bool = false, at now: UInt64
-  ) throws -> BackupRun.Outcome {
+  ) throws -> BackupOutcome {
     let configuration = try NodeConfiguration(loading: swarm.places[0].directory)
     return try BackupRun(configuration, order(swarm, isFull: isFull), at: now, .silent).runStopped()
   }

@@ -93,7 +93,11 @@ package struct ArchiveCatalog {
       return row.reversed()
     }
     guard let height = reached.map({ marks[$0].link.height }).max() else { return [] }
-    let rows = reached.filter { marks[$0].link.height == height }.map(row)
+    // An increment that only adds missing memories has the height of the archive before it.
+    let followed = Set(before.values)
+    let ends = reached.filter { marks[$0].link.height == height }
+    let lasts = ends.subtracting(followed)
+    let rows = (lasts.isEmpty ? ends : lasts).map(row)
     return rows.max { ($0[0], -$0.count) < ($1[0], -$1.count) } ?? []
   }
 }

@@ -35,12 +35,16 @@ package struct ArchiveCheck {
   package init(trust: Genesis?) { self.trust = trust }
 
   /// Checks a whole row of archives. Takes as long as its signatures do: one for each bundle.
+  /// `observe` sees each record that has passed.
   ///
   /// - Throws: `ArchiveError` with the first thing that is wrong; what the disk says.
-  package static func check(_ set: ArchiveSet, trust: Genesis?) throws -> ArchiveReport {
+  package static func check(
+    _ set: ArchiveSet, trust: Genesis?, observe: (ArchiveRecord) throws -> Void = { _ in }
+  ) throws -> ArchiveReport {
     var check = ArchiveCheck(trust: trust)
     try set.read { record, mark in
       do throws(ArchiveFault) { try check.judge(record) } catch { throw error.at(mark.path) }
+      try observe(record)
     }
     do throws(ArchiveFault) { return try check.end() } catch {
       throw error.at(set.marks[set.marks.count - 1].path)
@@ -69,7 +73,8 @@ package struct ArchiveCheck {
         throw ArchiveFault("\(error)")
       }
     case .block(let final, let bundles): try take(final, bundles)
-    case .other: break
+    // `ArchivedMemories` checks these, once all cards are known.
+    case .key, .text, .other: break
     }
   }
 

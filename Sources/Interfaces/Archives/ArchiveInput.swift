@@ -10,6 +10,10 @@ final class ArchiveInput {
   private let path: String
   private let descriptor: Int32
   private var offset = 0
+  /// Whether the archive has the format with memories; known once the envelope is read.
+  private(set) var hasMemories = false
+  /// The digest of everything that was read so far.
+  private(set) var digest = PieceDigest(after: [])
 
   init(_ path: String) throws {
     self.path = path
@@ -33,11 +37,15 @@ final class ArchiveInput {
   }
 
   /// Reads magic and heading.
-  func readEnvelope(_ digest: inout PieceDigest) throws -> ArchiveEnvelope {
+  func readEnvelope() throws -> ArchiveEnvelope {
     let magic = try read(at: 0, count: ArchiveForm.magic.count)
-    guard magic == ArchiveForm.magic else { throw ArchiveInput.fault(ofMagic: magic) }
+    hasMemories = magic == ArchiveForm.memoriesMagic
+    guard hasMemories || magic == ArchiveForm.magic else {
+      throw ArchiveInput.fault(ofMagic: magic)
+    }
+    digest = PieceDigest(after: magic)
     offset = magic.count
-    let piece = try readPiece(&digest)
+    let piece = try readPiece()
     guard !piece.isEnd else { throw ArchiveFault("it has no heading") }
     do throws(WireError) {
       return try ArchiveEnvelope(decoding: piece.content)
@@ -47,13 +55,13 @@ final class ArchiveInput {
   }
 
   /// Reads the next piece, which must be what was written.
-  func readPiece(_ digest: inout PieceDigest) throws -> Piece {
+  func readPiece() throws -> Piece {
     let start = offset
     let head = try read(at: offset, count: 4)
     guard head.count == 4 else { throw ArchiveInput.tooShort }
-    let length = head.reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
-    let count = Int(length & ~ArchiveForm.endMark)
-    guard count <= ArchiveForm.pieceBytesMax else { throw ArchiveInput.damage(start) }
+    let (count, isEnd) = ArchiveInput.length(head)
+    guard count <= (isEnd && hasMemories ? ArchiveForm.endBytesMax : ArchiveForm.pieceBytesMax)
+    else { throw ArchiveInput.damage(start) }
     let rest = try read(at: offset + 4, count: count + Digest.byteCount)
     guard rest.count == count + Digest.byteCount else { throw ArchiveInput.tooShort }
     let content = Array(rest[..<count])
@@ -61,17 +69,29 @@ final class ArchiveInput {
       throw ArchiveInput.damage(start)
     }
     offset += 4 + rest.count
-    return Piece(content: content, isEnd: length & ArchiveForm.endMark != 0)
+    return Piece(content: content, isEnd: isEnd)
   }
 
-  /// Reads the last piece, without looking at what is before it.
-  func readEnd() throws -> [UInt8] {
-    let count = ArchiveForm.endBytes
-    let end = try read(at: max(0, Int(byteCount) - count), count: count)
-    guard end.count == count, end.prefix(4).elementsEqual([8, 0, 0, 0x80]) else {
+  /// Reads the last piece, without looking at the records before it; `digest` is then the
+  /// archive's.
+  func readEnd() throws -> ArchiveEnd {
+    let size = Int(byteCount)
+    let tail = 4 + 8 + Digest.byteCount
+    let (count, isEnd) = ArchiveInput.length(try read(at: max(0, size - tail), count: 4))
+    let start = size - Digest.byteCount - count - 4
+    guard isEnd, start >= offset else { throw ArchiveInput.tooShort }
+    digest = PieceDigest(after: try read(at: start - Digest.byteCount, count: Digest.byteCount))
+    offset = start
+    // In a file that was cut off, what looks like a length points at no piece.
+    guard ArchiveInput.length(try read(at: start, count: 4)) == (count, true) else {
       throw ArchiveInput.tooShort
     }
-    return end
+    return try ArchiveEnd(try readPiece().content, hasMemories: hasMemories)
+  }
+
+  private static func length(_ head: [UInt8]) -> (count: Int, isEnd: Bool) {
+    let length = head.reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
+    return (Int(length & ~ArchiveForm.endMark), length & ArchiveForm.endMark != 0)
   }
 
   /// Whether all was read.

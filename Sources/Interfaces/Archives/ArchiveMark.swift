@@ -1,6 +1,5 @@
-internal import Crypto
+package import Configuration
 internal import Primitives
-internal import Wire
 
 /// An archive that is there, as much of it as can be known without reading all of it.
 package struct ArchiveMark: Hashable, Sendable {
@@ -14,6 +13,8 @@ package struct ArchiveMark: Hashable, Sendable {
   package let bytes: UInt64
   /// Those of whose secrets reading it takes one; everybody can read it when there are none.
   package let recipients: [ArchiveRecipient]
+  /// What it has of memories; `nil` when it was made without them.
+  package let inventory: MemoryInventory?
 
   /// When it was begun, in milliseconds since 1970 in UTC.
   package var madeMilliseconds: UInt64 { heading.madeMilliseconds }
@@ -25,36 +26,42 @@ package struct ArchiveMark: Hashable, Sendable {
   /// Describes an archive.
   package init(
     path: String, heading: ArchiveHeading, link: ArchiveLink, bytes: UInt64,
-    recipients: [ArchiveRecipient]
+    recipients: [ArchiveRecipient], inventory: MemoryInventory? = nil
   ) {
     self.path = path
     self.heading = heading
     self.link = link
     self.bytes = bytes
     self.recipients = recipients
+    self.inventory = inventory
   }
 
   /// Reads the beginning and the end of an archive; whether all between them is whole shows when it
   /// is read.
   package init(path: String) throws {
     let file = try ArchiveInput(path)
-    let envelope: ArchiveEnvelope
-    let end: [UInt8]
+    let (envelope, end) = try ArchiveMark.readEnds(of: file, at: path)
+    self.init(
+      path: path, heading: envelope.heading,
+      link: ArchiveLink(digest: file.digest.value, height: end.height), bytes: file.byteCount,
+      recipients: envelope.keys.map(\.recipient), inventory: end.memories?.inventory)
+  }
+
+  /// Reads what the chain that ends here lacks of memories; a mark does not keep it, as it can be
+  /// long.
+  package func gaps() throws -> MemoryGaps {
+    guard let inventory, inventory.incompleteSpaces > 0 else { return MemoryGaps() }
+    let end = try ArchiveMark.readEnds(of: try ArchiveInput(path), at: path).end
+    return end.memories?.gaps ?? MemoryGaps()
+  }
+
+  private static func readEnds(
+    of file: ArchiveInput, at path: String
+  ) throws -> (envelope: ArchiveEnvelope, end: ArchiveEnd) {
     do {
-      var digest = PieceDigest()
-      envelope = try file.readEnvelope(&digest)
-      end = try file.readEnd()
+      return (try file.readEnvelope(), try file.readEnd())
     } catch let fault as ArchiveFault {
       throw fault.at(path)
     }
-    let recipients = envelope.keys.map(\.recipient)
-    let span = end.span.bytes
-    var cursor = WireCursor(offset: 4)
-    let height = try cursor.readUInt64(span)
-    let digest = try cursor.readDigest(span)
-    self.init(
-      path: path, heading: envelope.heading,
-      link: ArchiveLink(digest: digest, height: height),
-      bytes: file.byteCount, recipients: recipients)
   }
 }

@@ -7,6 +7,7 @@ internal import SnapshotCore
 struct ArchiveOrder {
   /// The last height so far.
   private(set) var height: UInt64
+  private var counts: (keys: UInt64, texts: UInt64) = (0, 0)
   private let isFull: Bool
   private var hasGenesis = false
   private var hasBlocks = false
@@ -30,6 +31,8 @@ struct ArchiveOrder {
     guard hasGenesis else { throw ArchiveFault("it does not begin with a genesis document") }
     switch record {
     case .genesis, .control, .other: break
+    case .key: counts.keys += 1
+    case .text: counts.texts += 1
     case .manifest(let manifest): try take(manifest)
     case .part(let index, _):
       guard let manifest, index == nextPart else {
@@ -48,8 +51,11 @@ struct ArchiveOrder {
     }
   }
 
-  /// Refuses an end at this place.
-  func checkEnd() throws(ArchiveFault) {
+  /// Refuses an end at this place, or one whose inventory does not match the records.
+  func checkEnd(_ inventory: MemoryInventory?) throws(ArchiveFault) {
+    guard counts == (inventory?.keys ?? 0, inventory?.texts ?? 0) else {
+      throw ArchiveFault("its end does not count the keys and texts that it has")
+    }
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }
     try expectNoPart()
     guard isCertified else { throw ArchiveFault("its last block, \(height), has no certificate") }

@@ -1,4 +1,5 @@
 internal import Compression
+internal import Configuration
 internal import Crypto
 internal import Primitives
 internal import Wire
@@ -9,8 +10,10 @@ internal import Wire
 /// magic | heading | records... | end        each of them a piece: length 4 | content | digest 32
 /// ```
 enum ArchiveForm {
-  /// The first bytes; the digits are the form's.
+  /// The first bytes of an archive without memories; the digits are the format version.
   static let magic = Array("SOARCH01".utf8)
+  /// The first bytes of one with memories. Programs that would restore it without them refuse it.
+  static let memoriesMagic = Array("SOARCH02".utf8)
   /// How names of archives end.
   static let suffix = ".soar"
   /// What follows the name while an archive is written.
@@ -19,12 +22,12 @@ enum ArchiveForm {
   static let recordBytes = 262_144
   /// Bytes of a piece's content.
   static let pieceBytesMax = recordBytes + 64
-  /// To so many an archive may be sealed.
-  static let recipientsMax = 16
+  /// The greatest number of recipients: those of the cluster and those of the node together.
+  static let recipientsMax = 2 * BackupSettings.recipientsMax
   /// The bit of a length that marks the last piece.
   static let endMark: UInt32 = 1 << 31
-  /// Bytes of the last piece, whose content is the last height.
-  static let endBytes = 4 + 8 + Digest.byteCount
+  /// The greatest size of the last piece's content: the gaps of some three million spaces.
+  static let endBytesMax = 64 << 20
   /// Fewer bytes of records stay as they are.
   private static let compressedMin = 4_096
 
@@ -64,7 +67,15 @@ enum ArchiveForm {
 /// The digest of everything up to a place, by which each piece of an archive names all before it.
 struct PieceDigest {
   /// What stands before the next piece: the magic, then digests.
-  private(set) var bytes = ArchiveForm.magic
+  private(set) var bytes: [UInt8]
+
+  init(after bytes: [UInt8]) { self.bytes = bytes }
+
+  /// The digest of the last piece.
+  var value: Digest {
+    guard let value = Digest(bytes) else { preconditionFailure("no piece so far") }
+    return value
+  }
 
   /// The next piece as it is written.
   mutating func piece(_ content: [UInt8], isEnd: Bool = false) -> [UInt8] {
@@ -82,6 +93,45 @@ struct PieceDigest {
   private static func head(_ count: Int, _ isEnd: Bool) -> [UInt8] {
     var writer = WireWriter(capacity: 4)
     writer.write(UInt32(count) | (isEnd ? ArchiveForm.endMark : 0))
+    return writer.bytes
+  }
+}
+
+/// The content of the last piece: `height 8`, or with memories `trailer | length 4 | height 8`.
+///
+/// Either way, the four bytes before the height give the length of the content, so that the piece
+/// can be found from the end of the file.
+struct ArchiveEnd {
+  let height: UInt64
+  let memories: MemoryTrailer?
+
+  init(height: UInt64, memories: MemoryTrailer?) {
+    self.height = height
+    self.memories = memories
+  }
+
+  init(_ content: [UInt8], hasMemories: Bool) throws(ArchiveFault) {
+    let span = content.span.bytes
+    var cursor = WireCursor()
+    do throws(WireError) {
+      memories = hasMemories ? try MemoryTrailer(from: span, at: &cursor) : nil
+      if hasMemories, try cursor.readUInt32(span) != UInt32(content.count) | ArchiveForm.endMark {
+        throw .notCanonical
+      }
+      height = try cursor.readUInt64(span)
+      try cursor.expectEnd(span)
+    } catch {
+      throw ArchiveFault("its end cannot be read: \(error)")
+    }
+  }
+
+  var content: [UInt8] {
+    var writer = WireWriter()
+    if let memories {
+      memories.encode(into: &writer)
+      writer.write(UInt32(writer.bytes.count + 4 + 8) | ArchiveForm.endMark)
+    }
+    writer.write(height)
     return writer.bytes
   }
 }

@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Crypto
 internal import Primitives
 internal import Wire
@@ -14,7 +15,6 @@ final class ArchiveReader {
 
   private let path: String
   private let file: ArchiveInput
-  private var digest = PieceDigest()
   private var opening: StreamOpening?
   private let isSealed: Bool
   private var sawLast = false
@@ -29,7 +29,7 @@ final class ArchiveReader {
     self.path = path
     file = try ArchiveInput(path)
     do {
-      let envelope = try file.readEnvelope(&digest)
+      let envelope = try file.readEnvelope()
       heading = envelope.heading
       order = ArchiveOrder(envelope.heading)
       isSealed = envelope.isSealed
@@ -86,8 +86,8 @@ final class ArchiveReader {
   private func fill() throws -> Bool {
     buffer.removeFirst(start)
     start = 0
-    let context = digest.bytes
-    let piece = try file.readPiece(&digest)
+    let context = file.digest.bytes
+    let piece = try file.readPiece()
     guard !piece.isEnd else {
       try finish(piece.content)
       return false
@@ -116,15 +116,11 @@ final class ArchiveReader {
     guard buffer.isEmpty, items.isBetweenRecords, sawLast == isSealed else {
       throw ArchiveFault("its last record is not whole")
     }
-    try order.checkEnd()
-    var writer = WireWriter(capacity: 8)
-    writer.write(order.height)
-    guard content == writer.bytes else { throw ArchiveFault("its end names another height") }
+    let end = try ArchiveEnd(content, hasMemories: file.hasMemories)
+    try order.checkEnd(end.memories?.inventory)
+    guard end.height == order.height else { throw ArchiveFault("its end names another height") }
     guard try file.isAtEnd() else { throw ArchiveFault("something follows its end") }
-    guard let digest = Digest(digest.bytes) else {
-      preconditionFailure("a digest of \(digest.bytes.count) bytes")
-    }
-    link = ArchiveLink(digest: digest, height: order.height)
+    link = ArchiveLink(digest: file.digest.value, height: order.height)
   }
 }
 

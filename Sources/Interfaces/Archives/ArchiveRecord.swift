@@ -8,8 +8,8 @@ internal import Wire
 ///
 /// They come in this order: the genesis; the manifest and all parts with rows, ascending, in a full
 /// archive that does not begin with the chain's first block; blocks without gaps, each epoch's
-/// handover before its first block. The last block has a certificate of its own. Control states and
-/// kinds of later programs stand anywhere behind the genesis.
+/// handover before its first block. The last block has a certificate of its own. Control states, keys,
+/// texts and kinds of later programs stand anywhere behind the genesis.
 package enum ArchiveRecord: Hashable, Sendable {
   /// `genesis.json` as the node has it.
   case genesis([UInt8])
@@ -23,6 +23,10 @@ package enum ArchiveRecord: Hashable, Sendable {
   case handover(EpochHandover)
   /// A block and the bundles that it takes, in any order.
   case block(FinalBlock, [SignedBundle])
+  /// A key of a space.
+  case key(ArchivedKey)
+  /// The encrypted text of a memory.
+  case text(SealedText)
   /// A record of a later program.
   case other(kind: UInt8, [UInt8])
 }
@@ -37,6 +41,8 @@ enum ArchiveItem: UInt8 {
   case handover = 5
   case block = 6
   case bundle = 7
+  case key = 8
+  case text = 9
 
   /// Bundles that one block can take.
   static let bundlesMax = UInt64(BlockLimits.entriesMax) * BlockLimits.laneAdvanceMax
@@ -51,6 +57,8 @@ enum ArchiveItem: UInt8 {
     case .handover: 16_384
     case .block: BlockLimits.bodyBytesMax + 16_384
     case .bundle: BundleLimits.bytesMax
+    case .key: ArchivedKey.bytesMax
+    case .text: ArchivedText.bytesMax
     case nil: 16 << 20
     }
   }
@@ -82,6 +90,11 @@ extension ArchiveRecord {
       writer.writeVariable(UInt64(bundles.count))
       try body(ArchiveItem.block.rawValue, writer.bytes)
       for bundle in bundles { try body(ArchiveItem.bundle.rawValue, bundle.encoded) }
+    case .key(let key): try body(ArchiveItem.key.rawValue, key.encoded)
+    case .text(let text):
+      var writer = WireWriter(capacity: ArchivedText.headBytes + text.bytes.count)
+      ArchivedText.write(text, into: &writer)
+      try body(ArchiveItem.text.rawValue, writer.bytes)
     case .other(let kind, let bytes):
       precondition(ArchiveItem(rawValue: kind) == nil, "kind \(kind) is known")
       try body(kind, bytes)
@@ -128,6 +141,11 @@ struct ArchiveItems {
       open = (block, [], count)
       return nil
     case .bundle: return try take(try SignedBundle(decoding: bytes))
+    case .key: return .key(try ArchivedKey(decoding: bytes))
+    case .text:
+      let text = try ArchivedText.read(span, at: &cursor)
+      try cursor.expectEnd(span)
+      return .text(text)
     }
   }
 

@@ -1,4 +1,4 @@
-internal import Configuration
+package import Configuration
 internal import Primitives
 internal import Records
 
@@ -6,7 +6,9 @@ internal import Records
 package struct ArchiveSet {
   /// The archives, the full one first.
   package let marks: [ArchiveMark]
-  private let secret: ArchiveSecret?
+  /// The cluster's other archives in the same places, the newest first.
+  let others: [ArchiveMark]
+  let secret: ArchiveSecret?
 
   /// The cluster's name for people.
   package var name: String { marks[0].heading.name }
@@ -42,6 +44,8 @@ package struct ArchiveSet {
     }
     if let lost { throw ArchiveSet.gap(before: catalog.marks[lost], in: catalog, after: row.last) }
     marks = row
+    let used = Set(row.map(\.link))
+    others = catalog.marks.filter { !used.contains($0.link) }.reversed()
     self.secret = secret
   }
 
@@ -76,12 +80,20 @@ package struct ArchiveSet {
   }
 
   func read(_ body: (ArchiveRecord, ArchiveMark) throws -> Void) throws {
-    for mark in marks {
+    for mark in marks { try read(mark) { try body($0, mark) } }
+  }
+
+  /// Hands over the records of one archive. One of `others` is read as far as it can be: a restore
+  /// does not depend on it, so it may be corrupt or encrypted to somebody else.
+  func read(_ mark: ArchiveMark, _ body: (ArchiveRecord) throws -> Void) throws {
+    do {
       let reader = try ArchiveReader(path: mark.path, secret: secret)
-      while let record = try reader.next() { try body(record, mark) }
+      while let record = try reader.next() { try body(record) }
       guard reader.heading == mark.heading, reader.link == mark.link else {
         throw ArchiveError(path: mark.path, reason: "it has changed while it was read")
       }
+    } catch is ArchiveError where !marks.contains(mark) {
+      return
     }
   }
 }

@@ -1,4 +1,4 @@
-internal import Configuration
+package import Configuration
 internal import Crypto
 internal import Primitives
 internal import Wire
@@ -18,7 +18,8 @@ package final class ArchiveWriter {
   private let recipients: [ArchiveRecipient]
   private var sealing: StreamSealing?
   private var order: ArchiveOrder
-  private var digest = PieceDigest()
+  private let hasMemories: Bool
+  private var digest: PieceDigest
   /// Records that fill no piece yet.
   private var pending: [UInt8] = []
   private var syncedByteCount: UInt64 = 0
@@ -28,16 +29,20 @@ package final class ArchiveWriter {
   /// - Parameters:
   ///   - directory: where it is to be.
   ///   - heading: what it is.
-  ///   - recipients: who can read it, at most 16; everybody when there is none.
+  ///   - recipients: who can read it, at most 32; everybody when there is none.
+  ///   - hasMemories: whether it takes keys and texts; it then needs a trailer to finish.
   ///   - waitBetween: called after each sync; it may take its time, to leave the disk to others,
   ///     or throw, to give up.
   /// - Throws: what the disk says.
   package init(
     directory: String, heading: ArchiveHeading, recipients: [ArchiveRecipient] = [],
-    waitBetween: @escaping () throws -> Void = {}
+    hasMemories: Bool = false, waitBetween: @escaping () throws -> Void = {}
   ) throws {
     self.heading = heading
     self.waitBetween = waitBetween
+    self.hasMemories = hasMemories
+    let magic = hasMemories ? ArchiveForm.memoriesMagic : ArchiveForm.magic
+    digest = PieceDigest(after: magic)
     order = ArchiveOrder(heading)
     let key = Entropy.digest()
     var streamHeader: [UInt8] = []
@@ -54,7 +59,7 @@ package final class ArchiveWriter {
     file = try UnfinishedFile(in: directory) { number in
       heading.fileName(milliseconds: heading.madeMilliseconds + 1_000 * number)
     }
-    try file.write(ArchiveForm.magic)
+    try file.write(magic)
     try file.write(digest.piece(envelope.encoded))
   }
 
@@ -77,20 +82,23 @@ package final class ArchiveWriter {
   }
 
   /// Ends the archive: when it returns, the file has its name and will keep it.
-  package func finish() throws -> ArchiveMark {
-    do throws(ArchiveFault) { try order.checkEnd() } catch { throw error.at(file.path) }
+  package func finish(_ memories: MemoryTrailer? = nil) throws -> ArchiveMark {
+    precondition(hasMemories == (memories != nil), "the trailer does not fit the format")
+    do throws(ArchiveFault) { try order.checkEnd(memories?.inventory) } catch {
+      throw error.at(file.path)
+    }
+    let end = ArchiveEnd(height: order.height, memories: memories).content
+    guard end.count <= ArchiveForm.endBytesMax else {
+      throw ArchiveError(path: file.path, reason: "too many spaces are missing to list them")
+    }
     try write(pending, isLast: true)
     pending = []
-    var height = WireWriter(capacity: 8)
-    height.write(order.height)
-    try file.write(digest.piece(height.bytes, isEnd: true))
+    try file.write(digest.piece(end, isEnd: true))
     try file.finish()
-    guard let digest = Digest(digest.bytes) else {
-      preconditionFailure("a digest of \(digest.bytes.count) bytes")
-    }
     return ArchiveMark(
-      path: file.path, heading: heading, link: ArchiveLink(digest: digest, height: order.height),
-      bytes: file.byteCount, recipients: recipients)
+      path: file.path, heading: heading,
+      link: ArchiveLink(digest: digest.value, height: order.height), bytes: file.byteCount,
+      recipients: recipients, inventory: memories?.inventory)
   }
 
   /// Removes what there is; so does the end of the writer's life.
@@ -121,7 +129,7 @@ package final class ArchiveWriter {
   private static func sealed(
     _ key: Digest, to recipients: [ArchiveRecipient]
   ) throws -> [(recipient: ArchiveRecipient, sealed: [UInt8])] {
-    let recipients = Set(recipients).sorted { $0.key < $1.key }
+    let recipients = Set(recipients).sorted()
     guard recipients.count <= ArchiveForm.recipientsMax else {
       throw ConfigurationError(
         source: "recipients", value: "a list of \(recipients.count)",

@@ -1,4 +1,4 @@
-internal import OperationCore
+package import OperationCore
 internal import Primitives
 package import Records
 
@@ -10,14 +10,17 @@ package typealias RowReading = (String, [ColumnValue], Int) throws -> [[ColumnVa
 ///
 /// Rows of these tables are never replaced, so they stand in the order in which they came: whoever
 /// knows the last row it has seen reads only what is new.
-struct FactReader {
+package struct FactReader {
   /// A fact with the number of its row.
-  typealias Found = (row: Int64, fact: StoredFact)
+  package typealias Found = (row: Int64, fact: StoredFact)
 
   let rows: RowReading
 
+  /// Reads through a function that runs queries.
+  package init(rows: @escaping RowReading) { self.rows = rows }
+
   /// The next facts of a table behind a row.
-  func facts(in table: TableSchema, after row: Int64, limit: Int) throws -> [Found] {
+  package func facts(in table: TableSchema, after row: Int64, limit: Int) throws -> [Found] {
     try read(table, "rowid > ? ORDER BY rowid", [.integer(row)], limit: limit)
   }
 
@@ -28,6 +31,16 @@ struct FactReader {
       [.bytes(space.bytes), .integer(row)], limit: .max)
   }
 
+  /// The next facts about the memories of a space, in the order of their keys.
+  package func facts(of space: SpaceID, afterRow row: Int64?, limit: Int) throws -> [Found] {
+    let table = LiveTables.memoryFactSchema
+    let key = table.columns[1..<table.keyColumnCount].map(\.name).joined(separator: ", ")
+    let after =
+      row == nil ? "" : "AND (\(key)) > (SELECT \(key) FROM \(table.name) WHERE rowid = ?)"
+    let values = [ColumnValue.bytes(space.bytes)] + (row.map { [.integer($0)] } ?? [])
+    return try read(table, "space = ? \(after) ORDER BY \(key)", values, limit: limit)
+  }
+
   /// What is said of a memory, wherever it is.
   func facts(about memory: MemoryID, limit: Int) throws -> [Found] {
     try read(LiveTables.memoryFactSchema, "memory = ?", [.bytes(memory.bytes)], limit: limit)
@@ -35,7 +48,7 @@ struct FactReader {
 
   /// What is said of a memory, without its uses, links, observations and supporters (operations 15
   /// to 17 and 23), of which there can be any number.
-  func lifecycle(of memory: MemoryID) throws -> [Found] {
+  package func lifecycle(of memory: MemoryID) throws -> [Found] {
     try read(
       LiveTables.memoryFactSchema,
       "memory = ? AND substr(operation, 1, 1) NOT IN (x'0f', x'10', x'11', x'17')",

@@ -267,7 +267,7 @@ struct OpenAPIDocument {
       )
     case "leaseId": ("A number.", .rule(.integer(1...Int64.max)))
     case "nodeId": ("The node's key.", .shape(.hexadecimal(64)))
-    case "setting": ("A setting's name.", .rule(.word(ControlSetting.ofClients.map(\.name))))
+    case "setting": ("A setting's name.", .rule(.word(Endpoint.settingNames)))
     case "height": ("A number.", .rule(.integer(0...Int64(BlockLimits.numberMax))))
     case "table": ("A table's name.", .rule(.word(FinalTables.names)))
     default: preconditionFailure("nobody says what \(name) in a path is")

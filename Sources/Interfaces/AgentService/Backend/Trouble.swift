@@ -39,6 +39,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case memoriesDamaged = "memories-damaged"
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
+  case backupIncomplete = "backup-incomplete"
   case noAdminSocket = "no-admin-socket"
 
   /// What `/ready` says while a node has the trouble.
@@ -196,6 +197,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .backupLate: Row(
       "the archives of this node lack what was written lately",
       "mend what the reason names; the next archive is tried by itself"),
+    .backupIncomplete: Row(
+      "the backups of this node lack the memories of some spaces",
+      "fix what the reason names; the next backup adds what is missing"),
     .noAdminSocket: Row(
       "the node takes no commands from this host", "mend what the reason names, then restart it"),
   ]

@@ -5,27 +5,15 @@ internal import Primitives
 internal import Records
 
 extension Endpoint {
-  static let controlPlane: [Endpoint] = [
-    Endpoint(
-      "listSettings", "Lists the cluster's settings.", .operator_, .control, Call.listSettings),
-    Endpoint(
-      "putSetting", "Changes a setting of the cluster.", .operator_, .command, Call.putSetting),
-    Endpoint(
-      "getControl", "Says who leads, how far the control log is, and who lives.", .open, .node,
-      Call.getControl),
-    Endpoint(
-      "transferLeadership", "Hands leadership over; asked of the leader itself.", .operator_,
-      problems: [.notFound, .notLeader, .noLeader], Call.transferLeadership),
-  ]
-}
-
-private struct SettingRequest: Request {
-  var value: UInt64 = 0
-
-  static var title: String? { "SettingValue" }
-  static let fields: [Field<SettingRequest>] = [
-    Field("value", .integer(0...Int64.max), \.value, isRequired: true, "The new value.")
-  ]
+  static let controlPlane: [Endpoint] =
+    settings + [
+      Endpoint(
+        "getControl", "Says who leads, how far the control log is, and who lives.", .open, .node,
+        Call.getControl),
+      Endpoint(
+        "transferLeadership", "Hands leadership over; asked of the leader itself.", .operator_,
+        problems: [.notFound, .notLeader, .noLeader], Call.transferLeadership),
+    ]
 }
 
 private struct TransferRequest: Request {
@@ -34,30 +22,6 @@ private struct TransferRequest: Request {
   static var title: String? { "TransferRequest" }
   static let fields: [Field<TransferRequest>] = [
     Field("node", .token(64...64), \.node, "Who is to lead; left out: whoever is best.")
-  ]
-}
-
-private struct SettingsView: DescribedObject {
-  let settings: ControlSettings
-
-  static var title: String? { "Settings" }
-  static let properties: [Property<SettingsView>] = [
-    Property(
-      "settings",
-      of: ControlSetting.ofClients.map { setting in
-        Property(setting.name) { $0.settings[setting] }
-      })
-  ]
-}
-
-private struct ChangedSetting: DescribedObject {
-  let setting: ControlSetting
-  let value: UInt64
-
-  static var title: String? { "SettingSet" }
-  static let properties: [Property<ChangedSetting>] = [
-    Property("setting", as: .word(ControlSetting.ofClients.map(\.name))) { $0.setting.name },
-    Property("value") { $0.value },
   ]
 }
 
@@ -139,38 +103,6 @@ extension ControlStatus.MemberView: Described {
 }
 
 extension Call {
-  fileprivate func listSettings() throws(APIProblem) -> Eventual<Fresh<SettingsView>> {
-    try query(.settings) { content in
-      guard case .settings(let settings) = content else {
-        preconditionFailure("settings were asked for")
-      }
-      return SettingsView(settings: settings)
-    }
-  }
-
-  fileprivate func putSetting(
-    _ request: SettingRequest
-  ) throws(APIProblem) -> Eventual<Ordered<ChangedSetting>> {
-    guard let setting = ControlSetting(name: names[0]) else {
-      let known = ControlSetting.ofClients.map(\.name).joined(separator: ", ")
-      throw APIProblem(.notFound, "there is no such setting; there are \(known)")
-    }
-    guard setting.range.contains(request.value) else {
-      throw APIProblem(
-        field: "value", rule: "range",
-        "must be from \(setting.range.lowerBound) to \(setting.range.upperBound)")
-    }
-    guard backend.rules >= setting.rules else {
-      throw APIProblem(
-        .notReady,
-        "\(setting.name) can be set as soon as all members run version"
-          + " \(ProtocolRules.version(knowing: setting.rules)) or a later one", pauseSeconds: 5)
-    }
-    return try order(.setSetting(setting, value: request.value)) { _ in
-      ChangedSetting(setting: setting, value: request.value)
-    }
-  }
-
   fileprivate func getControl() throws(APIProblem) -> Eventual<ControlStatus> {
     .now(backend.controlStatus)
   }

@@ -2,6 +2,7 @@ internal import Archives
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
+internal import Records
 
 /// Archives that were found, what each of them follows, and how far they lead together.
 struct ArchiveListing {
@@ -31,6 +32,11 @@ struct ArchiveListing {
     Figure("isSealed", "SEALED", .left) {
       FigureValue(.bool($0.mark.isSealed), $0.mark.isSealed ? "yes" : "-")
     },
+    Figure("texts", "TEXTS") { .number($0.mark.inventory?.texts) },
+    Figure("keys", "KEYS") { .number($0.mark.inventory?.keys) },
+    Figure("lostTexts") { .number($0.mark.inventory?.lostTexts) },
+    Figure("lostKeys") { .number($0.mark.inventory?.lostKeys) },
+    Figure("missingSpaceCount", "MISSING SPACES") { .number($0.mark.inventory?.incompleteSpaces) },
     Figure("digest") { .text($0.mark.link.digest.hexadecimal) },
     Figure("path", "FILE", .left) { .text($0.mark.path) },
     Figure("follows", "FOLLOWS", .left) { $0.follows },
@@ -39,7 +45,9 @@ struct ArchiveListing {
   private let entries: [Entry]
   private let unfinished: [String]
   private let usable: ArchiveSet?
-  /// Why they cannot be used as they are; `nil` when they can.
+  /// The spaces that the newest chain could not include, ascending.
+  private let missingSpaces: [String]
+  /// Why they cannot be used as they are, or are incomplete; `nil` when all is well.
   let finding: String?
 
   init(_ catalog: ArchiveCatalog, _ paths: [String]) {
@@ -48,9 +56,15 @@ struct ArchiveListing {
     }
     unfinished = catalog.unfinished
     do {
-      usable = try ArchiveSet(paths)
-      finding = nil
+      let set = try ArchiveSet(paths)
+      let spaces = try set.marks.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []
+      usable = set
+      missingSpaces = spaces
+      finding =
+        spaces.isEmpty
+        ? nil : "the newest archives could not include the spaces \(MemoryFindings.list(spaces))"
     } catch {
+      missingSpaces = []
       usable = nil
       finding = "\(error)"
     }
@@ -63,6 +77,9 @@ struct ArchiveListing {
       let others = usable.marks.count - 1
       let lead = others == 0 ? "leads" : "and \(others) after it lead"
       lines.append("\(usable.marks[0].path) \(lead) to height \(usable.height)")
+      if usable.marks.allSatisfy({ $0.inventory == nil }) {
+        lines.append("no texts or keys of memories: not encrypted, or made before version 0.8.0")
+      }
     }
     let table = entries.isEmpty ? "" : ArchiveListing.figures.table(of: entries).text(console)
     return table + lines.map { $0 + "\n" }.joined()
@@ -73,6 +90,7 @@ struct ArchiveListing {
       "archives": .array(entries.map { ArchiveListing.figures.json(of: $0) }),
       "unfinished": .strings(unfinished),
       "height": .number(usable?.height),
+      "missingSpaces": .strings(missingSpaces),
       "finding": .text(finding),
     ]
   }

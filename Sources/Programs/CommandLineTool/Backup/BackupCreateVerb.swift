@@ -1,5 +1,4 @@
 internal import AdminSocket
-internal import Archives
 internal import Configuration
 internal import JSONText
 internal import NodeRuntime
@@ -20,13 +19,18 @@ enum BackupCreateVerb {
       serving; the data of one that does not run is read here, and not changed. What is
       new since the last archive in the same directory goes into an increment, which
       needs those before it; without one, or with --full, the archive needs no other.
+
+      With the cluster setting backupRecipients the archive is encrypted and includes the
+      memories of all spaces; a stopped node has only those that it is a replica of. An
+      unencrypted archive has no texts or keys of memories. Exit status 1 when a space
+      could not be included: it is listed, and the next increment adds it.
       """,
     options: [
       .value("to", "DIRECTORY", "where to put it (default: backup.directory of node.json)"),
       .flag("full", "make one that needs no other"),
       .value(
         "recipient", "sor1_…",
-        "who can open it; may be given again (default: backup.recipients of node.json)"),
+        "who else can open it, but not memories; may be repeated (default: from node.json)"),
       .output,
     ], positionalMax: 1,
     examples: [
@@ -55,7 +59,8 @@ enum BackupCreateVerb {
       answer = try read(directory, order)
     }
     console.write(arguments, answer, text(answer) + "\n")
-    return ExitStatus.success
+    for line in warnings(answer) { console.error(line) }
+    return answer["missingSpaceCount"]?.integer ?? 0 == 0 ? ExitStatus.success : ExitStatus.failure
   }
 
   /// Makes an archive of the data of a node that does not run.
@@ -81,9 +86,38 @@ enum BackupCreateVerb {
     guard let file = answer["file"]?.string else {
       return height == 0
         ? "nothing is final yet: there is nothing to archive"
-        : "nothing is new: the archives have all that is final, up to height \(height)"
+        : "nothing is new: the archives have all blocks that are final, up to height \(height)"
     }
     let kind = answer["full"]?.bool == true ? "full" : "increment"
+    let memories = answer["texts"]?.integer.map {
+      ", \($0) texts of memories, \(answer["keys"]?.integer ?? 0) keys of spaces"
+    }
     return "\(file): \(kind), up to height \(height), \(answer["bytes"]?.integer ?? 0) bytes"
+      + (memories ?? "")
+  }
+
+  /// What the backup leaves out.
+  private static func warnings(_ answer: JSONValue) -> [String] {
+    guard let encrypted = answer["encrypted"] else {
+      return ["the node runs a version before 0.8.0, whose backups have no texts of memories"]
+    }
+    guard encrypted.bool != false else {
+      return [
+        "this backup is not encrypted, so it leaves out the texts of all memories and the keys of "
+          + "their spaces; to include them, see 'swarmoracle backup key --help'"
+      ]
+    }
+    var lines: [String] = []
+    let lost = ["lostTexts", "lostKeys"].map { answer[$0]?.integer ?? 0 }
+    if lost != [0, 0] {
+      lines.append(
+        "left out because no member has them any more: \(lost[0]) texts, \(lost[1]) keys")
+    }
+    guard let count = answer["missingSpaceCount"]?.integer, count > 0 else { return lines }
+    let spaces = answer["missingSpaces"]?.array?.compactMap(\.string) ?? []
+    lines.append("\(count) spaces could not be included: \(answer["missingReason"]?.string ?? "")")
+    lines += spaces.map { "missing space \($0)" }
+    if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all of them") }
+    return lines
   }
 }

@@ -1,3 +1,4 @@
+internal import Configuration
 internal import JSONText
 internal import ProgramKit
 
@@ -5,17 +6,22 @@ internal import ProgramKit
 enum SettingsVerb {
   static let verb = Verb(
     "settings", group: .node, summary: "List the cluster's settings, or change one",
-    usage: "[NAME VALUE]",
+    usage: "[NAME VALUE...]",
     details: """
       A change holds at all nodes, at once. writesPerMinute limits how often an agent may
-      write, up to ten times as often when its record is good; 0 ends that. Takes the
-      operator's token: operator.token in a node's or cluster's directory.
+      write, up to ten times as often when its record is good; 0 ends that.
+      backupRecipients lists who can decrypt backups and the memories in them (see
+      backup key); none empties it. Takes the operator's token: operator.token in a
+      node's or cluster's directory.
       """,
-    options: [APIOptions.api, APIOptions.tokenFile, .output], positionalMax: 2,
+    options: [APIOptions.api, APIOptions.tokenFile, .output], positionalMax: .max,
     examples: [
       Verb.Example("settings --token-file swarm/operator.token", "what they are"),
       Verb.Example(
         "settings writesPerMinute 60 --token-file swarm/operator.token", "limit what agents write"),
+      Verb.Example(
+        "settings backupRecipients sor1_... --token-file swarm/operator.token",
+        "encrypt backups, with memories"),
     ]
   ) { arguments, console in
     let reply =
@@ -31,7 +37,10 @@ enum SettingsVerb {
     }
     var table = Table([("SETTING", .left), ("VALUE", .right)])
     for setting in changed ?? reply["settings"]?.object ?? [] {
-      table.append([Table.Cell(setting.key), Table.Cell("\(setting.value.integer ?? 0)")])
+      let values = setting.value.array?.compactMap(\.string) ?? ["\(setting.value.integer ?? 0)"]
+      for (index, value) in (values.isEmpty ? ["none"] : values).enumerated() {
+        table.append([Table.Cell(index == 0 ? setting.key : ""), Table.Cell(value)])
+      }
     }
     console.write(table.text(console))
     return ExitStatus.success
@@ -39,13 +48,29 @@ enum SettingsVerb {
 
   private static func change(_ arguments: ArgumentList) throws -> JSONValue {
     let name = try arguments.argument(0, "the setting's NAME")
-    let value = try ArgumentList.integer(
-      try arguments.argument(1, "the new VALUE"), "VALUE", in: 0...Int.max)
+    let first = try arguments.argument(1, "the new VALUE")
+    let value: JSONValue
+    if name == "backupRecipients" {
+      value = .strings(try recipients(arguments.positional.dropFirst()))
+    } else {
+      guard arguments.positional.count == 2 else { throw UsageError("\(name) takes one VALUE") }
+      value = .number(try ArgumentList.integer(first, "VALUE", in: 0...Int.max))
+    }
     // It becomes a part of a path.
     guard !name.isEmpty, name.allSatisfy({ $0.isASCII && $0.isLetter }) else {
       throw UsageError("'\(name)' is no setting")
     }
     return try APIOptions.authorized(arguments).send(
-      "PUT", "/v1/settings/\(name)", ["value": .number(value)], key: APIClient.freshKey())
+      "PUT", "/v1/settings/\(name)", ["value": value], key: APIClient.freshKey())
+  }
+
+  /// Reads recipients that are separate arguments, separated by commas, or a JSON list. They are
+  /// checked here, so that a secret given by mistake never leaves this host.
+  private static func recipients(_ values: ArraySlice<String>) throws -> [String] {
+    if values == ["none"] || values == ["[]"] { return [] }
+    let words = values.flatMap { $0.split { $0.isWhitespace || #",[]""#.contains($0) } }
+    // A shell variable that is not set must not turn encryption off.
+    guard !words.isEmpty else { throw UsageError("VALUE is empty: name recipients, or none") }
+    return try words.map { try ArchiveRecipient(text: String($0), source: "VALUE").text }
   }
 }

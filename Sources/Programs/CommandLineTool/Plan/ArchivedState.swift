@@ -37,7 +37,13 @@ struct ArchivedState {
       console.error("executing the archives of \(archives.name) up to height \(archives.height)")
       let restored = try ClusterRestore.prepare(
         archives, trust: trust, for: plan, in: directory, logger: .silent)
-      return (restored.genesis, restored.data)
+      return Founders.State(genesis: restored.genesis, data: restored.data) { founders in
+        let report = try restored.restoreMemories(to: founders, at: WallClock.milliseconds)
+        if report.memories > 0 {
+          console.error("restored \(report.memories) memories in \(report.spaces) spaces")
+        }
+        for line in MemoryFindings(report).lines { console.error(line) }
+      }
     }
   }
 }

@@ -23,6 +23,9 @@ struct RestoreDrillPlan {
 ///               └── more load ───┘                                     │
 ///   stop ─ read back ─ same root? ─ final answer ─ start ─ plan ─ verify ┘
 /// ```
+///
+/// Memories are written before each archive, and some of the first are erased before the second.
+/// The restored cluster is backed up again, and that backup must have them all.
 struct RestoreDrill: Drill {
   static let name = "restore"
 
@@ -41,22 +44,22 @@ struct RestoreDrill: Drill {
 
   func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> RestoreVerdict {
     var verdict = RestoreVerdict(plan)
-    let archives = Files.resolve("archives", in: ground.directory)
+    let backups = DrillBackups(ground)
+    try backups.setRecipient(cluster)
     let endpoints = cluster.file.nodes.map(\.api)
     let agent = try RestoredAgent(endpoints)
+    var memories = try RestoredMemories(endpoints)
+    try memories.write(at: endpoints)
     let books = Monitor(FinalityDrillBooks())
     let clients = try FinalClients(RestoreDrill.askers, endpoints, books)
     do {
-      try load(cluster, archives, &verdict, ground)
+      try load(cluster, backups.directory, &verdict, ground)
+      try memories.erase(at: endpoints)
+      try memories.write(at: endpoints)
+      verdict.memories = memories.count
       let height = goal(books, cluster, &verdict)
-      // The last block may be final through the next one, and is in an archive with that.
-      try ground.signals.wait(
-        for: "an archive up to height \(height)", milliseconds: RestoreDrill.patienceMilliseconds
-      ) {
-        let made = try archive(cluster.file.nodes[0], to: archives, isFull: false)
-        if let made { verdict.archives.append(made) }
-        return verdict.archives.last.map { $0.height >= height } ?? false
-      }
+      verdict.archives = try backups.create(
+        at: cluster.file.nodes[0], through: height, after: verdict.archives)
     } catch {
       clients.end()
       throw error
@@ -66,12 +69,14 @@ struct RestoreDrill: Drill {
     clients.end()
     for node in cluster.file.nodes { try Files.removeTree(node.dir) }
     ground.console.error("all nodes are killed, and their directories are gone")
+    var verified: Int64 = 0
     verdict.steps.append(
-      try step("archives checked") { try command(["backup", "verify", archives], ground) })
+      try step("archives checked") { verified = try backups.verify() })
+    verdict.verifiedMemories = verified
     let place = Files.resolve("restored", in: ground.directory)
     verdict.steps.append(
-      try step("founders made") { try command(founders(of: archives, in: place), ground) })
-    try restart(place, agent, since: lost, &verdict, ground)
+      try step("founders made") { try backups.restore(nodes: plan.nodes, in: place) })
+    try restart(place, agent, &memories, since: lost, &verdict, ground)
     return verdict
   }
 
@@ -94,7 +99,7 @@ struct RestoreDrill: Drill {
       try ground.signals.pause(milliseconds: 10)
     }
     ground.console.error("a node makes an archive while clients write")
-    let full = Computation { try archive(node, to: archives, isFull: true) }
+    let full = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
     try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
     if let full = try full.value() { verdict.archives.append(full) }
     verdict.laneBytes = RestoreDrill.laneBytes(of: node)
@@ -122,43 +127,20 @@ struct RestoreDrill: Drill {
     _ books: Monitor<FinalityDrillBooks>, _ cluster: LocalCluster, _ verdict: inout RestoreVerdict
   ) -> UInt64 {
     verdict.questions = books.value.confirmed.map(\.id)
+    return RestoreDrill.executedHeight(of: cluster)
+  }
+
+  private static func executedHeight(of cluster: LocalCluster) -> UInt64 {
     let looks = cluster.file.nodes.map { APIClient(lookingAt: $0.api, milliseconds: 2_000) }
     return looks.compactMap { FinalityView(asking: $0)?.executedHeight }.max() ?? 0
   }
 
-  /// Has a node make an archive; `nil` when nothing is new.
-  private func archive(
-    _ node: ClusterFile.Node, to archives: String, isFull: Bool
-  ) throws -> RestoreVerdict.Archive? {
-    let start = MonotonicClock.milliseconds
-    let answer = try NodeOrders.send(
-      NodeOrders.backup(to: archives, isFull: isFull, recipients: []), toNodeIn: node.dir,
-      patience: RestoreDrill.patienceMilliseconds)
-    guard let bytes = answer["bytes"]?.integer, let height = answer["height"]?.integer else {
-      return nil
-    }
-    return RestoreVerdict.Archive(
-      isFull: answer["full"]?.bool ?? false, height: height, bytes: bytes,
-      milliseconds: MonotonicClock.milliseconds - start)
-  }
-
   // MARK: What is made of it
-
-  /// What makes as many founders as there were, each with an address of its own.
-  private func founders(of archives: String, in place: String) throws -> [String] {
-    let reservation = PortReservation()
-    let (api, quic) = (try reservation.reserve(.tcp), try reservation.reserve(.udp))
-    return ["cluster", "plan"] + (1...plan.nodes).map { "127.0.0.\($0)" }
-      + [
-        "--port", "\(quic)", "--api-port", "\(api)", "--dir", place, "--cluster", "restored",
-        "--from", archives,
-      ]
-  }
 
   /// Starts the new founders, and compares them with what was lost.
   private func restart(
-    _ place: String, _ agent: RestoredAgent, since lost: Int, _ verdict: inout RestoreVerdict,
-    _ ground: DrillGround
+    _ place: String, _ agent: RestoredAgent, _ memories: inout RestoredMemories, since lost: Int,
+    _ verdict: inout RestoreVerdict, _ ground: DrillGround
   ) throws {
     var cluster = try LocalCluster(opening: place, launcher: ground.launcher)
     do {
@@ -178,11 +160,28 @@ struct RestoreDrill: Drill {
       verdict.missing = try DrillCheck(endpoints: endpoints).missing(questions: verdict.questions)
       // The one that was given since.
       verdict.restoredAnswers = try endpoints.map { try RestoreDrill.answerCount(at: $0) - 1 }
+      try check(&memories, in: cluster, &verdict, ground)
       verdict.ending = try DrillEnding(stopping: cluster)
     } catch {
       for index in cluster.running { try cluster.kill(index) }
       throw error
     }
+  }
+
+  /// Reads and recalls the memories at every restored node, adds some, and backs them up again.
+  private func check(
+    _ memories: inout RestoredMemories, in cluster: LocalCluster, _ verdict: inout RestoreVerdict,
+    _ ground: DrillGround
+  ) throws {
+    let endpoints = cluster.file.nodes.map(\.api)
+    try memories.write(at: endpoints)
+    verdict.memoryFaults = try endpoints.map(memories.faults)
+    let height = RestoreDrill.executedHeight(of: cluster)
+    let clients = try FinalClients(1, endpoints, Monitor(FinalityDrillBooks()))
+    defer { clients.end() }
+    let backups = DrillBackups(ground, named: "archives-of-restored")
+    _ = try backups.create(at: try cluster.node(plan.nodes), through: height)
+    verdict.secondBackup = (memories: memories.count, verified: try backups.verify())
   }
 
   private func step(_ name: String, _ body: () throws -> Void) throws -> RestoreVerdict.Step {

@@ -13,8 +13,10 @@ enum RestoreDrillVerb {
         archives, makes founders of them with new keys and addresses (cluster plan
         --from) and starts these. Every write that was final when the last archive was
         asked for must be there, on all nodes alike, and an agent's old token must do to
-        have an answer become final. Exit status 1 when that is not so, or took longer
-        than --objective. Stops and removes what it made. Use a release build.
+        have an answer become final. Every node must read and recall the memories, and
+        none that was erased; a backup of the restored cluster must have them again.
+        Exit status 1 when that is not so, or took longer than --objective. Stops and
+        removes what it made. Use a release build.
         """,
       options: [
         .value("nodes", "N", "how many nodes, from 1; the first ten validate (default: 4)"),

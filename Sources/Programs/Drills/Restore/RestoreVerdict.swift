@@ -3,13 +3,7 @@ internal import ProgramKit
 
 /// What a drill of restoring found, and whether that is good enough.
 struct RestoreVerdict: DrillVerdict {
-  /// An archive that was made while clients wrote.
-  struct Archive: Sendable {
-    let isFull: Bool
-    let height: Int64
-    let bytes: Int64
-    let milliseconds: Int
-  }
+  typealias Archive = DrillBackups.Archive
 
   /// A part of the way from the loss to a write that is final.
   struct Step {
@@ -24,6 +18,14 @@ struct RestoreVerdict: DrillVerdict {
   var questions: [String] = []
   /// The answers that were.
   var answers: Int64 = 0
+  /// The memories that were final and not erased.
+  var memories = 0
+  /// The memories that `backup verify` found with their texts.
+  var verifiedMemories: Int64 = 0
+  /// For each new node, what it gets wrong about memories.
+  var memoryFaults: [[String]] = []
+  /// The memories of the restored cluster, and how many of them its own backup has.
+  var secondBackup: (memories: Int, verified: Int64) = (0, 0)
   var archives: [Archive] = []
   var steps: [Step] = []
   /// From the loss until a write was final; `nil` when none was.
@@ -49,6 +51,17 @@ struct RestoreVerdict: DrillVerdict {
     }
     for (index, count) in restoredAnswers.enumerated() where count != answers {
       failures.append("node \(index + 1) has \(count) answers of \(answers)")
+    }
+    for (index, faults) in memoryFaults.enumerated() {
+      failures += faults.map { "node \(index + 1) \($0)" }
+    }
+    if verifiedMemories != memories {
+      failures.append("the backup has \(verifiedMemories) memories of \(memories)")
+    }
+    if secondBackup.verified != secondBackup.memories {
+      failures.append(
+        "a backup of the restored cluster has \(secondBackup.verified) memories of "
+          + "\(secondBackup.memories)")
     }
     if settlement == nil {
       failures.append("the restored nodes did not execute the same blocks to the same root")
@@ -95,6 +108,10 @@ struct RestoreVerdict: DrillVerdict {
       Figure("objectiveMilliseconds", "allowed, ms") { .number($0.plan.objectiveSeconds * 1_000) },
       Figure("questions", "questions final before") { .number($0.questions.count) },
       Figure("answers", "answers final before") { .number($0.answers) },
+      Figure("memories", "memories final before") { .number($0.memories) },
+      Figure("memoryFaults", "memories read or recalled wrongly") {
+        .faults($0.memoryFaults.joined().count)
+      },
       Figure("lost", "lost") { .faults($0.missing.reduce(0, +)) },
       Figure("executedRoot", "root on every node") {
         .text($0.settlement?.views.first?.rootText, none: "differs")

@@ -54,12 +54,26 @@ package struct Founders: Sendable {
     1...min(count, validatorsMax)
   }
 
-  /// Gives a cluster the state of another one to begin with: from its genesis as it would be
-  /// without makes the one that names the state, and in an empty directory what each founder is to
-  /// have as its data.
-  package typealias Beginning = (
-    _ plan: Genesis, _ directory: String
-  ) throws -> (genesis: Genesis, data: String)
+  /// The state of another cluster, ready to be copied to the founders.
+  package struct State {
+    /// Adds what differs between founders to each one's data directory.
+    package typealias Completion = ([(key: NodeKey, data: String)]) throws -> Void
+
+    fileprivate let genesis: Genesis
+    fileprivate let data: String
+    fileprivate let complete: Completion
+
+    /// Joins the genesis that names the state, the data directory that all founders get a copy of,
+    /// and what is done with the copies.
+    package init(genesis: Genesis, data: String, complete: @escaping Completion) {
+      self.genesis = genesis
+      self.data = data
+      self.complete = complete
+    }
+  }
+
+  /// Makes that state in an empty directory, given the genesis as it would be without it.
+  package typealias Beginning = (_ plan: Genesis, _ directory: String) throws -> State
 
   /// Makes the directories in `place`, and returns what `cluster.json` is to say of them.
   package func write(in place: String, with state: Beginning? = nil) throws -> ClusterFile {
@@ -69,7 +83,7 @@ package struct Founders: Sendable {
       return try NodeKey.create(at: Files.resolve(settings.keyFile, in: directory))
     }
     var genesis = try genesis(keys.map(\.node))
-    if let state { genesis = try begin(genesis, directories, in: place, with: state) }
+    if let state { genesis = try begin(genesis, directories, keys, in: place, with: state) }
     let token = OperatorToken.make()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: place)
     try token.create(at: tokenFile)
@@ -88,9 +102,10 @@ package struct Founders: Sendable {
     return file
   }
 
-  /// Gives every founder the same data; the genesis that names them.
+  /// Gives every founder its data; the genesis that names them.
   private func begin(
-    _ plan: Genesis, _ directories: [String], in place: String, with state: Beginning
+    _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], in place: String,
+    with state: Beginning
   ) throws -> Genesis {
     let work = Files.resolve("state", in: place)
     try Files.makeDirectory(work, mode: 0o700)
@@ -98,6 +113,7 @@ package struct Founders: Sendable {
     let places = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
     for place in places.dropLast() { try TreeCopy.make(of: begun.data, at: place) }
     if let last = places.last { try Files.move(begun.data, to: last) }
+    try begun.complete(zip(keys, places).map { ($0, $1) })
     try Files.removeTree(work)
     return begun.genesis
   }

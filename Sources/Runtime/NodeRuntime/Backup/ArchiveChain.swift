@@ -1,4 +1,5 @@
 package import Archives
+package import Configuration
 
 /// A full archive and the increments that lead on from it without a gap: what can be restored.
 package struct ArchiveChain: Sendable {
@@ -19,17 +20,28 @@ package struct ArchiveChain: Sendable {
     }
   }
 
+  /// Whether each of these can decrypt all keys of spaces in it, so that an increment need not
+  /// repeat them.
+  package func hasKeys(for recipients: [ArchiveRecipient]) -> Bool {
+    archives.allSatisfy { archive in
+      archive.inventory.map { recipients.allSatisfy($0.keyRecipients.contains) } ?? false
+    }
+  }
+
   /// Finds the chains among archives of one cluster, in the order in which they began. An increment
   /// that follows none of them belongs to no chain.
   package static func chains(of marks: [ArchiveMark]) -> [ArchiveChain] {
-    var chains = marks.filter(\.isFull).map { ArchiveChain(archives: [$0]) }
-      .sorted { $0.place < $1.place }
-    // An increment ends higher than what it follows: one pass finds all.
-    let increments = marks.filter { !$0.isFull }.sorted { $0.link.height < $1.link.height }
-    for increment in increments {
-      let place = chains.lastIndex { $0.last.link == increment.heading.previous }
-      if let place { chains[place].archives.append(increment) }
+    var followers: [ArchiveLink: ArchiveMark] = [:]
+    for mark in marks.sorted(by: { $0.link.height > $1.link.height }) {
+      if let previous = mark.heading.previous { followers[previous] = mark }
     }
-    return chains
+    let chains = marks.filter(\.isFull).map { full in
+      var chain = ArchiveChain(archives: [full])
+      while let next = followers.removeValue(forKey: chain.last.link) {
+        chain.archives.append(next)
+      }
+      return chain
+    }
+    return chains.sorted { $0.place < $1.place }
   }
 }

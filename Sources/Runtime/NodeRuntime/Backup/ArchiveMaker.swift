@@ -14,6 +14,11 @@ package struct ArchiveLack: Error, CustomStringConvertible {
   package let description: String
 
   init(_ description: String) { self.description = description }
+
+  /// The node cannot tell whether it has to encrypt.
+  static let recipientsUnknown = ArchiveLack(
+    "this node's copy of the setting backupRecipients may be out of date, and no leader is "
+      + "reachable to confirm it; try again when one is")
 }
 
 /// Makes archives of what is final in a node's data directory, whether the node runs or not.
@@ -22,6 +27,9 @@ package struct ArchiveLack: Error, CustomStringConvertible {
 /// full       genesis  control  newest snapshot        the blocks above it, with their bundles
 /// increment  genesis  control  the blocks above the archive before, with their bundles
 /// ```
+///
+/// An encrypted archive also gets the texts and keys that its records name, from a
+/// `MemoryCollector`.
 ///
 /// It reads with connections of its own and holds no moment for longer than it takes to read a page
 /// of blocks or one bundle, so that the node's write-ahead logs can begin anew all the while. What
@@ -33,16 +41,24 @@ package struct ArchiveMaker {
     package var directory: String
     /// Who can open it; everybody when there are none.
     package var recipients: [ArchiveRecipient]
+    /// Where texts and keys come from; `nil` leaves them out.
+    package var memories: (any MemorySource)?
 
-    /// Names both.
-    package init(directory: String, recipients: [ArchiveRecipient]) {
+    /// Names all three.
+    package init(
+      directory: String, recipients: [ArchiveRecipient], memories: (any MemorySource)? = nil
+    ) {
       self.directory = directory
       self.recipients = recipients
+      self.memories = memories
     }
   }
 
   /// Nobody wants the archive any more.
   struct GivenUp: Error {}
+
+  /// Adds a record to the archive that is being written.
+  private typealias Append = (ArchiveRecord) throws -> Void
 
   /// How often a full archive is begun anew.
   private static let triesMax = 3
@@ -75,7 +91,7 @@ package struct ArchiveMaker {
   ///   - known: the height that other archives have: without a higher one there is none to make.
   ///   - control: the control state as `ControlState.snapshotBytes` writes it; `nil` when there is
   ///     none.
-  /// - Returns: the archive; `nil` when nothing more is final.
+  /// - Returns: the archive; `nil` when nothing more is final and no gap could be filled.
   /// - Throws: `ArchiveLack` when the data has not what a full one needs; otherwise what the disk
   ///   says. No part of an archive is left.
   package func make(
@@ -85,8 +101,9 @@ package struct ArchiveMaker {
     if let previous {
       do {
         let height = previous.link.height
-        guard let end = try source.finalHeight(above: height) else { return nil }
-        return try write(control, after: previous.link) { writer in
+        let end = try source.finalHeight(above: height) ?? height
+        guard end > height || previous.inventory?.incompleteSpaces ?? 0 > 0 else { return nil }
+        return try write(control, after: previous, through: end) { writer in
           try append(above: height, through: end, of: source, to: writer)
         }
       } catch let gap as ArchiveSource.Gap {
@@ -120,7 +137,7 @@ package struct ArchiveMaker {
         let (manifest, parts) = try open(paths.served(height))
         let end = try source.finalHeight(above: height) ?? height
         guard end > known else { return nil }
-        return try write(control, after: nil) { writer in
+        return try write(control, after: nil, through: end) { writer in
           try append(manifest, parts, to: writer)
           try append(above: height, through: end, of: source, to: writer)
         }
@@ -138,7 +155,7 @@ package struct ArchiveMaker {
           + "at another node")
     }
     guard let end = try source.finalHeight(above: 0), end > known else { return nil }
-    return try write(control, after: nil) { writer in
+    return try write(control, after: nil, through: end) { writer in
       try append(above: 0, through: end, of: source, to: writer)
     }
   }
@@ -161,16 +178,16 @@ package struct ArchiveMaker {
   }
 
   private func append(
-    _ manifest: SnapshotManifest, _ parts: SnapshotFile, to writer: ArchiveWriter
+    _ manifest: SnapshotManifest, _ parts: SnapshotFile, to writer: Append
   ) throws {
-    try writer.append(.manifest(manifest))
+    try writer(.manifest(manifest))
     let form = SnapshotRows(Ledger.schemas)
     for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
       if isGivenUp() { throw GivenUp() }
       guard let part = parts.part(index), manifest.rows(part, of: index, form) != nil else {
         throw SnapshotError("part \(index) is gone or damaged")
       }
-      try writer.append(.part(index: index, rows: part))
+      try writer(.part(index: index, rows: part))
     }
   }
 
@@ -178,13 +195,13 @@ package struct ArchiveMaker {
 
   /// Appends the blocks above a height with the bundles that they take.
   private func append(
-    above height: UInt64, through end: UInt64, of source: ArchiveSource, to writer: ArchiveWriter
+    above height: UInt64, through end: UInt64, of source: ArchiveSource, to writer: Append
   ) throws {
     try source.forEachBlock(above: height, through: end) { news in
       if isGivenUp() { throw GivenUp() }
       switch news {
-      case .handover(let handover): try writer.append(.handover(handover))
-      case .block(let block, let bundles): try writer.append(.block(block, bundles))
+      case .handover(let handover): try writer(.handover(handover))
+      case .block(let block, let bundles): try writer(.block(block, bundles))
       }
     }
   }
@@ -192,21 +209,32 @@ package struct ArchiveMaker {
   // MARK: The file
 
   private func write(
-    _ control: [UInt8]?, after previous: ArchiveLink?, _ body: (ArchiveWriter) throws -> Void
-  ) throws -> ArchiveMark {
+    _ control: [UInt8]?, after previous: ArchiveMark?, through end: UInt64,
+    _ body: (Append) throws -> Void
+  ) throws -> ArchiveMark? {
     let heading = ArchiveHeading(
-      genesis: configuration.genesis, madeMilliseconds: madeMilliseconds, previous: previous)
+      genesis: configuration.genesis, madeMilliseconds: madeMilliseconds, previous: previous?.link)
     let writer = try ArchiveWriter(
       directory: target.directory, heading: heading, recipients: target.recipients,
-      waitBetween: checkRoom)
+      hasMemories: target.memories != nil, waitBetween: checkRoom)
     // What is finished stays.
     defer { writer.abandon() }
     try checkRoom()
     let genesis = Files.resolve(configuration.settings.genesisFile, in: configuration.directory)
     try writer.append(.genesis(try Files.read(genesis)))
     if let control { try writer.append(.control(control)) }
-    try body(writer)
-    return try writer.finish()
+    let collector = target.memories.map {
+      MemoryCollector(from: $0, at: madeMilliseconds, append: writer.append)
+    }
+    try body { record in
+      try writer.append(record)
+      try collector?.take(record)
+    }
+    let gaps = try previous?.gaps() ?? MemoryGaps()
+    let trailer = try collector?.finish(filling: gaps)
+    let isNews = trailer.map { $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps }
+    guard end != previous?.link.height || isNews == true else { return nil }
+    return try writer.finish(trailer)
   }
 
   private func checkRoom() throws {

@@ -6,8 +6,8 @@ internal import JSONText
 internal import NodeCore
 internal import Primitives
 internal import Reactor
+internal import Records
 internal import StorageThreads
-internal import Synchronization
 internal import Telemetry
 
 /// Has archives made of what is final: as often as the settings say, and when the operator asks.
@@ -17,7 +17,7 @@ internal import Telemetry
 ///                                                              └─► thread: has it copied
 /// ```
 final class BackupOffice {
-  typealias Outcome = BackupRun.Outcome
+  typealias Outcome = BackupOutcome
 
   /// What was done in this run of the node.
   struct Counters {
@@ -30,6 +30,8 @@ final class BackupOffice {
     var lastNanoseconds: UInt64 = 0
     /// The height that archives have.
     var height: UInt64 = 0
+    /// The spaces that the last scheduled archive could not include.
+    var missingSpaces: UInt64 = 0
   }
 
   private struct Errand {
@@ -39,7 +41,7 @@ final class BackupOffice {
 
   private static let lookNanoseconds: UInt64 = 1_000_000_000
 
-  private unowned let node: NodeHost
+  unowned let node: NodeHost
   private(set) var counters = Counters()
   /// How archives stand; `nil` when the settings ask for none.
   private var book: BackupBook?
@@ -49,7 +51,11 @@ final class BackupOffice {
   private var errands: [Errand] = []
   private var maker: WorkerThread?
   private var copier: WorkerThread?
-  private let isStopping = StopFlag()
+  /// Whether an archive is under way, from the look at the cluster's setting to its result.
+  private var isMaking = false
+  /// Which spaces the scheduled archives lack and why, if they lack any.
+  private(set) var incompleteness: String?
+  let isStopping = StopFlag()
 
   init(of node: NodeHost) {
     self.node = node
@@ -68,7 +74,7 @@ final class BackupOffice {
     if let timer {
       node.loop.arm(timer, at: node.loop.now() + BackupOffice.lookNanoseconds)
     }
-    guard maker == nil, !isStopping.isSet else { return }
+    guard !isMaking, !isStopping.isSet else { return }
     let now = WallClock.milliseconds()
     if let errand = errands.first {
       begin(errand.order, at: now)
@@ -99,6 +105,15 @@ final class BackupOffice {
   // MARK: Making
 
   private func begin(_ order: BackupOrder?, at now: UInt64) {
+    isMaking = true
+    lookUpCluster { [self] cluster in
+      if !isStopping.isSet { begin(order, in: cluster, at: now) }
+    }
+  }
+
+  private func begin(
+    _ order: BackupOrder?, in cluster: Result<BackupCluster, ArchiveLack>, at now: UInt64
+  ) {
     let start = node.loop.now()
     let waiting = node.main.machine.finality?.waitingSince
     let waited = waiting.map { node.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
@@ -109,7 +124,7 @@ final class BackupOffice {
     let host = LoopBound(self)
     maker = WorkerThread(isBackground: true) {
       let result = Result {
-        try BackupRun(configuration, order, at: now, logger).run {
+        try BackupRun(configuration, order, at: now, logger).run(in: cluster.get()) {
           BackupOffice.encode(state)
         } unless: {
           isStopping.isSet
@@ -135,6 +150,7 @@ final class BackupOffice {
   ) {
     maker?.join()
     maker = nil
+    isMaking = false
     guard !isStopping.isSet else { return }
     switch result {
     case .success(let outcome):
@@ -144,6 +160,8 @@ final class BackupOffice {
       } else if !isOrdered {
         book?.noteCovered(at: begun.milliseconds, waitedMilliseconds: waited)
       }
+      // An operator's backup into the directory of the scheduled ones counts for them.
+      if outcome.isOwnDirectory { noteMissing(outcome) }
       if !isOrdered { copy(outcome.names) }
     case .failure(let error):
       counters.failed += 1
@@ -167,7 +185,21 @@ final class BackupOffice {
         LogField("file", made.path), LogField("height", "\(made.link.height)"),
         LogField("bytes", "\(made.bytes)"),
         LogField("milliseconds", "\(nanoseconds / 1_000_000)"),
+        LogField(
+          "memories",
+          made.inventory.map { "\($0.texts) texts, \($0.keys) keys, \($0.lostTexts) texts lost" }
+            ?? "left out: the archive is not encrypted; set backupRecipients"),
       ])
+  }
+
+  private func noteMissing(_ outcome: Outcome) {
+    let spaces = outcome.missingSpaces
+    counters.missingSpaces = UInt64(spaces.count)
+    incompleteness = outcome.missingReason.map { reason in
+      let names = spaces.prefix(3).map { "\($0)" } + (spaces.count > 3 ? ["..."] : [])
+      return "backups lack memories of \(spaces.count) spaces (\(names.joined(separator: ", "))): "
+        + reason
+    }
   }
 
   // MARK: Copying
@@ -202,12 +234,15 @@ final class BackupOffice {
 }
 
 /// Tells threads that their work is not wanted any more.
-private final class StopFlag: Sendable {
-  private let flag = Atomic(false)
+final class StopFlag: Sendable {
+  private let flag = Monitor(false)
 
-  var isSet: Bool { flag.load(ordering: .relaxed) }
+  var isSet: Bool { flag.read { $0 } }
 
-  func set() { flag.store(true, ordering: .relaxed) }
+  func set() { flag.update { $0 = true } }
+
+  /// Pauses the calling thread, no longer than until the flag is set.
+  func wait(nanoseconds: UInt64) { _ = flag.wait(nanoseconds: nanoseconds) { $0 ? true : nil } }
 }
 
 extension BackupOffice: Measured {
@@ -222,6 +257,8 @@ extension BackupOffice: Measured {
       \.ageSeconds),
     "swarmoracle_backup_height": Metric(
       "The height up to which archives have all blocks.", \.counters.height),
+    "swarmoracle_backup_spaces_missing": Metric(
+      "Spaces whose memories the scheduled backups could not include.", \.counters.missingSpaces),
     "swarmoracle_backup_bytes": Metric("Bytes of the last archive made.", \.counters.lastBytes),
     "swarmoracle_backup_duration_nanoseconds": Metric(
       "How long making it took.", \.counters.lastNanoseconds),

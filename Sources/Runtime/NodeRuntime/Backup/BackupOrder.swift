@@ -1,4 +1,4 @@
-package import Archives
+package import Configuration
 
 /// What an operator asks for: an archive at once, wherever and for whom the node's settings say
 /// unless stated.

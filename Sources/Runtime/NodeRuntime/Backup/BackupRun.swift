@@ -1,24 +1,15 @@
-package import Archives
+internal import Archives
 package import Configuration
-package import JSONText
+internal import ControlCore
+internal import Primitives
+internal import Records
 package import Telemetry
 
 /// One look at a directory of archives and at what is new, and the archive that comes of it.
 package struct BackupRun: Sendable {
-  /// What a look came to.
-  package struct Outcome: Sendable {
-    /// The archive that was made; `nil` when nothing more is final than others have.
-    package var made: ArchiveMark?
-    /// The newest one that is there; `nil` when there is none.
-    package var newest: ArchiveMark?
-    /// Whether it is too young for another one, so that nobody looked for what is new.
-    package var isTooYoung = false
-    /// The names of all that are there, in the order in which they follow each other.
-    package var names: [String] = []
-  }
-
   private let configuration: NodeConfiguration
-  private let target: ArchiveMaker.Target
+  private let directory: String
+  private let nodeRecipients: [ArchiveRecipient]
   private let settings: BackupSettings
   private let order: BackupOrder?
   private let now: UInt64
@@ -41,10 +32,8 @@ package struct BackupRun: Sendable {
     self.now = now
     self.logger = logger
     settings = own ?? BackupSettings(directory: directory)
-    let recipients = order?.recipients ?? []
-    target = ArchiveMaker.Target(
-      directory: Files.resolve(directory, in: configuration.directory),
-      recipients: recipients.isEmpty ? try BackupRun.recipients(configuration) : recipients)
+    self.directory = Files.resolve(directory, in: configuration.directory)
+    nodeRecipients = try BackupRun.recipients(configuration)
   }
 
   /// Who the settings say can open archives.
@@ -60,69 +49,92 @@ package struct BackupRun: Sendable {
   /// Whether the directory is the one that the settings name: there old archives go.
   private var isOwn: Bool {
     configuration.settings.backup.map {
-      Files.resolve($0.directory, in: configuration.directory) == target.directory
+      Files.resolve($0.directory, in: configuration.directory) == directory
     } ?? false
   }
 
   /// Makes an archive if there is something new, and lets go of those that are obsolete.
   ///
   /// - Parameters:
+  ///   - cluster: the setting `backupRecipients` and the way to other members.
   ///   - control: gives the control state as an archive has it.
   ///   - isGivenUp: whether nobody wants the archive any more.
   /// - Returns: the archive, if one was made, and what is there now.
   /// - Throws: `ArchiveLack` when the data has not what an archive needs; what the disk says.
-  package func run(
-    control: () throws -> [UInt8]?, unless isGivenUp: @escaping () -> Bool = { false }
-  ) throws -> Outcome {
+  func run(
+    in cluster: BackupCluster, control: () throws -> [UInt8]?,
+    unless isGivenUp: @escaping () -> Bool = { false }
+  ) throws -> BackupOutcome {
     let plan = BackupPlan(settings)
-    var shelf = try ArchiveShelf(
-      target.directory, of: FinalityStart.chain(of: configuration), logger)
+    var shelf = try ArchiveShelf(directory, of: FinalityStart.chain(of: configuration), logger)
     if order == nil, !plan.isDue(after: shelf.marks, at: now) {
-      return outcome(shelf, made: nil, isTooYoung: true)
+      return try outcome(shelf, cluster, made: nil, isTooYoung: true)
     }
     func letGo() {
       if isOwn { shelf.remove(plan.obsolete(in: shelf.marks, at: now), logger) }
     }
     // On a full disk the next one has room only then.
     letGo()
-    // Who can open the next one is to need no other secret for those before it.
-    let isOpen = ArchiveChain.chains(of: shelf.marks).last?.isOpen(to: target.recipients) ?? true
-    let wantsFull = order?.isFull ?? false || !isOpen
+    let recipients = BackupRecipients(
+      cluster: cluster.recipients, node: nodeRecipients, command: order?.recipients ?? [])
+    let chain = ArchiveChain.chains(of: shelf.marks).last
+    var target = ArchiveMaker.Target(directory: directory, recipients: recipients.archive)
+    // Whoever can decrypt the next archive must need no other secret for those before it.
+    var continues = chain?.isOpen(to: recipients.archive) ?? true
+    if !recipients.archive.isEmpty {
+      continues = continues && chain?.hasKeys(for: recipients.keys) ?? true
+      target.memories = try StoredMemories(
+        of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isGivenUp)
+    } else if !cluster.isCurrent, chain?.last.isSealed == true {
+      throw ArchiveLack.recipientsUnknown
+    }
+    let wantsFull = order?.isFull ?? false || !continues
+    let isComplete = chain?.last.inventory?.incompleteSpaces ?? 0 == 0
     let maker = ArchiveMaker(
       of: configuration, for: target, at: now, logger: logger, unless: isGivenUp)
     let made = try maker.make(
       after: wantsFull ? nil : plan.previous(in: shelf.marks, at: now),
-      beyond: wantsFull ? 0 : plan.height(of: shelf.marks), control: try control())
+      beyond: wantsFull || !isComplete ? 0 : plan.height(of: shelf.marks), control: try control())
     if let made { shelf.add(made) }
     letGo()
-    return outcome(shelf, made: made, isTooYoung: false)
+    return try outcome(shelf, cluster, made: made, isTooYoung: false)
   }
 
-  /// Does the same for a node that does not run.
-  package func runStopped() throws -> Outcome {
-    try run { try StoredControl.bytes(of: configuration) }
+  /// Does the same for a node that does not run, with the memories that its own disk has.
+  package func runStopped() throws -> BackupOutcome {
+    let state = try StoredControl.state(of: configuration)
+    var cluster = BackupCluster(state ?? ControlState())
+    cluster.isolation =
+      "a stopped node has only the spaces that it is a replica of; back up a running node"
+    return try run(in: cluster) { state?.snapshotBytes }
   }
 
   private func outcome(
-    _ shelf: ArchiveShelf, made: ArchiveMark?, isTooYoung: Bool
-  ) -> Outcome {
-    Outcome(
-      made: made, newest: shelf.marks.last, isTooYoung: isTooYoung,
-      names: shelf.marks.map { String($0.path.split(separator: "/").last ?? "") })
+    _ shelf: ArchiveShelf, _ cluster: BackupCluster, made: ArchiveMark?, isTooYoung: Bool
+  ) throws -> BackupOutcome {
+    let gaps = try (made ?? shelf.marks.last)?.gaps() ?? MemoryGaps()
+    return BackupOutcome(
+      made: made, newest: shelf.marks.last, isTooYoung: isTooYoung, isOwnDirectory: isOwn,
+      names: shelf.marks.map { String($0.path.split(separator: "/").last ?? "") },
+      missingSpaces: gaps.spaces.keys.sorted(),
+      missingReason: gaps.spaces.isEmpty ? nil : BackupRun.reason(for: gaps, in: cluster))
   }
-}
 
-extension BackupRun.Outcome {
-  /// Writes what came of it as members of an object: `file` and `bytes` are null when nothing more
-  /// is final than other archives have.
-  package func write(into writer: inout JSONWriter) {
-    writer.key("file")
-    if let made { writer.string(made.path) } else { writer.null() }
-    writer.key("bytes")
-    if let made { writer.unsigned(made.bytes) } else { writer.null() }
-    writer.key("full")
-    if let made { writer.bool(made.isFull) } else { writer.null() }
-    writer.key("height")
-    writer.unsigned(made?.link.height ?? newest?.link.height ?? 0)
+  private static func reason(for gaps: MemoryGaps, in cluster: BackupCluster) -> String {
+    var reasons: [String] = []
+    if !gaps.unreachable.isEmpty {
+      let names = gaps.unreachable.prefix(8).map(\.key.short).joined(separator: ", ")
+      reasons.append(
+        cluster.isolation
+          ?? "no response from \(names); back up again once they are reachable or removed")
+    }
+    if cluster.recipients.isEmpty, gaps.spaces.values.contains(where: \.lacksKey) {
+      reasons.append(
+        "replicas encrypt keys only to the cluster setting backupRecipients, which is empty; set "
+          + "it with 'swarmoracle settings backupRecipients sor1_...'")
+    }
+    return reasons.isEmpty
+      ? "the setting backupRecipients changed, or this node is behind; back up again"
+      : reasons.joined(separator: "; ")
   }
 }

@@ -6,10 +6,10 @@ internal import Wire
 
 /// The control state of a node that does not run.
 enum StoredControl {
-  /// The state after the last command that the node holds, in the form that an archive has; `nil`
-  /// when no control log was ever begun. How far a majority holds it is written down later than
+  /// The state after the last command that the node holds; `nil` when no control log was ever begun.
+  /// How far a majority holds it is written down later than
   /// clients hear of it, so all of them count: of the last ones nobody may have been told.
-  static func bytes(of configuration: NodeConfiguration) throws -> [UInt8]? {
+  static func state(of configuration: NodeConfiguration) throws -> ControlState? {
     let directory = "\(configuration.dataDirectory)/control"
     guard Files.isDirectory(directory) else { return nil }
     guard let recovery = try ControlStorage.recovery(in: directory) else {
@@ -35,6 +35,6 @@ enum StoredControl {
       _ = state.apply(command, index: entry.index, into: &notices)
       notices.removeAll(keepingCapacity: true)
     }
-    return state.snapshotBytes
+    return state
   }
 }

@@ -26,8 +26,6 @@ internal import Telemetry
 /// removal of a member ── handover ──► it       (request 7)
 /// ```
 final class MemoryOffice: NodePart, MemoryBackend {
-  private static let directoryName = "memories"
-
   unowned let node: NodeHost
   private let thread: LibraryThread
   private let embedder: Embedder?
@@ -48,11 +46,9 @@ final class MemoryOffice: NodePart, MemoryBackend {
 
   init(of node: NodeHost, reserve: DiskReserve) throws {
     self.node = node
-    let directory =
-      "\(node.configuration.dataDirectory)/\(NodeProgram.swarmName)/\(MemoryOffice.directoryName)"
-    try Files.makeDirectory(directory)
+    let files = MemoryFiles(data: node.configuration.dataDirectory, key: node.configuration.nodeKey)
+    try Files.makeDirectory(files.directory)
     let storage = node.main.storage
-    let secret = Blake2b.hash(node.configuration.nodeKey.signingKey.seed.bytes, .memoryKey)
     let (own, view) = (node.configuration.node, MemoryOffice.view(of: node))
     driver = ReplicationDriver(view: view)
     let settings = node.configuration.settings.embeddings
@@ -65,7 +61,7 @@ final class MemoryOffice: NodePart, MemoryBackend {
       let reader = try storage.makeReader()
       return try Library(
         reading: { try reader.rows($0, parameters: $1, limit: $2) },
-        texts: MemoryStore(directory: directory, secret: secret, reserve: reserve),
+        texts: MemoryStore(directory: files.directory, secret: files.secret, reserve: reserve),
         node: own, view: view, model: model)
     }
   }

@@ -1,3 +1,4 @@
+internal import Archives
 internal import CoreKit
 internal import GossipCore
 internal import MemoryCore
@@ -22,6 +23,8 @@ enum RequestKind: UInt8 {
   case recall = 6
   /// Whether the member has handed over its memories: answered by one byte, 1 if it has.
   case handover = 7
+  /// Encrypted texts and keys for a backup: answered by one frame of `BackupShare`.
+  case backup = 11
 }
 
 /// Questions to peers and their questions, and the answers to both.
@@ -66,6 +69,9 @@ extension PeerLinks {
         node.main.serve(try PullRequest(decoding: body), id)
       case .join: node.admit(body, id)
       case .snapshot: node.main.serveSnapshot(body, id)
+      case .backup:
+        guard let backup = node.backup else { return refuseRequest(id, "this node is starting") }
+        backup.serve(try BackupRequest(decoding: body), id)
       case .keep, .fetch, .recall, .handover: serveMemories(kind, body, id)
       }
     } catch {

@@ -1,17 +1,31 @@
 package import Archives
 package import Configuration
+internal import Crypto
 internal import ExecutionCore
 internal import Primitives
 internal import Records
 package import Telemetry
 
 /// What the founders of a cluster begin with that goes on with the state of another one.
-package struct RestoredCluster: Sendable {
+package struct RestoredCluster {
   /// The new cluster's document, which names the state.
   package let genesis: Genesis
   /// A directory of which each founder needs a copy as its data directory, once: who loses that
   /// later begins with an empty one.
   package let data: String
+  let memories: ArchivedMemories
+
+  /// Gives each founder's copy of `data` the texts and keys of the spaces that it is a replica of;
+  /// called once, before the directory of `prepare` is removed.
+  package func restoreMemories(
+    to founders: [(key: NodeKey, data: String)], at milliseconds: UInt64
+  ) throws -> MemoryReport {
+    let replicas = try RestoredReplicas(founders, for: memories.directory)
+    let report = try memories.finish(
+      at: milliseconds, keepKey: replicas.keep(_:of:), keepText: replicas.keep(_:))
+    try replicas.finish()
+    return report
+  }
 }
 
 /// Makes a new cluster of what an archive holds, when all nodes of the old one are gone.
@@ -44,7 +58,9 @@ package enum ClusterRestore {
     var known = trust
     var control: [UInt8]?
     logger.log(.info, "reads the archive", [LogField("height", "\(archives.height)")])
+    let memories = try ArchivedMemories(archives, scratch: directory)
     try archives.read { record in
+      try memories.take(record)
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)
@@ -60,7 +76,7 @@ package enum ClusterRestore {
       case .part(let index, let rows): try chain?.take(part: rows, at: index)
       case .block(let block, let bundles): try chain?.take(block, bundles)
       // Execution knows the validators of each epoch.
-      case .handover, .other: break
+      case .handover, .key, .text, .other: break
       }
     }
     guard var executed = chain.take() else { throw ArchiveUnusable("it names no cluster") }
@@ -73,6 +89,6 @@ package enum ClusterRestore {
     let genesis = try founding.make(after: executed, ledger, control: control)
     try executed.remove()
     logger.log(.info, "made the data of the founders", [LogField("directory", founding.data)])
-    return RestoredCluster(genesis: genesis, data: founding.data)
+    return RestoredCluster(genesis: genesis, data: founding.data, memories: memories)
   }
 }

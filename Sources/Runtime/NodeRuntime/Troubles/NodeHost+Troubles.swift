@@ -108,6 +108,7 @@ extension NodeHost {
     if main.rescue != nil { found.append((.rescueAwaited, nil)) }
     if let reason = memoryStore.lookAtDamage() { found.append((.memoriesDamaged, reason)) }
     if let reason = backup?.lateness { found.append((.backupLate, reason)) }
+    if let reason = backup?.incompleteness { found.append((.backupIncomplete, reason)) }
     if let reason = watch.adminFault { found.append((.noAdminSocket, reason)) }
     return found
   }

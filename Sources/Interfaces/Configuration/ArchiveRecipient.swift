@@ -1,15 +1,15 @@
-internal import Configuration
-internal import Crypto
-internal import Primitives
+package import Crypto
+package import Primitives
 
 /// To whom archives are sealed: a public key, which a node may have that must not read them.
-package struct ArchiveRecipient: Hashable, Sendable {
+package struct ArchiveRecipient: Hashable, Comparable, Sendable {
   static let prefix = "sor1_"
 
   /// The key.
-  let key: Digest
+  package let key: Digest
 
-  init(key: Digest) { self.key = key }
+  /// Takes a key that was validated when it was set.
+  package init(key: Digest) { self.key = key }
 
   /// Reads `sor1_…`; blanks around it do not matter. `source` is where it stands, for the refusal.
   package init(text: String, source: String = "recipient") throws {
@@ -28,6 +28,8 @@ package struct ArchiveRecipient: Hashable, Sendable {
 
   /// The form in which it is handed on.
   package var text: String { KeyText.text(key, ArchiveRecipient.prefix) }
+
+  package static func < (left: Self, right: Self) -> Bool { left.key < right.key }
 }
 
 /// What opens archives that are sealed to its recipient.
@@ -68,7 +70,8 @@ package struct ArchiveSecret: Sendable {
   /// To whom archives must be sealed for this secret to open them.
   package var recipient: ArchiveRecipient { ArchiveRecipient(key: box.publicKey) }
 
-  var box: BoxKey { BoxKey(seed: seed) }
+  /// The key pair that decrypts.
+  package var box: BoxKey { BoxKey(seed: seed) }
 }
 
 /// Keys as text: a prefix, and the base 32 of 32 bytes with three by which a slip is noticed.

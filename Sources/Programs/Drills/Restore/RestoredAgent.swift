@@ -1,37 +1,5 @@
-internal import Configuration
-internal import Glibc
 internal import JSONText
 internal import ProgramKit
-
-extension RestoreDrill {
-  /// How long one command may take, in milliseconds.
-  private static let commandMilliseconds = 3_600_000
-
-  /// Runs this program as an operator would, who sees what it says when it fails.
-  func command(_ arguments: [String], _ ground: DrillGround) throws {
-    let log = Files.resolve("commands.log", in: ground.directory)
-    let start = Files.size(of: log)
-    let process = try ProcessLaunch(
-      program: ground.launcher.program, arguments: arguments, input: .nothing,
-      output: .appending(log), errorOutput: .appending(log), relation: .group
-    ).start()
-    let name = arguments.prefix(2).joined(separator: " ")
-    var status: Int32 = 0
-    do {
-      try ground.signals.wait(for: name, milliseconds: RestoreDrill.commandMilliseconds) {
-        waitpid(process, &status, WNOHANG) == process
-      }
-    } catch {
-      kill(-process, SIGKILL)
-      waitpid(process, &status, 0)
-      throw error
-    }
-    guard status == 0 else {
-      let said = try Files.readEnd(log, limit: 4_096, from: start)
-      throw WorkFailure("\(name) failed: \(String(decoding: said, as: UTF8.self))")
-    }
-  }
-}
 
 /// An agent and an open question of the cluster that is lost.
 struct RestoredAgent {

@@ -1,0 +1,144 @@
+internal import Configuration
+package import Crypto
+package import MemoryCore
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// What a restore of a set of archives yields of memories.
+package struct MemoryReport: Hashable, Sendable {
+  /// Whether the chain was made with memories: it is encrypted, and by version 0.8.0 or later.
+  package internal(set) var isIncluded = false
+  /// The spaces of which a key was decrypted.
+  package internal(set) var spaces = 0
+  /// The memories whose text matches its card and decrypts.
+  package internal(set) var memories = 0
+  /// The memories that are not erased or expired, and have no such text.
+  package internal(set) var missing = 0
+  /// The spaces of the missing memories, ascending.
+  package internal(set) var missingSpaces: [SpaceID] = []
+  /// Those of `missingSpaces` that the backup could not include, as opposed to those whose texts
+  /// the cluster had lost.
+  package internal(set) var incompleteSpaces: [SpaceID] = []
+  /// The keys that are in the archives and that the given secret does not decrypt.
+  package internal(set) var lockedKeys = 0
+}
+
+/// The memories that a set of archives restores: both `backup verify` and a restore use it.
+///
+/// It takes two passes, because a later record can erase what an earlier one brought. The first
+/// collects cards, erasures and keys. The second yields only the texts whose cards remain, so an
+/// erased text or key is never written to a restored node.
+///
+/// What the chain lacks is looked for in the other archives of the set. That cannot undo an
+/// erasure, since the cards are always those of the chain.
+package final class ArchivedMemories {
+  /// The spaces at the end of the chain.
+  package private(set) var directory = SpaceDirectory()
+  private let archives: ArchiveSet
+  private let box: BoxKey?
+  private let index: CardIndex
+  private var secrets: [SpaceKeyName: SpaceSecret] = [:]
+  private var locked: Set<SpaceKeyName> = []
+
+  /// Prepares to read a set, with a scratch directory that the caller removes.
+  package init(_ archives: ArchiveSet, scratch: String) throws {
+    self.archives = archives
+    box = archives.secret?.box
+    index = try CardIndex(in: scratch)
+  }
+
+  /// Takes the next record of the first pass, which is the caller's `ArchiveSet.read`.
+  package func take(_ record: ArchiveRecord) throws {
+    if case .key(let key) = record { take(key) }
+    for fact in try record.memoryFacts() {
+      switch fact.operation {
+      // These do not decide whether a text is kept, and a memory can have any number of them.
+      case .use, .link, .observe, .support: break
+      case .describe, .admit, .remember, .forget, .label, .erase, .addKey, .restore:
+        if let memory = fact.operation.memory, let space = fact.operation.space {
+          try index.add(fact, about: memory, in: space)
+        } else {
+          directory.take(fact.operation, at: fact.stamp)
+        }
+      }
+    }
+  }
+
+  /// Runs the second pass, once.
+  ///
+  /// - Parameters:
+  ///   - milliseconds: the time since 1970 that decides which memories have expired.
+  ///   - keepKey: called with each key of a space that is not erased.
+  ///   - keepText: called once with each text that is restored.
+  /// - Returns: what was found, and what was not.
+  /// - Throws: `ArchiveError` when an archive of the chain cannot be read; what the closures throw.
+  package func finish(
+    at milliseconds: UInt64, keepKey: (SpaceSecret, SpaceID) throws -> Void = { _, _ in },
+    keepText: (SealedText) throws -> Void = { _ in }
+  ) throws -> MemoryReport {
+    var report = MemoryReport()
+    report.isIncluded = archives.marks.contains { $0.inventory != nil }
+    let keys = try findKeys(&report)
+    for space in keys.keys.sorted() {
+      for secret in keys[space] ?? [] { try keepKey(secret, space) }
+    }
+    report.missing = try index.markMissing { memory, space, facts in
+      directory.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
+    }
+    for mark in archives.marks + archives.others
+    where report.missing > 0 && mark.inventory?.texts ?? 0 > 0 {
+      try archives.read(mark) { record in
+        guard case .text(let text) = record, try accept(text, by: keys[text.space] ?? []) else {
+          return
+        }
+        report.memories += 1
+        report.missing -= 1
+        try keepText(text)
+      }
+    }
+    report.missingSpaces = try index.incompleteSpaces()
+    let gaps = try archives.marks.last?.gaps().spaces ?? [:]
+    report.incompleteSpaces = report.missingSpaces.filter { gaps[$0] != nil }
+    return report
+  }
+
+  private func take(_ key: ArchivedKey) {
+    guard secrets[key.name] == nil else { return }
+    secrets[key.name] = box.flatMap(key.decrypted)
+    if secrets[key.name] == nil { locked.insert(key.name) }
+  }
+
+  /// The decrypted keys of the spaces that are not erased.
+  private func findKeys(_ report: inout MemoryReport) throws -> [SpaceID: [SpaceSecret]] {
+    let names = directory.spaces.flatMap { space in
+      (directory.space(space)?.keys ?? []).map { SpaceKeyName(space: space, publicKey: $0) }
+    }
+    for mark in archives.others
+    where mark.inventory?.keys ?? 0 > 0 && names.contains(where: { secrets[$0] == nil }) {
+      try archives.read(mark) { if case .key(let key) = $0 { take(key) } }
+    }
+    var keys: [SpaceID: [SpaceSecret]] = [:]
+    for name in names {
+      if let secret = secrets[name] {
+        keys[name.space, default: []].append(secret)
+      } else if locked.contains(name) {
+        report.lockedKeys += 1
+      }
+    }
+    report.spaces = keys.count
+    return keys
+  }
+
+  /// Marks a text as found if it is missing so far, matches its card, and decrypts.
+  private func accept(_ text: SealedText, by keys: [SpaceSecret]) throws -> Bool {
+    guard let form = try index.form(ofMissing: text.memory, in: text.space, digest: text.digest)
+    else { return false }
+    let context = text.space.bytes + text.memory.bytes + [form.rawValue]
+    guard keys.contains(where: { $0.open(text.bytes, context: context) != nil }) else {
+      return false
+    }
+    try index.markFound(text.memory, in: text.space)
+    return true
+  }
+}

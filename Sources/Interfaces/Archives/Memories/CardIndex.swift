@@ -1,0 +1,99 @@
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import SQLiteStorage
+
+/// The cards of a chain of archives in a scratch database, so that checking and restoring
+/// memories takes the same RAM however many there are.
+final class CardIndex {
+  private let database: SQLiteConnection
+
+  /// Creates the database in a directory that the caller removes.
+  init(in directory: String) throws {
+    database = try SQLiteConnection(
+      path: "\(directory)/cards.db", mode: .create, cacheBytes: 16 << 20)
+    // Nothing here has to survive a crash, so one transaction is begun and never committed.
+    _ = try database.text("PRAGMA journal_mode=MEMORY")
+    for statement in [
+      "PRAGMA synchronous=OFF", "BEGIN",
+      """
+      CREATE TABLE fact (memory BLOB, space BLOB, time INTEGER, lane BLOB, number INTEGER,
+        place INTEGER, operation BLOB, PRIMARY KEY (memory, space, lane, number, place))
+        WITHOUT ROWID
+      """,
+      """
+      CREATE TABLE missing (memory BLOB, space BLOB, digest BLOB, form INTEGER,
+        PRIMARY KEY (memory, space)) WITHOUT ROWID
+      """,
+    ] {
+      try database.execute(statement)
+    }
+  }
+
+  /// Stores a fact about a memory.
+  func add(_ fact: MemoryFact, about memory: MemoryID, in space: SpaceID) throws {
+    let stamp = fact.stamp
+    try database.cached("INSERT OR IGNORE INTO fact VALUES (?, ?, ?, ?, ?, ?, ?)").run([
+      .bytes(memory.bytes), .bytes(space.bytes), .integer(Int64(bitPattern: stamp.time.raw)),
+      .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
+      .integer(Int64(stamp.index)), .bytes(SwarmOperation.memory(fact.operation).encoded),
+    ])
+  }
+
+  /// Marks as missing the text of each card that `retained` returns for the facts about a memory;
+  /// returns their number.
+  func markMissing(_ retained: (MemoryID, SpaceID, [MemoryFact]) -> MemoryCard?) throws -> Int {
+    var group: [MemoryFact] = []
+    var count = 0
+    func closeGroup() throws {
+      defer { group = [] }
+      guard let memory = group.first?.operation.memory, let space = group.first?.operation.space,
+        let card = retained(memory, space, group)
+      else { return }
+      count += 1
+      try database.cached("INSERT INTO missing VALUES (?, ?, ?, ?)").run([
+        .bytes(memory.bytes), .bytes(space.bytes), .bytes(card.digest.bytes),
+        .integer(Int64(card.form.rawValue)),
+      ])
+    }
+    let rows = try database.prepare(
+      "SELECT time, lane, number, place, operation FROM fact ORDER BY memory, space")
+    while try rows.step() {
+      guard case .memory(let operation) = try SwarmOperation(decoding: rows.bytes(4)),
+        let lane = Digest(rows.bytes(1))
+      else { continue }
+      let first = group.first?.operation
+      if first?.memory != operation.memory || first?.space != operation.space { try closeGroup() }
+      let stamp = OperationStamp(
+        time: HybridTime(raw: rows.unsigned(0)), lane: LaneID(digest: lane),
+        number: rows.unsigned(2), index: Int(rows.integer(3)))
+      group.append(MemoryFact(stamp: stamp, operation: operation))
+    }
+    try closeGroup()
+    return count
+  }
+
+  /// The kind of a memory whose text with this digest is missing; `nil` for any other text.
+  func form(ofMissing memory: MemoryID, in space: SpaceID, digest: Digest) throws -> MemoryForm? {
+    try database.integer(
+      "SELECT form FROM missing WHERE memory = ? AND space = ? AND digest = ?",
+      [.bytes(memory.bytes), .bytes(space.bytes), .bytes(digest.bytes)]
+    ).flatMap { MemoryForm(rawValue: UInt8(clamping: $0)) }
+  }
+
+  /// Marks a text as found.
+  func markFound(_ memory: MemoryID, in space: SpaceID) throws {
+    try database.cached("DELETE FROM missing WHERE memory = ? AND space = ?")
+      .run([.bytes(memory.bytes), .bytes(space.bytes)])
+  }
+
+  /// The spaces with missing texts, ascending.
+  func incompleteSpaces() throws -> [SpaceID] {
+    var spaces: Set<SpaceID> = []
+    let rows = try database.prepare("SELECT space FROM missing")
+    while try rows.step() {
+      if let space = SpaceID(rows.bytes(0)) { spaces.insert(space) }
+    }
+    return spaces.sorted()
+  }
+}

@@ -1,0 +1,125 @@
+package import Configuration
+internal import Primitives
+package import Records
+package import Wire
+
+/// The counts of what one archive has of memories, readable without a secret.
+package struct MemoryInventory: Hashable, Sendable {
+  /// Who can decrypt the keys in it, ascending.
+  package var keyRecipients: [ArchiveRecipient]
+  /// The texts in it.
+  package var texts: UInt64 = 0
+  /// The keys in it.
+  package var keys: UInt64 = 0
+  /// The texts that belong in it and that no member has any more.
+  package var lostTexts: UInt64 = 0
+  /// The keys that belong in it and that no member has any more.
+  package var lostKeys: UInt64 = 0
+  /// The spaces that are incomplete in the chain that ends with this archive.
+  package internal(set) var incompleteSpaces: UInt64 = 0
+
+  /// Counts nothing yet.
+  package init(keyRecipients: [ArchiveRecipient]) {
+    self.keyRecipients = Set(keyRecipients).sorted()
+  }
+}
+
+/// The texts and keys that a chain of archives lacks although a member may have them.
+///
+/// Each archive ends with the gaps of its chain, unencrypted: the node that writes the next
+/// increment cannot decrypt this one, and needs no other state to fill them.
+package struct MemoryGaps: Hashable, Sendable {
+  /// The greatest number of texts that are listed one by one, in all spaces together.
+  static let listedMax = 65_536
+
+  /// What one space lacks.
+  package struct Gap: Hashable, Sendable {
+    /// Whether a key is missing.
+    package var lacksKey = false
+    /// The missing texts; `nil` when they are too many to list.
+    package var texts: Set<MemoryID>? = []
+  }
+
+  /// The incomplete spaces.
+  package internal(set) var spaces: [SpaceID: Gap] = [:]
+  /// The members that did not respond, ascending.
+  package internal(set) var unreachable: [NodeID] = []
+
+  /// Lacks nothing.
+  package init() {}
+}
+
+/// The inventory and the gaps, as the last piece of an archive has them.
+package struct MemoryTrailer: Hashable, Sendable {
+  /// The counts.
+  package private(set) var inventory: MemoryInventory
+  /// The gaps.
+  package private(set) var gaps = MemoryGaps()
+
+  /// Joins both.
+  package init(_ inventory: MemoryInventory, _ gaps: MemoryGaps) {
+    self.inventory = inventory
+    self.inventory.incompleteSpaces = UInt64(gaps.spaces.count)
+    self.gaps = gaps
+  }
+}
+
+extension MemoryTrailer: WireCodable {
+  private static let lacksKeyBit: UInt8 = 1
+  private static let unlistedBit: UInt8 = 2
+
+  package func encode(into writer: inout WireWriter) {
+    writer.writeVariable(UInt64(inventory.keyRecipients.count))
+    for recipient in inventory.keyRecipients { writer.write(recipient.key) }
+    for count in [inventory.texts, inventory.keys, inventory.lostTexts, inventory.lostKeys] {
+      writer.writeVariable(count)
+    }
+    writer.writeVariable(UInt64(gaps.unreachable.count))
+    for node in gaps.unreachable { writer.write(node.key) }
+    writer.writeVariable(UInt64(gaps.spaces.count))
+    for (space, gap) in gaps.spaces.sorted(by: { $0.key < $1.key }) {
+      writer.write(space)
+      writer.write(
+        (gap.lacksKey ? Self.lacksKeyBit : 0) | (gap.texts == nil ? Self.unlistedBit : 0))
+      guard let texts = gap.texts else { continue }
+      writer.writeVariable(UInt64(texts.count))
+      for memory in texts.sorted() { writer.write(memory) }
+    }
+  }
+
+  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    var recipients: [ArchiveRecipient] = []
+    for _ in 0..<(try cursor.readCount(span, limit: BackupSettings.recipientsMax, bytesEach: 32)) {
+      recipients.append(ArchiveRecipient(key: try cursor.readDigest(span)))
+    }
+    var inventory = MemoryInventory(keyRecipients: recipients)
+    for count in [\MemoryInventory.texts, \.keys, \.lostTexts, \.lostKeys] {
+      // The limit keeps sums over all archives of a directory from overflowing.
+      inventory[keyPath: count] = try cursor.readVariable(span, limit: 1 << 40)
+    }
+    var gaps = MemoryGaps()
+    for _ in 0..<(try cursor.readCount(span, limit: span.byteCount, bytesEach: 32)) {
+      gaps.unreachable.append(NodeID(key: try cursor.readDigest(span)))
+    }
+    for _ in 0..<(try cursor.readCount(span, limit: span.byteCount, bytesEach: 17)) {
+      let space: SpaceID = try cursor.readIdentifier(span)
+      gaps.spaces[space] = try Self.readGap(span, at: &cursor)
+    }
+    self.init(inventory, gaps)
+  }
+
+  private static func readGap(
+    _ span: borrowing RawSpan, at cursor: inout WireCursor
+  ) throws(WireError) -> MemoryGaps.Gap {
+    let bits = try cursor.readUInt8(span)
+    guard bits <= lacksKeyBit | unlistedBit else { throw .unknownTag(bits) }
+    var gap = MemoryGaps.Gap(lacksKey: bits & lacksKeyBit != 0, texts: nil)
+    guard bits & unlistedBit == 0 else { return gap }
+    gap.texts = []
+    for _ in 0..<(try cursor.readCount(span, limit: MemoryGaps.listedMax, bytesEach: 16)) {
+      let memory: MemoryID = try cursor.readIdentifier(span)
+      gap.texts?.insert(memory)
+    }
+    return gap
+  }
+}

@@ -1,0 +1,57 @@
+internal import Archives
+internal import JSONText
+internal import Primitives
+internal import ProgramKit
+internal import Records
+
+/// The result of `backup verify` for archives that are not corrupt.
+struct VerifiedBackup {
+  let chain: ArchiveReport
+  let memories: MemoryReport
+
+  private static let figures: [Figure<VerifiedBackup>] = [
+    Figure("name", "cluster", .left) { .text($0.chain.name) },
+    Figure("cluster", "its digest", .left) { .text($0.chain.cluster.digest.hexadecimal) },
+    Figure("snapshotHeight", "snapshot at height") { .number($0.chain.snapshotHeight) },
+    Figure("rows", "rows in it") { .number($0.chain.rows) },
+    Figure("blocks", "blocks after it") { .number($0.chain.blocks) },
+    Figure("bundles", "bundles in them") { .number($0.chain.bundles) },
+    Figure("operations", "operations in these") { .number($0.chain.operations) },
+    Figure("height", "last height") { .number($0.chain.height) },
+    Figure("hash", "last block") { .text($0.chain.hash.hexadecimal) },
+    Figure("at", "of") { .text(CalendarTime.text(milliseconds: $0.chain.timestamp)) },
+    Figure("epoch", "epoch") { .number($0.chain.epoch) },
+    Figure("executedHeight", "validators vouch for height") { .number($0.chain.executedHeight) },
+    Figure("executedRoot", "with the root") { .text($0.chain.executedRoot.hexadecimal) },
+    Figure("controlIndex", "control state at index") { .number($0.chain.controlIndex) },
+    Figure("spaces", "spaces with keys") { .number($0.memories.spaces) },
+    Figure("memories", "memories with texts") { .number($0.memories.memories) },
+    Figure("memoriesMissing", "memories without") { .number($0.memories.missing) },
+  ]
+
+  var json: JSONValue {
+    let findings = MemoryFindings(memories)
+    let fields: [(String, JSONValue)] = [
+      ("includesMemories", .bool(memories.isIncluded)), ("complete", .bool(!findings.isFailure)),
+      ("missingSpaces", .strings(memories.missingSpaces.map { "\($0)" })),
+      ("warnings", .strings(findings.lines)),
+    ]
+    return .object(
+      [JSONMember(key: "sound", value: .bool(true))] + VerifiedBackup.figures.members(of: self)
+        + fields.map { JSONMember(key: $0, value: $1) })
+  }
+
+  func text(isTrusted: Bool, _ console: Console) -> String {
+    let width = VerifiedBackup.figures.compactMap(\.label?.count).max() ?? 0
+    let lines = VerifiedBackup.figures.map { figure in
+      let label = figure.label ?? ""
+      let spaces = String(repeating: " ", count: width - label.count)
+      return "\(label)\(spaces)  \(figure.read(self).text)"
+    }
+    let findings = MemoryFindings(memories)
+    let verdict =
+      findings.isFailure ? console.colored("incomplete", .red) : console.colored("sound", .green)
+    let doubt = isTrusted ? "" : ", if that is your cluster: only its own genesis was trusted"
+    return (lines + findings.lines + [verdict + doubt]).map { $0 + "\n" }.joined()
+  }
+}

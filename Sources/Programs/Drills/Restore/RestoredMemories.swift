@@ -1,0 +1,97 @@
+internal import JSONText
+internal import ProgramKit
+
+/// The memories of an agent in the cluster that is lost, and what a restore must make of them.
+struct RestoredMemories {
+  /// The spaces with one replica: most of them are not at the node that makes the backup.
+  private static let soleSpaces = 6
+  /// The memories that one write adds to a space.
+  private static let batchCount = 20
+
+  private let token: String
+  /// By space, the text of each memory by its id.
+  private var spaces: [String: [String: String]] = ["own": [:], "common": [:]]
+  private var erased: [String] = []
+  private var written = 0
+
+  /// The memories that must be there.
+  var count: Int { spaces.values.reduce(0) { $0 + $1.count } }
+
+  /// Registers the agent and creates its spaces.
+  init(_ endpoints: [String]) throws {
+    token = try DrillCast.register(2, endpoints, level: "final").token
+    for number in 1...RestoredMemories.soleSpaces {
+      let space = try client(endpoints).post(
+        "/v1/spaces?consistency=final", ["name": .string("space \(number)"), "holders": .number(1)]
+      ).id(of: "a space")
+      spaces[space] = [:]
+    }
+  }
+
+  /// Adds final memories to every space.
+  mutating func write(at endpoints: [String]) throws {
+    let client = client(endpoints)
+    for space in spaces.keys.sorted() {
+      let texts = (1...RestoredMemories.batchCount).map { "The password is code\(written + $0)x." }
+      written += texts.count
+      let batch = texts.map { text -> JSONValue in ["text": .string(text), "space": .string(space)]
+      }
+      let reply = try client.post(
+        "/v1/memories/batch?consistency=final", ["memories": .array(batch)])
+      for (entry, text) in zip(reply["memories"]?.array ?? [], texts) {
+        spaces[space]?[try entry.id(of: "a memory")] = text
+      }
+      client.turn()
+    }
+  }
+
+  /// Erases one memory and one space, which an earlier archive has.
+  mutating func erase(at endpoints: [String]) throws {
+    guard let memory = spaces["own"]?.keys.min(),
+      let space = spaces.keys.filter({ $0 != "own" && $0 != "common" }).min()
+    else { preconditionFailure("nothing was written that could be erased") }
+    for path in ["/v1/memories/\(memory)", "/v1/spaces/\(space)"] {
+      _ = try client(endpoints).send(
+        "DELETE", "\(path)?consistency=final", key: APIClient.freshKey())
+    }
+    spaces["own"]?[memory] = nil
+    erased += [memory] + (spaces.removeValue(forKey: space) ?? [:]).keys
+  }
+
+  /// What a node gets wrong: memories that it cannot read or recall, and erased ones that it shows.
+  func faults(at endpoint: String) throws -> [String] {
+    let client = client([endpoint])
+    var faults: [String] = []
+    for (space, expected) in spaces.sorted(by: { $0.key < $1.key }) {
+      var found: [String: String] = [:]
+      try client.forEachPage(of: "memories", at: "/v1/memories?space=\(space)") { page in
+        for memory in page { found[memory["id"]?.string ?? ""] = memory["text"]?.string }
+        return true
+      }
+      if found != expected {
+        let count = expected.count { found[$0.key] == $0.value }
+        faults.append(
+          "lists \(found.count) memories in \(space), \(count) of \(expected.count) right")
+      }
+      guard let text = expected.values.max() else { continue }
+      let recalled = try client.post(
+        "/v1/memories/recall", ["query": .string(text), "spaces": .strings([space])])
+      if recalled["memories"]?.array?.contains(where: { $0["text"]?.string == text }) != true {
+        faults.append("does not recall '\(text)' in \(space)")
+      }
+    }
+    for memory in erased {
+      do {
+        _ = try client.get("/v1/memories/\(memory)")
+        faults.append("shows the erased memory \(memory)")
+      } catch let refusal as APIRefusal where refusal.status == 404 {
+        continue
+      }
+    }
+    return faults
+  }
+
+  private func client(_ endpoints: [String]) -> APIClient {
+    APIClient(endpoints: endpoints, token: token, persistence: .patient)
+  }
+}

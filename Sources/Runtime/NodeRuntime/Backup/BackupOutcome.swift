@@ -1,0 +1,51 @@
+package import Archives
+package import JSONText
+internal import Primitives
+package import Records
+
+/// The result of a `BackupRun`.
+package struct BackupOutcome: Sendable {
+  /// The greatest number of spaces in a response of the admin socket, whose lines have 64 KiB.
+  private static let listedMax = 1_000
+
+  /// The archive that was made; `nil` when nothing is new.
+  package var made: ArchiveMark?
+  /// The newest one in the directory; `nil` when there is none.
+  package var newest: ArchiveMark?
+  /// Whether it is too young for another one, so that nobody looked for what is new.
+  package var isTooYoung = false
+  /// Whether the directory is that of the scheduled backups.
+  package var isOwnDirectory = false
+  /// The names of all archives in the directory, in the order in which they follow each other.
+  package var names: [String] = []
+  /// The spaces that the newest chain could not include, ascending.
+  package var missingSpaces: [SpaceID] = []
+  /// Why it could not, and what helps; `nil` when no space is missing.
+  package var missingReason: String?
+
+  /// Writes the result as fields of an object: `file` and `bytes` are null when nothing is new.
+  package func write(into writer: inout JSONWriter) {
+    let last = made ?? newest
+    let inventory = made?.inventory
+    let fields: [(String, JSONValue)] = [
+      ("file", made.map { .string($0.path) } ?? .null), ("bytes", Self.number(made?.bytes)),
+      ("full", made.map { .bool($0.isFull) } ?? .null),
+      ("height", Self.number(last?.link.height ?? 0)),
+      ("encrypted", last.map { .bool($0.isSealed) } ?? .null),
+      ("texts", Self.number(inventory?.texts)), ("keys", Self.number(inventory?.keys)),
+      ("lostTexts", Self.number(inventory?.lostTexts)),
+      ("lostKeys", Self.number(inventory?.lostKeys)),
+      ("missingSpaceCount", .integer(Int64(missingSpaces.count))),
+      ("missingSpaces", .array(missingSpaces.prefix(Self.listedMax).map { .string("\($0)") })),
+      ("missingReason", missingReason.map { .string($0) } ?? .null),
+    ]
+    for (key, value) in fields {
+      writer.key(key)
+      writer.value(value)
+    }
+  }
+
+  private static func number(_ value: UInt64?) -> JSONValue {
+    value.map { .integer(Int64(clamping: $0)) } ?? .null
+  }
+}

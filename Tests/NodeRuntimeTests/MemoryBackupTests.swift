@@ -1,0 +1,123 @@
+import Configuration
+import Glibc
+import HTTPClient
+import JSONText
+import Primitives
+import Records
+import Testing
+
+/// Backups of memories on real nodes; `drill restore` covers the restored cluster.
+@Suite(.waitsForNodes)
+struct MemoryBackupTests {
+  /// Runs the program and returns its exit status and everything that it printed.
+  private func run(_ arguments: String...) throws -> (status: Int32, text: String) {
+    let child = try NodeChild(arguments)
+    let status = child.waitForEnd()
+    return (status, child.log)
+  }
+
+  private func makeSecret(_ path: String) throws -> String {
+    let secret = ArchiveSecret.make()
+    try secret.create(at: path)
+    return secret.recipient.text
+  }
+
+  /// Writes one final memory to a new space with one replica; returns the space and its replica.
+  private func remember(_ swarm: TestSwarm, _ token: String) throws -> (id: String, node: Int) {
+    let level = "?consistency=final&timeout=30000"
+    var space = JSONValue.null
+    try swarm.eventually("the cluster has the protocol version for spaces") {
+      let made = try swarm.send(
+        "POST", "/v1/spaces\(level)", token: token, #"{"name":"notes","holders":1}"#)
+      space = try JSONValue.parse(made.body)
+      return made.status == 201
+    }
+    let id = try #require(space["id"]?.string)
+    let written = try swarm.send(
+      "POST", "/v1/memories\(level)", token: token, #"{"text":"Ann likes tea.","space":"\#(id)"}"#)
+    #expect(written.status == 201)
+    let shown = try JSONValue.parse(try swarm.send("GET", "/v1/spaces/\(id)", token: token).body)
+    let holder = shown["holders"]?.array?.first?.string
+    let index = swarm.genesis.voters.first { $0.node.key.hexadecimal == holder }
+      .flatMap { voter in swarm.places.firstIndex { $0.api == voter.api } }
+    return (id, try #require(index, "\(shown)") + 1)
+  }
+
+  @Test func `a space whose replica is down is listed, and added when that is back`() throws {
+    let swarm = try TestSwarm(voters: 4) { _ in
+    } settings: {
+      $0.backup = BackupSettings(directory: "archives")
+      $0.backup?.everySeconds = 86_400
+    }
+    var nodes = try (1...4).map { try swarm.start($0) }
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("keeper", level: "final")
+    let (secret, other) = ("\(swarm.root)/secret", "\(swarm.root)/other")
+    let setting = #"{"value":["\#(try makeSecret(secret))"]}"#
+    try swarm.eventually("the recipient is set") {
+      try swarm.send("PUT", "/v1/settings/backupRecipients", token: swarm.token.text, setting)
+        .status == 200
+    }
+    let space = try remember(swarm, token)
+    let maker = space.node % 4 + 1
+    let directory = swarm.places[maker - 1].directory
+    let archives = "\(directory)/archives"
+    try swarm.eventually("no copy is left at the node that took the write") {
+      _ = try swarm.ask("Is the memory handed over?", token: token, level: "final", at: maker)
+      nodes[space.node - 1].crash()
+      if try run("backup", "create", directory, "--full").status == 1 { return true }
+      nodes[space.node - 1] = try swarm.start(space.node)
+      return false
+    }
+    let incomplete = try run("backup", "create", directory)
+    #expect(incomplete.status == 1 && incomplete.text.contains("missing space \(space.id)"))
+    #expect(nodes[maker - 1].line(containing: "trouble=backup-incomplete") != nil)
+    #expect(try run("backup", "list", archives).status == 1)
+
+    nodes[space.node - 1] = try swarm.start(space.node)
+    var last = incomplete
+    try swarm.eventually("an increment adds the space") {
+      last = try run("backup", "create", directory)
+      return last.status == 0
+    }
+    #expect(last.text.contains("increment") && last.text.contains("1 texts of memories"))
+    #expect(try swarm.metric("swarmoracle_backup_spaces_missing", of: maker) == 0)
+    #expect(try run("backup", "verify", archives, "--secret", secret).status == 0)
+
+    // A recipient that the command names can decrypt the archive, but no key of a space.
+    let named = "\(swarm.root)/named"
+    let made = try run(
+      "backup", "create", directory, "--to", named, "--recipient", try makeSecret(other))
+    #expect(made.status == 0, "\(made.text)")
+    let locked = try run("backup", "verify", named, "--secret", other)
+    #expect(locked.status == 1 && locked.text.contains("does not decrypt 1 keys"))
+    #expect(try run("backup", "verify", named, "--secret", secret).status == 0)
+  }
+
+  @Test func `a stopped node backs up its spaces once node settings name a recipient`() throws {
+    let swarm = try TestSwarm(voters: 1)
+    let node = try swarm.start(1)
+    defer { node.crash() }
+    _ = try remember(swarm, try swarm.register("keeper", level: "final"))
+    node.send(SIGTERM)
+    #expect(node.waitForEnd() == 0)
+    let (directory, archives) = (swarm.places[0].directory, "\(swarm.root)/archives")
+    let plain = try run("backup", "create", directory, "--to", archives)
+    #expect(plain.status == 0 && plain.text.contains("leaves out the texts of all memories"))
+    let without = try run("backup", "verify", archives)
+    #expect(without.status == 0 && without.text.contains("1 memories are not in this backup"))
+
+    let path = "\(directory)/\(NodeSettings.fileName)"
+    var settings = try NodeSettings(contentsOf: path)
+    settings.backup = BackupSettings(directory: archives)
+    // The second recipient needs a full backup too, since it cannot decrypt the first.
+    for secret in ["\(swarm.root)/first", "\(swarm.root)/second"] {
+      settings.backup?.recipients = [try makeSecret(secret)]
+      try Files.replace(path, with: settings.json)
+      let made = try run("backup", "create", directory)
+      #expect(made.status == 0 && made.text.contains(": full,"), "\(made.text)")
+      let found = try run("backup", "verify", archives, "--secret", secret, "-o", "json")
+      #expect(try JSONValue.parse(Array(found.text.utf8))["memories"]?.integer == 1)
+    }
+  }
+}
