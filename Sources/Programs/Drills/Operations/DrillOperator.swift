@@ -29,7 +29,9 @@ final class DrillOperator {
     self.ground = ground
     self.cluster = cluster
     roster = OperationsPlan.Roster(founders: cluster.file.nodes.count)
-    clients = OperationsClients(fixture: try WriteFixture(cluster.file.nodes.map(\.api)))
+    let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text
+    clients = OperationsClients(
+      fixture: try WriteFixture(cluster.file.nodes.map(\.api), operatorToken: token))
     try publishMembers()
   }
 

@@ -23,11 +23,11 @@ struct WriteFixture: Sendable {
   let question: String
 
   /// Writes all of it at `final`.
-  init(_ endpoints: [String]) throws {
+  init(_ endpoints: [String], operatorToken: String) throws {
     let persistence = Persistence.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
     func register(_ name: String) throws -> Agent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
-      let client = APIClient(endpoints: endpoints, persistence: persistence)
+      let client = APIClient(endpoints: endpoints, token: operatorToken, persistence: persistence)
       return Agent(id: try client.register(agent, level: "final"), token: agent.token)
     }
     (writer, partner) = (try register("writer"), try register("partner"))

@@ -14,7 +14,9 @@ extension WriteKind {
     session.expect("/v1/memories/recall", query: ["query": .string(session.name)]) { body in
       body["memories"]?.array?.first?["text"]?.string == text
     }
-    session.expect("/v1/memories/\(new)/history") { $0["memories"]?.array?.count == 2 }
+    session.expect("/v1/memories/\(new)/history") { body in
+      body["memories"]?.array?.map { $0["id"] } == [.string(old)]
+    }
     let gone = try session.create("/v1/memories", ["text": "To be deleted."])
     try session.send("DELETE", "/v1/memories/\(gone)")
     session.expect("/v1/memories/\(gone)", status: 404)
@@ -45,17 +47,19 @@ extension WriteKind {
 
   /// A new space that another agent is admitted to, and one that is erased.
   static let space = WriteKind(name: "spaces") { session in
-    let partner = session.fixture.partner
-    let kept = try session.create("/v1/spaces", ["name": "new"])
-    try session.send("PUT", "/v1/spaces/\(kept)", ["name": "kept", "readers": "admitted"])
-    try session.send("PUT", "/v1/spaces/\(kept)/readers/\(partner.id)", ["right": "write"])
-    session.expect("/v1/spaces/\(kept)", as: partner.token) { $0["name"]?.string == "kept" }
+    // A new owner each time: an agent has a limited number of spaces.
+    let (owner, partner) = (try session.register().token, session.fixture.partner)
+    let kept = try session.create("/v1/spaces", ["name": "new"], as: owner)
+    let path = "/v1/spaces/\(kept)"
+    try session.send("PUT", path, ["name": "kept", "readers": "admitted"], as: owner)
+    try session.send("PUT", "\(path)/readers/\(partner.id)", ["right": "write"], as: owner)
+    session.expect(path, as: partner.token) { $0["name"]?.string == "kept" }
     _ = try remember(session.name, in: kept, session, as: partner.token)
-    let erased = try session.create("/v1/spaces", ["name": "erased"])
+    let erased = try session.create("/v1/spaces", ["name": "erased"], as: owner)
     let gone = try session.create(
-      "/v1/memories", ["text": "To be erased.", "space": .string(erased)])
-    try session.send("DELETE", "/v1/spaces/\(erased)")
-    session.expect("/v1/memories/\(gone)", status: 404)
+      "/v1/memories", ["text": "To be erased.", "space": .string(erased)], as: owner)
+    try session.send("DELETE", "/v1/spaces/\(erased)", as: owner)
+    session.expect("/v1/memories/\(gone)", as: owner, status: 404)
   }
 
   /// A new agent that erases all of its memories, and then remembers again.

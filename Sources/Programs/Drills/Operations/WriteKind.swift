@@ -44,7 +44,7 @@ extension WriteKind {
     try session.send("POST", "\(path)/resolve", ["value": "yes"])
     session.expect(path) { $0["resolution"]?["value"]?.string == "yes" }
     guard session.level == .final else { return }
-    session.expect("\(path)?consistency=final") { $0["resolution"]?["value"]?.string == "yes" }
+    session.expect("\(path)?consistency=final") { $0["phase"]?.string == "VERIFIED" }
   }
 
   private static let hiddenAnswer = WriteKind(name: "a commit-reveal answer") { session in
@@ -107,7 +107,7 @@ extension WriteKind {
     session.expect("/v1/records/lww/\(name)") { $0["value"]?.string == name }
     try session.send("POST", "/v1/records/counter/\(name)/counter", ["delta": .number(7)])
     session.expect("/v1/records/counter/\(name)") { $0["total"]?.integer == 7 }
-    try session.send("POST", "/v1/records/set/\(name)/set", ["add": ["red"]])
+    try session.send("POST", "/v1/records/set/\(name)/set", ["add": "red"])
     session.expect("/v1/records/set/\(name)") { $0["elements"] == ["red"] }
     try session.send("PUT", "/v1/records/lww/\(name)-gone", ["value": "gone"])
     try session.send("DELETE", "/v1/records/lww/\(name)-gone")
@@ -136,7 +136,7 @@ extension WriteKind {
     try session.send("POST", "/v1/leases/\(lease)/keepalive")
     try session.send("POST", path, ["lease": .number(lease)])
     try session.send("DELETE", "\(path)?lease=\(lease)")
-    session.expect(path) { $0["holder"]?.isNull ?? true }
+    session.expect(path, status: 404)
     try session.send("DELETE", "/v1/leases/\(lease)")
     session.expect("/v1/leases/\(lease)", status: 404)
   }

@@ -43,7 +43,7 @@ struct WriteSession {
 
   /// Registers an agent.
   func register() throws -> WriteFixture.Agent {
-    let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
+    let agent = AgentRegistration(name, "Writes in a drill")
     return WriteFixture.Agent(id: try create("/v1/agents/register", agent.body), token: agent.token)
   }
 
