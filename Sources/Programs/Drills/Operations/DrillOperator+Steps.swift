@@ -121,29 +121,17 @@ extension DrillOperator {
 
   private func restore(from node: Int, founders: Int) throws {
     restoreCount += 1
-    let place = Files.resolve("restore-\(restoreCount)", in: ground.directory)
-    let (backups, secret) = ("\(place)-backups", "\(place).secret")
-    let recipient = try ground.command(["backup", "key", secret])
-    // The node has then also applied every command that was acknowledged before.
+    let backups = DrillBackups(ground, named: "backups-\(restoreCount)")
     let promised = clients.writes.value.recentFinal
-    _ = try retry("the recipient of backups") {
-      try client(of: node).send(
-        "PUT", "/v1/settings/backupRecipients", ["value": .strings([recipient])])
-    }
-    try backUp(node, to: backups)
+    // After a linearizable read the node has applied every command that was acknowledged before.
+    _ = try retry("the Raft log") { try client(of: node).get("/v1/settings") }
+    try backUp(node, to: backups.directory)
     for member in roster.members { try cluster.kill(member + 1) }
     clients.writes.update { $0.loseCluster(keeping: promised) }
     for old in cluster.file.nodes { try Files.removeTree(old.dir) }
-    try ground.command(["backup", "verify", backups, "--secret", secret])
-    let ports = try {
-      let reservation = PortReservation()
-      return (api: try reservation.reserve(.tcp), quic: try reservation.reserve(.udp))
-    }()
-    try ground.command(
-      ["cluster", "plan"] + (1...founders).map { "127.0.0.\($0)" } + [
-        "--port", "\(ports.quic)", "--api-port", "\(ports.api)", "--dir", place, "--from", backups,
-        "--secret", secret,
-      ])
+    _ = try backups.verify()
+    let place = Files.resolve("restored-\(restoreCount)", in: ground.directory)
+    try backups.restore(nodes: founders, in: place)
     cluster = try LocalCluster(opening: place, launcher: ground.launcher)
     try cluster.start(cluster.indices)
     for founder in 0..<founders { try waitUntilReady(founder) }

@@ -22,6 +22,8 @@ struct OperationsDrill: Drill {
   func change(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = 256 }
 
   func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> OperationsVerdict {
+    // Once: the setting has to survive every restore.
+    try DrillBackups(ground).setRecipient(cluster)
     let site = try DrillOperator(cluster, ground)
     var verdict = OperationsVerdict(plan: plan)
     for (index, episode) in plan.episodes.enumerated() where verdict.isPassed {
