@@ -31,6 +31,7 @@ import Testing
     ]
     settings.webhookHosts = ["hooks.internal", "10.1.0.0/16", "::1"]
     settings.logLevel = .debug
+    settings.isReadOnly = true
     settings.limits.pendingWrites = 77
     settings.limits.parkedBytes = 4 << 30
     settings.backup = BackupSettings(directory: "archives")

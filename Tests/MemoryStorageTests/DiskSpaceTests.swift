@@ -52,7 +52,7 @@ struct DiskSpaceTests {
       }
       try store.emptyLogs()
       #expect(directory.names.contains("texts.db.rewrite") == (run == 0))
-      #expect(try !dropped.contains { try directory.contains($0.bytes) })
+      #expect(try dropped.filter { try directory.contains($0.bytes) }.isEmpty)
     }
     let check = MemoryCheck(.texts, in: directory.path)
     #expect(check.findings.isEmpty && check.uncheckedCount == 0 && check.count == texts.count)

@@ -132,10 +132,10 @@ struct MemoryRepairTests {
     _ = try store.erase(later[0].space)
     #expect(MemoryFile.allCases.map { directory.setAside($0).count } == [1, 1])
     try store.drop([texts[20].memory])
-    #expect(try !directory.contains(texts[20].bytes))
+    #expect(try directory.contains(texts[20].bytes) == false)
     #expect(directory.setAside(.keys).count == 1)
     _ = try store.erase(Sample.space(1))
-    #expect(try !directory.contains(Sample.secret(of: Sample.space(1)).publicKey.bytes))
+    #expect(try directory.contains(Sample.secret(of: Sample.space(1)).publicKey.bytes) == false)
     #expect(try store.holding([texts[0]]) == [texts[0]])
   }
 
@@ -145,10 +145,22 @@ struct MemoryRepairTests {
     let texts = Sample.texts(0..<20)
     try aside.fill(Array(texts[(hasOwn ? 10 : 0)...]), isCheckpointed: false)
     try hasOwn ? directory.fill(Array(texts[..<10])) : FileSystem.removeDirectory(directory.path)
-    try directory.repair.adopt(aside.path)
+    try directory.repair.adopt(aside.path, mark: "20260101T000000Z")
     for file in MemoryFile.allCases { _ = try directory.repair.salvage(file) }
     #expect(try directory.open().holding(texts) == texts)
     #expect(aside.names.isEmpty)
+  }
+
+  @Test(arguments: MemoryFile.allCases)
+  func `a database that is gone is reported, and created again`(file: MemoryFile) throws {
+    let directory = try StoreDirectory()
+    #expect(directory.findings(file).isEmpty)
+    try directory.fill(Sample.texts(0..<3))
+    try FileSystem.remove(file.path(in: directory.path))
+    #expect(directory.findings(file) == ["the file is gone or empty"])
+    #expect(try directory.repair.findingAtOpening(file) != nil)
+    try directory.repairNow(file)
+    #expect(directory.findings(file).isEmpty)
   }
 
   @Test func `a marked database is reported until it is repaired`() throws {

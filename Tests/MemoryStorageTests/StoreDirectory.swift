@@ -40,6 +40,7 @@ final class StoreDirectory {
     let database = try SQLiteConnection(path: MemoryFile.texts.path(in: path), mode: .create)
     try database.execute(
       """
+      PRAGMA secure_delete=ON;
       CREATE TABLE text (id INTEGER PRIMARY KEY, memory BLOB NOT NULL UNIQUE, space BLOB NOT NULL,
         sealed BLOB NOT NULL) STRICT;
       CREATE INDEX text_space ON text (space, id);

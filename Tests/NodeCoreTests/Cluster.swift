@@ -53,7 +53,8 @@ struct Cluster {
       var stored = SwarmRecovery()
       for (place, edge) in ids.suffix(edgeCount).enumerated() {
         let announcement = MemberAnnouncement(
-          node: edge, role: .learner, transportAddress: "192.0.2.1:1", apiAddress: "http://edge")
+          node: edge, role: .learner, transportAddress: "192.0.2.1:1",
+          apiAddress: "http://192.0.2.1:2")
         let stamp = OperationStamp(
           time: HybridTime(milliseconds: 1, counter: 0), lane: LaneID(digest: .zero), number: 1,
           index: place)

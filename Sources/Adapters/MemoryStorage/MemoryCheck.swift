@@ -19,11 +19,15 @@ package struct MemoryCheck: Sendable {
   /// Checks a database of a directory.
   package init(_ file: MemoryFile, in directory: String) {
     self.file = file
-    if let finding = MemoryRepair(directory: directory).markedFinding(file) {
-      findings.append("the node found: \(finding)")
-    }
-    guard FileSystem.byteCount(of: file.path(in: directory)) > 0 else { return }
+    let repair = MemoryRepair(directory: directory)
+    if let finding = repair.markedFinding(file) { findings.append("the node found: \(finding)") }
+    if let finding = repair.findingOfLoss(file) { findings.append(finding) }
+    let path = file.path(in: directory)
+    guard FileSystem.byteCount(of: path) > 0 else { return }
     do throws(SQLiteError) {
+      let connection = try SQLiteConnection(path: path, mode: .readOnly)
+      // A first start may have ended before it created the tables.
+      guard try connection.integer("SELECT count(*) FROM sqlite_schema") != 0 else { return }
       try read(MemoryDatabase(reading: file, in: directory))
     } catch {
       findings.append("\(error)")

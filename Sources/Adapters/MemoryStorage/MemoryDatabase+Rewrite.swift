@@ -4,10 +4,10 @@ internal import StorageThreads
 
 /// The online migration of a file that was made without auto-vacuum.
 ///
-/// SQLite can turn auto-vacuum on only by a `VACUUM`, which blocks for as long as the file is large.
-/// Instead the rows are copied in batches to a new file, which also receives every change meanwhile
-/// and then replaces the old one by a rename. Until then the old file alone counts: after a crash or
-/// any failure the copy is deleted and begun again.
+/// SQLite can turn auto-vacuum on only by a `VACUUM`, which blocks for as long as the file is
+/// large. Instead the rows are copied in batches to a new file, which also receives every change
+/// meanwhile and then replaces the old one by a rename. Until then the old file alone counts: after
+/// a crash or any failure the copy is deleted and begun again.
 extension MemoryDatabase {
   /// A copy in progress.
   struct Rewrite {

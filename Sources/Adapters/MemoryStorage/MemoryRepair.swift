@@ -44,9 +44,17 @@ package struct MemoryRepair: Sendable {
     FileSystem.contents(of: markerPath(file)).map { String(decoding: $0, as: UTF8.self) }
   }
 
+  /// The finding that a database is absent or empty although the other one is not.
+  func findingOfLoss(_ file: MemoryFile) -> String? {
+    let present = MemoryFile.allCases.filter {
+      FileSystem.byteCount(of: $0.path(in: directory)) > 0
+    }
+    return present.isEmpty || present.contains(file) ? nil : "the file is gone or empty"
+  }
+
   /// The damage that keeps a database from being opened, if any; reads only header and schema.
   package func findingAtOpening(_ file: MemoryFile) throws -> String? {
-    guard FileSystem.exists(file.path(in: directory)) else { return nil }
+    guard FileSystem.byteCount(of: file.path(in: directory)) > 0 else { return findingOfLoss(file) }
     do throws(SQLiteError) {
       _ = try MemoryDatabase(file, in: directory, reserve: nil)
       return nil
@@ -60,7 +68,12 @@ package struct MemoryRepair: Sendable {
 
   /// Renames a damaged database, and removes its marker.
   package func setAside(_ file: MemoryFile) throws {
-    if FileSystem.exists(file.path(in: directory)) {
+    let path = file.path(in: directory)
+    if !FileSystem.exists(path), SetAsideFiles.paths(of: file, in: directory).isEmpty {
+      // Its write-ahead log may still be there, and is salvaged under this name.
+      try FileSystem.replace(path, with: [])
+    }
+    if FileSystem.exists(path) {
       try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
     }
     try FileSystem.remove(markerPath(file))
@@ -68,24 +81,27 @@ package struct MemoryRepair: Sendable {
   }
 
   /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
-  /// they may hold the only copies, and erasure has to reach them.
-  package func adopt(_ other: String) throws {
+  /// they may hold the only copies, and erasure has to reach them. `mark` is the time of that.
+  package func adopt(_ other: String, mark: String) throws {
     guard FileSystem.exists(directory) else {
       try FileSystem.move(other, to: directory)
       return try FileSystem.syncDirectory(FileSystem.parent(of: directory))
     }
     for file in MemoryFile.allCases {
       let own = file.path(in: other)
-      for source in [own] + SetAsideFiles.paths(of: file, in: other) where FileSystem.exists(source)
-      {
-        let target = SetAside(directory: directory, files: [file.rawValue]).path(of: file.rawValue)
-        // The database last: an interrupted move is repeated, and no log is left behind.
+      for source in [own] + SetAsideFiles.paths(of: file, in: other) {
+        // The same name each time, and the database last, so that an interrupted move is completed.
+        let end = "\(mark)-rejoin\(source.dropFirst(own.count))"
+        let target = SetAside(directory: directory, mark: end).path(of: file.rawValue)
         for suffix in FileSystem.databaseSuffixes.reversed() {
           try FileSystem.move(source + suffix, to: target + suffix)
         }
-        try FileSystem.syncDirectory(directory)
       }
     }
+    try FileSystem.syncDirectory(directory)
+    // Markers and unfinished rewrites.
+    for name in FileSystem.names(in: other) { try FileSystem.remove("\(other)/\(name)") }
+    try FileSystem.removeDirectory(other)
   }
 
   /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,
@@ -96,7 +112,8 @@ package struct MemoryRepair: Sendable {
     let path = file.path(in: directory)
     if !FileSystem.exists(path) {
       // A crash interrupted `setAside`: SQLite would delete a log that has no database.
-      for suffix in FileSystem.databaseSuffixes.dropFirst() {
+      for suffix in FileSystem.databaseSuffixes.dropFirst()
+      where !FileSystem.exists(newest + suffix) {
         try FileSystem.move(path + suffix, to: newest + suffix)
       }
     }

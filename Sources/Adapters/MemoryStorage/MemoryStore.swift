@@ -12,8 +12,8 @@ package import StorageThreads
 /// sync nothing more is accepted: the kernel may have dropped what it could not write.
 ///
 /// Every read checks the row's checksum. A corrupt text is deleted and counts as missing; any other
-/// damage is reported by `MemoryMaintenance` and repaired by `MemoryRepair`. Used by one thread at a
-/// time.
+/// damage is reported by `MemoryMaintenance` and repaired by `MemoryRepair`. Used by one thread at
+/// a time.
 package final class MemoryStore {
   /// Spaces whose secrets are cached, at most.
   private static let secretsKnownMax = 16_384

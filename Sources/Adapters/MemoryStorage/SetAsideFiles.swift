@@ -5,8 +5,8 @@ internal import SQLiteStorage
 ///
 /// Rows cannot be deleted reliably from a damaged file. So such a file is kept until a memory or a
 /// space that it contains is deleted, and is then removed whole; what was readable of it has been
-/// salvaged before. The names it contains are found by searching its bytes for record headers, which
-/// needs no intact page.
+/// salvaged before. The names it contains are found by searching its bytes for record headers,
+/// which needs no intact page.
 struct SetAsideFiles {
   /// Bytes that are searched at once.
   private static let chunkBytes = 1 << 20

@@ -157,14 +157,13 @@ final class MemoryStoreWatch {
     _ configuration: NodeConfiguration, _ repair: MemoryRepair
   ) throws {
     let data = configuration.dataDirectory
-    let names = FileSystem.names(in: data).filter {
-      $0.hasPrefix(NodeProgram.swarmName + SetAside.infix)
-    }
+    let prefix = NodeProgram.swarmName + SetAside.infix
+    let names = FileSystem.names(in: data).filter { $0.hasPrefix(prefix) }
     for name in names.sorted(by: >) {
       let other = "\(data)/\(name)/\(MemoryFile.directoryName)"
       guard Files.isDirectory(other) else { continue }
       try Files.makeDirectory(NodeRepair.directory(configuration))
-      try repair.adopt(other)
+      try repair.adopt(other, mark: String(name.dropFirst(prefix.count)))
     }
   }
 }
