@@ -79,29 +79,36 @@ package enum NodeProgram {
     } catch {
       // Where the process replaces itself, it is the same service.
       service?.returnVariables()
-      if error is LaneLeft { return NodeRepair.beginAnew(logger) }
-      if [configuration.directory, configuration.dataDirectory].contains(where: DiskSpace.isFull) {
-        logger.log(
-          .error,
-          isUp ? "the node ends: its disk is full" : "the node cannot start: its disk is full",
-          [
-            LogField("directory", configuration.directory),
-            LogField("remedy", "make room, then start it again"), LogField("reason", "\(error)"),
-          ])
-        return 1
-      }
-      if error is LedgerDamage || error is MemoryDamage { return NodeRepair.beginAnew(logger) }
-      if let needed = NodeRepair.needOfSnapshot(error) {
-        return NodeRepair.rejoin(needed, configuration, logger)
-      }
-      if let damage = StorageDamage(error) {
-        return NodeRepair.restart(after: damage, configuration, logger)
-      }
+      return end(after: error, isUp: isUp, configuration, logger)
+    }
+  }
+
+  /// Restarts the process if that repairs what an error names; otherwise returns the exit code.
+  private static func end(
+    after error: any Error, isUp: Bool, _ configuration: NodeConfiguration, _ logger: Logger
+  ) -> Int32 {
+    if error is LaneLeft { return NodeRepair.beginAnew(logger) }
+    if [configuration.directory, configuration.dataDirectory].contains(where: DiskSpace.isFull) {
       logger.log(
-        .error, isUp ? "the node did not end in good order" : "the node could not start",
-        [LogField("reason", "\(error)")])
+        .error,
+        isUp ? "the node ends: its disk is full" : "the node cannot start: its disk is full",
+        [
+          LogField("directory", configuration.directory),
+          LogField("remedy", "make room, then start it again"), LogField("reason", "\(error)"),
+        ])
       return 1
     }
+    if error is LedgerDamage || error is MemoryDamage { return NodeRepair.beginAnew(logger) }
+    if let needed = NodeRepair.needOfSnapshot(error) {
+      return NodeRepair.rejoin(needed, configuration, logger)
+    }
+    if let damage = StorageDamage(error) {
+      return NodeRepair.restart(after: damage, configuration, logger)
+    }
+    logger.log(
+      .error, isUp ? "the node did not end in good order" : "the node could not start",
+      [LogField("reason", "\(error)")])
+    return 1
   }
 }
 
@@ -158,11 +165,10 @@ private final class NodeProcess {
     main.startFinality()
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(places, on: loop)
-    let api = AgentAPI(
-      AgentService(backend: main, finality: main), origins: configuration.settings.apiOrigins,
-      sockets: sockets)
+    let service = AgentService(backend: main, finality: main)
+    service.isReadOnly = configuration.settings.isReadOnly
+    let api = AgentAPI(service, origins: configuration.settings.apiOrigins, sockets: sockets)
     self.api = api
-    api.service.isReadOnly = configuration.settings.isReadOnly
     webhooks = WebhookOffice(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,
