@@ -115,9 +115,9 @@ enum BackupCreateVerb {
     }
     guard let count = answer["missingSpaceCount"]?.integer, count > 0 else { return lines }
     let spaces = answer["missingSpaces"]?.array?.compactMap(\.string) ?? []
-    lines.append("\(count) spaces could not be included: \(answer["missingReason"]?.string ?? "")")
+    lines.append("not all spaces could be included: \(answer["missingReason"]?.string ?? "")")
     lines += spaces.map { "missing space \($0)" }
-    if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all of them") }
+    if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all \(count)") }
     return lines
   }
 }
