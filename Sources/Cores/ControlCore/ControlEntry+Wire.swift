@@ -104,7 +104,7 @@ extension ControlSettings: WireCodable {
         guard UInt64(RecipientSetting.rules) <= rules else {
           throw .invalid("a setting before its rules")
         }
-        backupRecipients = try RecipientSetting.read(span, at: &cursor)
+        backupRecipients = try cursor.readRecipients(span)
         guard place == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
         continue
       }

@@ -87,8 +87,7 @@ extension ControlOperation: WireCodable {
       writer.write(setting.rawValue)
       writer.writeVariable(value)
     case .awaitLock(let name, let lease, let milliseconds):
-      precondition(
-        ControlLimits.waitMilliseconds.contains(milliseconds), "a wait of \(milliseconds) ms")
+      precondition(ControlLimits.waitMilliseconds.contains(milliseconds), "\(milliseconds) ms")
       name.encode(into: &writer)
       writer.write(lease)
       writer.writeVariable(UInt64(milliseconds))
@@ -119,8 +118,7 @@ extension ControlOperation: WireCodable {
     case .renewLease: self = .renewLease(try cursor.readLease(span))
     case .revokeLease: self = .revokeLease(try cursor.readLease(span))
     case .expireLease:
-      let lease = try cursor.readLease(span)
-      self = .expireLease(lease, renewals: try cursor.readVariable(span))
+      self = .expireLease(try cursor.readLease(span), renewals: try cursor.readVariable(span))
     case .acquireLock:
       self = .acquireLock(
         name: try ControlName(from: span, at: &cursor), lease: try cursor.readLease(span),
@@ -155,8 +153,7 @@ extension ControlOperation: WireCodable {
     case .deleteWebhook:
       self = .deleteWebhook(try cursor.readIdentifier(span), by: try cursor.readOwner(span))
     case .noteWebhooks: self = .noteWebhooks(try cursor.readWebhookNews(span))
-    case .setBackupRecipients:
-      self = .setBackupRecipients(try RecipientSetting.read(span, at: &cursor))
+    case .setBackupRecipients: self = .setBackupRecipients(try cursor.readRecipients(span))
     }
   }
 }

@@ -18,15 +18,18 @@ package enum RecipientSetting {
       keys.count <= countMax && zip(keys, keys.dropFirst()).allSatisfy(<),
       "\(keys.count) recipients that are too many, or not ascending")
     writer.writeVariable(UInt64(keys.count))
+    // order: an array, checked above.
     for key in keys { writer.write(key) }
   }
+}
 
-  static func read(
-    _ span: borrowing RawSpan, at cursor: inout WireCursor
-  ) throws(WireError) -> [Digest] {
+extension WireCursor {
+  /// Reads the value of `backupRecipients`.
+  mutating func readRecipients(_ span: borrowing RawSpan) throws(WireError) -> [Digest] {
+    let limit = RecipientSetting.countMax
     var keys: [Digest] = []
-    for _ in 0..<(try cursor.readCount(span, limit: countMax, bytesEach: Digest.byteCount)) {
-      let key = try cursor.readDigest(span)
+    for _ in 0..<(try readCount(span, limit: limit, bytesEach: Digest.byteCount)) {
+      let key = try readDigest(span)
       if let last = keys.last, last >= key { throw .notCanonical }
       keys.append(key)
     }

@@ -8,8 +8,8 @@ internal import Wire
 ///
 /// They come in this order: the genesis; the manifest and all parts with rows, ascending, in a full
 /// archive that does not begin with the chain's first block; blocks without gaps, each epoch's
-/// handover before its first block. The last block has a certificate of its own. Control states, keys,
-/// texts and kinds of later programs stand anywhere behind the genesis.
+/// handover before its first block. The last block has a certificate of its own. Control states,
+/// keys, texts and kinds of later programs stand anywhere behind the genesis.
 package enum ArchiveRecord: Hashable, Sendable {
   /// `genesis.json` as the node has it.
   case genesis([UInt8])

@@ -135,7 +135,8 @@ package final class MemoryCollector {
     for member in try allMembers() where before.contains(member.node) {
       _ = try ask(member.node, for: BackupRequest())
     }
-    return try !Set(before).isSubset(of: unreachableReplicas())
+    let still = try unreachableReplicas()
+    return !before.allSatisfy(still.contains)
   }
 
   // MARK: Batches

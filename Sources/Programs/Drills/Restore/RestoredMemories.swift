@@ -80,9 +80,11 @@ struct RestoredMemories {
         faults.append("does not recall '\(text)' in \(space)")
       }
     }
+    // The patient client would repeat a request that gets 404.
+    let once = APIClient(endpoints: [endpoint], token: token)
     for memory in erased {
       do {
-        _ = try client.get("/v1/memories/\(memory)")
+        _ = try once.get("/v1/memories/\(memory)")
         faults.append("shows the erased memory \(memory)")
       } catch let refusal as APIRefusal where refusal.status == 404 {
         continue

@@ -6,9 +6,9 @@ internal import Wire
 
 /// The control state of a node that does not run.
 enum StoredControl {
-  /// The state after the last command that the node holds; `nil` when no control log was ever begun.
-  /// How far a majority holds it is written down later than
-  /// clients hear of it, so all of them count: of the last ones nobody may have been told.
+  /// The state after the last command that the node holds; `nil` when no control log was ever
+  /// begun. How far a majority holds it is written down later than clients hear of it, so all of
+  /// them count: of the last ones nobody may have been told.
   static func state(of configuration: NodeConfiguration) throws -> ControlState? {
     let directory = "\(configuration.dataDirectory)/control"
     guard Files.isDirectory(directory) else { return nil }
