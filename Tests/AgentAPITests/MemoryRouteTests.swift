@@ -1,5 +1,6 @@
 import AgentAPI
 import AgentService
+import ControlCore
 import HTTPServer
 import JSONText
 import OperationCore
@@ -35,6 +36,15 @@ struct MemoryRouteTests {
     let reply = door.post("/v1/memories/recall", token: (agent ?? ada).token, body)
     #expect(reply.status == 200, "\(reply.text)")
     return (reply.json["memories"]?.array ?? []).compactMap { $0["id"]?.string }
+  }
+
+  @Test func `a member that cannot hand over its memories is not removed`() {
+    memories.handovers = [.unsupported]
+    let revision = door.node.control.state.revision
+    let path = "/v1/members/\(door.node.node.key.hexadecimal)"
+    let reply = door.send(.delete, path, token: FakeNode.operatorToken)
+    #expect(reply.status == 503 && reply.text.contains("only replica"))
+    #expect(door.node.control.state.revision == revision)
   }
 
   @Test func `what is remembered is shown, listed and found, to its agent alone`() throws {

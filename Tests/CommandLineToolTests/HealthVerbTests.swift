@@ -41,6 +41,14 @@ import Testing
     #expect(status == 0 && output == "ready, with the troubles alone\n")
   }
 
+  @Test func `is a bare ready beside memories that no member has, which it reports`() throws {
+    let lost = #"{"name":"memories-lost","reason":"3 are lost"}"#
+    let server = try FakeServer([(200, #"{"status":"ready","troubles":[\#(lost)]}"#)])
+    defer { server.stop() }
+    let (status, output, errors) = tool.transcript("node", "health", "--api", server.url)
+    #expect(status == 0 && output == "ready\n" && errors == "memories-lost: 3 are lost\n")
+  }
+
   @Test func `is bad when nobody answers`() throws {
     let server = try FakeServer([(200, "{}")])
     let url = server.url

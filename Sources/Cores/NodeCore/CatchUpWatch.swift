@@ -77,7 +77,8 @@ package struct CatchUpWatch: Sendable {
     let ahead = swarm.gossip.frontierAhead
     let greeted = swarm.gossip.greetedPeers
     var goal = goal ?? Goal(frontier: ahead, peers: greeted, since: now)
-    if goal.batch == nil, !swarm.tables.hasPostponed {
+    // Until the ledger has reached the protocol version in force, newer operations are not applied.
+    if goal.batch == nil, !swarm.tables.hasPostponed, swarm.rules >= machine.cluster.rules {
       // What no peer offers any more, as of a forked lane, is not waited for.
       let isDelivered = goal.frontier.entries.allSatisfy { lane, number in
         swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, ahead[lane])

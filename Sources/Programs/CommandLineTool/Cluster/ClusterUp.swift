@@ -65,6 +65,7 @@ struct ClusterUp {
         if lock.wasInterrupted { started += running }
         let areReady = try waitUntilReady(started, refused, cluster)
         cluster.waitForRules()
+        if areReady { cluster.waitUntilCaughtUp() }
         return (cluster, areReady)
       } catch {
         // What ran before goes on running.

@@ -59,6 +59,18 @@ extension LocalCluster {
     }
   }
 
+  /// Waits a little until the running nodes have caught up, which they report as troubles.
+  package func waitUntilCaughtUp() {
+    var patience = Patience(milliseconds: LocalCluster.rulesMilliseconds)
+    repeat {
+      let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
+        // A node that cannot answer is not waited for.
+        (try? APIClient(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
+      }.map { $0["name"]?.string }
+      guard names.contains("catching-up") || names.contains("memories-behind") else { return }
+    } while patience.pause()
+  }
+
   /// Whether a node answers `/ready` with 200 at this moment, and not another one in its place;
   /// fails with the end of its log when it has ended.
   package func isReady(_ index: Int, withQuorum: Bool) throws -> Bool {

@@ -1,0 +1,108 @@
+import Configuration
+import Foundation
+import HTTPClient
+import JSONText
+import Primitives
+import Records
+import Testing
+
+/// Memories through the operator's procedures, on real processes.
+struct MemoryRecoveryTests {
+  private func troubles(_ swarm: TestSwarm, _ number: Int) throws -> [String] {
+    (try swarm.get("/ready", from: number)["troubles"]?.array ?? []).compactMap {
+      $0["name"]?.string
+    }
+  }
+
+  /// Starts all voters and waits until they are ready under the newest protocol version.
+  private func start(_ swarm: TestSwarm) throws -> [NodeChild] {
+    let numbers = 1...swarm.places.count
+    let nodes = try numbers.map { try swarm.start($0) }
+    try swarm.eventually("all nodes are ready") {
+      try numbers.allSatisfy { number in
+        try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
+          == Int64(ProtocolRules.known) && troubles(swarm, number).isEmpty
+      }
+    }
+    return nodes
+  }
+
+  /// Posts at the level `quorum` and returns the id of what was created.
+  private func create(
+    _ path: String, _ body: String, _ swarm: TestSwarm, _ token: String, at number: Int = 1
+  ) throws -> String {
+    let response = try swarm.send(
+      "POST", path + "?consistency=quorum&timeout=30000", to: number, token: token, body)
+    let text = String(decoding: response.body, as: UTF8.self)
+    return try #require(try JSONValue.parse(response.body)["id"]?.string, "\(text)")
+  }
+
+  private func read(_ path: String, _ swarm: TestSwarm, _ token: String, at number: Int) throws
+    -> JSONValue
+  {
+    try JSONValue.parse(try swarm.send("GET", path, to: number, token: token).body)
+  }
+
+  @Test func `a node on a new disk has no trouble only once it has all texts`() throws {
+    let swarm = try TestSwarm(voters: 3)
+    var nodes = try start(swarm)
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("notes", level: "quorum")
+    let batch = (0..<300).map { #"{"text":"note \#($0)"}"# }.joined(separator: ",")
+    let written = try swarm.send(
+      "POST", "/v1/memories/batch?consistency=quorum&timeout=30000", token: token,
+      #"{"memories":[\#(batch)]}"#)
+    #expect(written.status == 201)
+    nodes[2].crash()
+    try FileManager.default.removeItem(atPath: "\(swarm.places[2].directory)/data")
+    nodes[2] = try swarm.start(3)
+    try swarm.eventually("the node is ready") { try troubles(swarm, 3).isEmpty }
+    for node in nodes.prefix(2) { node.crash() }
+    let found = try swarm.send(
+      "POST", "/v1/memories/recall", to: 3, token: token, #"{"query":"note"}"#)
+    #expect(try JSONValue.parse(found.body)["searched"]?.integer == 300)
+  }
+
+  @Test(arguments: [true, false])
+  func `the only replica is removed with its memories if it lives, and without if it is dead`(
+    isAlive: Bool
+  ) throws {
+    let swarm = try TestSwarm(voters: 3)
+    let nodes = try start(swarm)
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("notes", level: "quorum")
+    let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
+    let old = try create("/v1/memories", #"{"text":"old","space":"\#(space)"}"#, swarm, token)
+    let holder = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
+    let leaving = try #require(
+      swarm.places.firstIndex { $0.key.publicKey.hexadecimal == holder?.string })
+    let others = (1...3).filter { $0 != leaving + 1 }
+    try swarm.eventually("the writer has handed over what it does not replicate") {
+      try others.allSatisfy { number in
+        try swarm.metric("swarmoracle_memory_surplus_spaces", of: number) == 0
+          && read("/v1/memories/\(old)", swarm, token, at: number)["text"]?.string == "old"
+      }
+    }
+    if !isAlive { nodes[leaving].crash() }
+    try swarm.eventually("the member is removed") {
+      let path = "/v1/members/\(swarm.places[leaving].key.publicKey.hexadecimal)"
+      return try swarm.send("DELETE", path, to: others[0], token: swarm.token.text).status == 200
+    }
+    nodes[leaving].crash()
+    for number in others {
+      let new = try create(
+        "/v1/memories", #"{"text":"new","space":"\#(space)"}"#, swarm, token, at: number)
+      #expect(try read("/v1/memories/\(new)", swarm, token, at: number)["text"]?.string == "new")
+      try swarm.eventually("the space reports what is lost") {
+        try read("/v1/spaces/\(space)", swarm, token, at: number)["lost"]?.integer
+          == (isAlive ? 0 : 1)
+      }
+      let memory = try read("/v1/memories/\(old)", swarm, token, at: number)
+      #expect(isAlive ? memory["text"]?.string == "old" : memory["lost"]?.bool == true)
+    }
+    try swarm.eventually("only a loss is a trouble") {
+      try others.flatMap { try troubles(swarm, $0) }.filter { $0.hasPrefix("memories") }
+        == (isAlive ? [] : ["memories-lost"])
+    }
+  }
+}
