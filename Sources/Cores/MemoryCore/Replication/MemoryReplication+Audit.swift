@@ -14,6 +14,9 @@ struct Audit: Sendable {
   private(set) var replicated: Set<SpaceID> = []
   /// The sum of their names, which identifies the set in a checkpoint.
   private(set) var replicatedSum = SpaceID(high: 0, low: 0)
+  /// Unchecked spaces that were first described after the scan began, so that it has skipped none of
+  /// their cards.
+  var created: Set<SpaceID> = []
   /// Newly replicated spaces, whose earlier cards the scan has skipped.
   var acquired: [SpaceID] = []
   /// The rest of the memories of one such space.
@@ -47,6 +50,7 @@ struct Findings {
   var changes = TextChanges()
   var missing: [MemoryReference] = []
   var expiring: [(memory: MemoryID, milliseconds: UInt64)] = []
+  var gone: Set<MemoryReference> = []
   /// Whether a deleted text must not remain in any file.
   var mustPurge = false
 }
@@ -75,16 +79,19 @@ extension MemoryReplication {
     var findings = Findings()
     try scanFacts(store, &findings)
     try examineBacklog(store, &findings)
+    findings.missing.removeAll(where: findings.gone.contains)
     try commit(findings, checkpoint: nextCheckpoint(), &store, &effects)
     repair.want(findings.missing, at: now.instant)
+    repair.missingCount += findings.missing.count
   }
 
   private mutating func check(_ space: SpaceID, _ store: some ReplicaStore) throws {
     let isReplicated = replicates(space)
+    let isNew = audit.created.remove(space) != nil
     if audit.setReplicated(isReplicated, space) {
       if !isReplicated {
         repair.abandon(space)
-      } else if audit.cursor != nil {
+      } else if audit.cursor != nil, !isNew {
         audit.acquired.append(space)
       }
     }
@@ -140,17 +147,20 @@ extension MemoryReplication {
     if let last = facts.last { audit.cursor = (last.row, last.mark) }
   }
 
-  /// The usual cases, which need no other fact: a replica has the text, another node has none.
+  /// Handles the usual cases without reading other facts: the right text is stored, or none is.
   private mutating func isSettled(
     _ card: MemoryCard, _ store: some ReplicaStore, _ findings: inout Findings
   ) throws -> Bool {
-    guard audit.replicated.contains(card.space) else {
-      return try store.text(of: .spare(card.digest)) == nil
+    guard try store.text(of: .spare(card.digest)) == nil else { return false }
+    guard audit.replicated.contains(card.space) else { return true }
+    if let stored = try store.text(of: card.memory) {
+      guard stored.digest == card.digest else { return false }
+      noteStored(stored, card, &findings)
+      return true
     }
-    guard let stored = try store.text(of: card.memory), stored.digest == card.digest else {
-      return false
-    }
-    noteStored(stored, card, &findings)
+    // If it is forgotten, that is found out before it is stored or reported.
+    guard card.expiresMilliseconds == 0 else { return false }
+    findings.missing.append(MemoryReference(card.memory, in: card.space))
     return true
   }
 
@@ -194,6 +204,7 @@ extension MemoryReplication {
     }
     if isGone(lookup.summary) {
       repair.abandon(memory.memory)
+      findings.gone.insert(memory)
       if !isNameTaken { findings.changes.dropped.append(memory) }
       if lookup.summary.isForgotten, stored != nil || spare != nil { findings.mustPurge = true }
       return

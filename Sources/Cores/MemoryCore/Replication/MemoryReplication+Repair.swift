@@ -101,7 +101,16 @@ extension MemoryReplication {
       page = try store.missing(after: round.lastRow, limit: Wants.countMax)
       (round.hasMoreRows, round.lastRow) = (page.count == Wants.countMax, page.last?.memory)
     }
-    round.texts = try stillMissing(page, isListed: round.isFull, &store, &effects)
+    // Only what nobody supplies is compared with its card again, when the page is concluded.
+    var stale: [MemoryReference] = []
+    for memory in page {
+      if try audit.replicated.contains(memory.space) && store.text(of: memory.memory) == nil {
+        round.texts.append(memory)
+      } else if round.isFull {
+        stale.append(memory)
+      }
+    }
+    round.texts += try stillMissing(stale, &store, &effects)
     round.keys = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
     round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
     let members = otherMembers
@@ -113,10 +122,9 @@ extension MemoryReplication {
     if round.isConclusive { round.sources += round.sources }
   }
 
-  /// Examines texts again before they are asked for. With `isListed` they come from the missing
-  /// list, which is cleared of those that are not needed.
+  /// Compares entries of the missing list with their cards, and removes those that are not needed.
   private mutating func stillMissing(
-    _ page: [MemoryReference], isListed: Bool, _ store: inout some ReplicaStore,
+    _ page: [MemoryReference], _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws -> [MemoryReference] {
     var findings = Findings()
@@ -124,13 +132,12 @@ extension MemoryReplication {
     for memory in page where seen.insert(memory.memory).inserted {
       let count = findings.missing.count
       try examine(memory, store, &findings)
-      guard findings.missing.count == count, isListed, findings.changes.kept[memory.memory] == nil
+      guard findings.missing.count == count, findings.changes.kept[memory.memory] == nil,
+        findings.changes.dropped.last != memory
       else { continue }
-      if try store.text(of: memory.memory) == nil {
-        findings.changes.dropped.append(memory)
-      } else if findings.changes.dropped.last != memory {
-        findings.changes.kept[memory.memory] = try store.text(of: memory.memory)
-      }
+      // Storing a text again clears its entry, and so does deleting one that is not there.
+      findings.changes.kept[memory.memory] = try store.text(of: memory.memory)
+      if findings.changes.kept[memory.memory] == nil { findings.changes.dropped.append(memory) }
     }
     try commit(findings, &store, &effects)
     return findings.missing
@@ -144,6 +151,7 @@ extension MemoryReplication {
     let keyChanges = effects.changedKeys.count
     let satisfied = try parcel.map { try accept($0, &store, &effects) } ?? []
     counters.textsFetched += UInt64(satisfied.count)
+    repair.missingCount -= min(repair.missingCount, satisfied.count)
     guard repair.round?.request == request, var round = repair.round.take() else { return }
     round.request = nil
     let wantedCount = round.texts.count
@@ -166,11 +174,8 @@ extension MemoryReplication {
     _ round: inout Repair.Round, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
-    var findings = Findings()
-    // It may have arrived or been forgotten while the members were asked.
-    for memory in round.texts { try examine(memory, store, &findings) }
-    try commit(findings, &store, &effects)
-    for memory in findings.missing {
+    // A text may have arrived or been forgotten while the members were asked.
+    for memory in try stillMissing(round.texts, &store, &effects) {
       let isLost = round.isConclusive || repair.lost[memory.memory] != nil
       repair.abandon(memory.memory)
       if isLost {

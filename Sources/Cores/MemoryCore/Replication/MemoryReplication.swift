@@ -76,6 +76,9 @@ package struct MemoryReplication: Sendable {
     let before = directory.space(space)?.description
     directory.take(operation, at: stamp)
     audit.unchecked.insert(space)
+    if before == nil, audit.cursor != nil, case .describe = operation {
+      audit.created.insert(space)
+    }
     if directory.isForgotten(space) { cleanup.forgotten.insert(space) }
     guard let before, let after = directory.space(space)?.description,
       before.label != after.label || before.holders != after.holders

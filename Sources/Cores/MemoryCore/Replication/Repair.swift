@@ -42,7 +42,7 @@ struct Repair: Sendable {
   var keyless: Set<SpaceID> = []
   /// Members that failed to respond in the latest round.
   var silent: Set<NodeID> = []
-  /// The length of the missing list when it was last read.
+  /// The length of the missing list: exact after a round, an estimate in between.
   var missingCount = 0
 
   /// Texts that an absent member may have.
