@@ -71,7 +71,7 @@ struct HolderTests {
       var parcel = Parcel()
       for agent in Self.agents {
         let space = SpaceID.own(of: agent)
-        parcel.keys += try shelf.library.store.secrets(of: space).map {
+        parcel.secrets += try shelf.library.store.secrets(of: space).map {
           Parcel.Key(space: space, seed: $0.seed)
         }
         try shelf.library.store.forEachText(of: space) { parcel.texts.append($0) }
@@ -108,7 +108,7 @@ struct HolderTests {
     try Shelf.settle(shelves)
     let before = scribe.facts.count
     let kept = try scribe.remember(["a word from afar"], at: stranger, from: 2)
-    #expect(kept.operations.count == 1 && kept.parcel.keys.isEmpty)
+    #expect(kept.operations.count == 1 && kept.parcel.secrets.isEmpty)
     #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("afar", in: space) }
     for shelf in shelves where shelf.node != stranger.node {
       try shelf.apply(Array(scribe.facts[before...]))
@@ -223,9 +223,9 @@ struct HolderTests {
       memory: MemoryID(high: 5, low: 2), form: .fact, text: Array(#"{"text":"white tea"}"#.utf8),
       expiresMilliseconds: nil, replaced: [])
     let first = try restored.library.keep([new], in: space, by: Scribe.ann, atMilliseconds: 1)
-    #expect(first.parcel.keys.isEmpty)
+    #expect(first.parcel.secrets.isEmpty)
     let second = try scribe.remember(["white tea"], at: restored, from: 2, renewingKey: true)
-    #expect(second.parcel.keys.count == 1 && second.operations.count == 2)
+    #expect(second.parcel.secrets.count == 1 && second.operations.count == 2)
     #expect(try restored.library.recall("tea", in: space) == [new.memory])
   }
 }

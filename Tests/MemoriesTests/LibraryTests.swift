@@ -40,7 +40,7 @@ struct LibraryTests {
     for number in 0..<40 {
       let text = "\(Self.texts[number % 4]) \(number / 4)"
       let kept = try scribe.remember([text], at: first, from: UInt64(number) + 1)
-      parcel.keys += kept.parcel.keys
+      parcel.secrets += kept.parcel.secrets
       parcel.texts += kept.parcel.texts
     }
     // Half of the texts come before their cards, and half after them.
@@ -108,13 +108,13 @@ struct LibraryTests {
     #expect(try shelf.hasInFiles(Array(kept.parcel.texts[0].bytes.suffix(16))))
     let other = try Shelf(2, of: 2)
     var parcel = kept.parcel
-    let keys = parcel.keys
-    parcel.keys = []
+    let keys = parcel.secrets
+    parcel.secrets = []
     try other.take(parcel)
     try other.apply(scribe.facts)
     let space = SpaceID.own(of: Scribe.ann)
     #expect(throws: LibraryFault.notHeld(space)) { try other.library.recall("tea", in: space) }
-    parcel.keys = keys
+    parcel.secrets = keys
     try other.take(parcel)
     #expect(try other.library.recall("tea", in: space).first == memory(1))
   }

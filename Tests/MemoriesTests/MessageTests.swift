@@ -44,17 +44,17 @@ struct MessageTests {
     (answer.searched, answer.missing, answer.omitted) = (1, 2, 3)
     try check(answer)
     var parcel = Parcel()
-    parcel.keys = [Parcel.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
+    parcel.secrets = [Parcel.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
     parcel.texts = [SealedText(memory: Self.memory, space: Self.space, bytes: [7, 8])]
     try check(parcel)
     var wants = Wants()
-    (wants.keys, wants.texts) = ([Self.space], [Self.memory])
+    (wants.spaces, wants.texts) = ([Self.space], [Self.memory])
     try check(wants)
   }
 
   @Test func `a parcel is cut into parts that fit a message`() {
     var parcel = Parcel()
-    parcel.keys = [Parcel.Key(space: Self.space, seed: .zero)]
+    parcel.secrets = [Parcel.Key(space: Self.space, seed: .zero)]
     parcel.texts = (0..<40).map {
       SealedText(
         memory: MemoryID(high: 0, low: $0), space: Self.space,
@@ -62,7 +62,7 @@ struct MessageTests {
     }
     let parts = parcel.parts
     #expect(parts.allSatisfy { $0.encoded.count < 1 << 20 })
-    #expect(parts.flatMap(\.texts) == parcel.texts && parts.flatMap(\.keys) == parcel.keys)
+    #expect(parts.flatMap(\.texts) == parcel.texts && parts.flatMap(\.secrets) == parcel.secrets)
   }
 
   @Test func `age takes off half of the preference in each half-life`() {

@@ -134,7 +134,9 @@ struct ReplicaRepairTests {
     try cluster.run(.seconds(1))
     var copy = Parcel()
     copy.texts = [try #require(cluster.nodes[0].store.text(of: card.memory))]
-    copy.keys = cluster.nodes[0].store.secrets(of: space).map { .init(space: space, seed: $0.seed) }
+    copy.secrets = cluster.nodes[0].store.secrets(of: space).map {
+      .init(space: space, seed: $0.seed)
+    }
     cluster.nodes[2].isUp = false
     cluster.append(
       .forget(Forgetting(agent: card.agent, space: space, memory: isWhole ? nil : card.memory)))
@@ -155,7 +157,7 @@ struct ReplicaRepairTests {
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
     var wants = Wants()
-    (wants.keys, wants.texts) = ([space], [try cluster.write(in: space, at: replicas[0]).memory])
+    (wants.spaces, wants.texts) = ([space], [try cluster.write(in: space, at: replicas[0]).memory])
     let stranger = cluster.nodes[cluster.others(than: replicas)[0]].id
     for request in [ReplicaRequest(.fetch, body: wants.encoded), ReplicaRequest(.keep, body: [9])] {
       let effects = try cluster.step(replicas[0], .request(4, request, from: stranger))

@@ -95,12 +95,10 @@ extension MemoryReplication {
         audit.acquired.append(space)
       }
     }
-    if isReplicated {
-      try checkKeys(of: space, store)
-    } else if try !store.secrets(of: space).isEmpty || !store.memories(of: space, limit: 1).isEmpty
-    {
-      noteSurplus(of: space)
-    }
+    if isReplicated { return try checkKeys(of: space, store) }
+    let isEmpty =
+      try store.secrets(of: space).isEmpty && store.memories(of: space, limit: 1).isEmpty
+    if !isEmpty { noteSurplus(of: space) }
   }
 
   // MARK: The checkpoint

@@ -65,7 +65,7 @@ extension MemoryReplication {
     let reachable = replicas.filter(isReachable)
     guard reachable.count > replicas.count / 2 else { return noteSurplus(of: space) }
     var parcel = Parcel()
-    parcel.keys = try keys(of: space, store)
+    parcel.secrets = try seeds(of: space, store)
     var byteCount = 0
     for memory in try store.memories(of: space, limit: Wants.countMax)
     where byteCount < Parcel.textBytesMax {
@@ -107,7 +107,7 @@ extension MemoryReplication {
       }
       try changes.commit(to: &store, &effects)
       if try store.memories(of: space, limit: 1).isEmpty,
-        try keys(of: space, store).allSatisfy(batch.parcel.keys.contains)
+        try seeds(of: space, store).allSatisfy(batch.parcel.secrets.contains)
       {
         try store.erase(space)
         effects.changedKeys.append(space)

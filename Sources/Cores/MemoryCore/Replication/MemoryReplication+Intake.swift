@@ -40,7 +40,7 @@ extension MemoryReplication {
   private func receipt(for parcel: Parcel, _ store: some ReplicaStore) throws -> KeepReceipt {
     var receipt = KeepReceipt()
     receipt.foreign = parcel.spaces.filter { !replicates($0) }
-    for text in parcel.texts where try !canOpen(text, store) {
+    for text in parcel.texts where try canOpen(text, store) == false {
       receipt.unreadable.append(text.memory)
     }
     return receipt
@@ -60,9 +60,9 @@ extension MemoryReplication {
       if !isEntitled { isWithholding = true }
       return isEntitled && !directory.isForgotten(space)
     }
-    for space in wants.keys where parcel.keys.count < Wants.countMax {
-      let keys = try keys(of: space, store)
-      if !keys.isEmpty, mayHave(space) { parcel.keys += keys }
+    for space in wants.spaces where parcel.secrets.count < Wants.countMax {
+      let keys = try seeds(of: space, store)
+      if !keys.isEmpty, mayHave(space) { parcel.secrets += keys }
     }
     var byteCount = 0
     for memory in wants.texts where byteCount < Parcel.textBytesMax {
@@ -77,7 +77,7 @@ extension MemoryReplication {
   mutating func accept(
     _ parcel: Parcel, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws -> Set<MemoryID> {
-    try accept(parcel.keys, &store, &effects)
+    try accept(parcel.secrets, &store, &effects)
     var changes = TextChanges()
     var satisfied: Set<MemoryID> = []
     for text in parcel.texts where !directory.isForgotten(text.space) {
@@ -109,11 +109,11 @@ extension MemoryReplication {
   }
 
   private mutating func accept(
-    _ keys: [Parcel.Key], _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+    _ seeds: [Parcel.Key], _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
     var seen: Set<Parcel.Key> = []
     var secrets: [(secret: SpaceSecret, space: SpaceID)] = []
-    for key in keys where seen.insert(key).inserted && !directory.isForgotten(key.space) {
+    for key in seeds where seen.insert(key).inserted && !directory.isForgotten(key.space) {
       if try store.secrets(of: key.space).contains(where: { $0.seed == key.seed }) { continue }
       secrets.append((SpaceSecret(seed: key.seed), key.space))
       audit.unchecked.insert(key.space)
@@ -158,7 +158,7 @@ extension MemoryReplication {
     try store.secrets(of: text.space).contains { text.isSealed(to: $0.publicKey) }
   }
 
-  func keys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Parcel.Key] {
+  func seeds(of space: SpaceID, _ store: some ReplicaStore) throws -> [Parcel.Key] {
     try store.secrets(of: space).map { Parcel.Key(space: space, seed: $0.seed) }
   }
 }

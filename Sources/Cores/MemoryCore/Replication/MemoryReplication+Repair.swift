@@ -17,8 +17,9 @@ extension MemoryReplication {
   /// node cannot tell.
   package func lost(in space: SpaceID) -> [MemoryID]? {
     guard repair.isVerified, view.isCaughtUp, isReplica(of: space) else { return nil }
-    return [repair.lost, repair.undecryptable].flatMap { $0.filter { $0.value == space }.keys }
-      .sorted()
+    let lost = repair.lost.filter { $0.value == space }
+    let undecryptable = repair.undecryptable.filter { $0.value == space }
+    return lost.merging(undecryptable) { first, _ in first }.keys.sorted()
   }
 
   /// Whether this replica has found that no member has a key of a space.
@@ -28,7 +29,7 @@ extension MemoryReplication {
 
   private func lackingKeys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Digest] {
     let stored = try store.secrets(of: space).map(\.publicKey)
-    return (directory.space(space)?.keys ?? []).filter { !stored.contains($0) }
+    return namedKeys(of: space).filter { !stored.contains($0) }
   }
 
   mutating func checkKeys(of space: SpaceID, _ store: some ReplicaStore) throws {
@@ -76,7 +77,7 @@ extension MemoryReplication {
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
     guard repair.canContinue, var round = repair.round.take() else { return }
-    if round.sources.isEmpty || round.keys.isEmpty && round.texts.isEmpty {
+    if round.sources.isEmpty || round.spaces.isEmpty && round.texts.isEmpty {
       try concludePage(&round, &store, &effects)
       guard !round.keysLeft.isEmpty || !round.textsLeft.isEmpty || round.hasMoreRows else {
         return try endRound(round, store)
@@ -84,7 +85,7 @@ extension MemoryReplication {
       try loadPage(&round, &store, &effects)
     }
     var wants = Wants()
-    (wants.keys, wants.texts) = (round.keys, round.texts.map(\.memory))
+    (wants.spaces, wants.texts) = (round.spaces, round.texts.map(\.memory))
     if let source = round.sources.first, !wants.isEmpty {
       round.request = send(ReplicaRequest(.fetch, body: wants.encoded), to: source, &effects)
     }
@@ -111,11 +112,11 @@ extension MemoryReplication {
       }
     }
     round.texts += try stillMissing(stale, &store, &effects)
-    round.keys = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
+    round.spaces = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
     round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
     let members = otherMembers
     let able = members.filter { $0.isReachable && !repair.silent.contains($0.node) }.map(\.node)
-    let replicas = (round.texts.first?.space ?? round.keys.first).map(holders) ?? []
+    let replicas = (round.texts.first?.space ?? round.spaces.first).map(holders) ?? []
     round.sources = replicas.filter(able.contains) + able.filter { !replicas.contains($0) }
     round.isConclusive = view.isCaughtUp && able.count == members.count
     // Surplus can move from a member that is not yet asked to one that has been (R5).
@@ -157,7 +158,7 @@ extension MemoryReplication {
     let wantedCount = round.texts.count
     round.texts.removeAll { satisfied.contains($0.memory) }
     if effects.changedKeys.count > keyChanges {
-      round.keys = try round.keys.filter { try !lackingKeys(of: $0, store).isEmpty }
+      round.spaces = try round.spaces.filter { try lackingKeys(of: $0, store).count > 0 }
     }
     if parcel == nil {
       repair.silent.insert(member)
@@ -184,7 +185,7 @@ extension MemoryReplication {
         repair.unavailable[memory.memory] = memory.space
       }
     }
-    for space in round.keys where repair.keyless.contains(space) {
+    for space in round.spaces where repair.keyless.contains(space) {
       let lacking = try lackingKeys(of: space, store)
       repair.unavailableKeys.remove(space)
       if lacking.isEmpty || lacking == repair.lostKeys[space] { continue }
@@ -195,7 +196,7 @@ extension MemoryReplication {
         repair.unavailableKeys.insert(space)
       }
     }
-    (round.keys, round.texts) = ([], [])
+    (round.spaces, round.texts) = ([], [])
   }
 
   private mutating func noteLost(

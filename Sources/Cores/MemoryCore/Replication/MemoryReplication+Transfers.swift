@@ -112,10 +112,11 @@ extension MemoryReplication {
           let fits =
             byteCount + part.byteCount <= Parcel.textBytesMax
             && merged.texts.count + part.texts.count <= Wants.countMax
-          guard count == 0 || fits && merged.keys.count + part.keys.count <= Wants.countMax else {
+          guard count == 0 || fits && merged.secrets.count + part.secrets.count <= Wants.countMax
+          else {
             break
           }
-          merged.keys += part.keys
+          merged.secrets += part.secrets
           merged.texts += part.texts
           byteCount += part.byteCount
           count += 1

@@ -40,7 +40,7 @@ extension MemoryReplication {
   package func sealingKey(
     of space: SpaceID, renewing: Bool, store: inout some ReplicaStore, newSeed: () -> Digest
   ) throws -> SealingKey {
-    let named = directory.space(space)?.keys ?? []
+    let named = namedKeys(of: space)
     let secrets = try store.secrets(of: space)
     for key in named.reversed() {
       guard let secret = secrets.first(where: { $0.publicKey == key }) else { continue }
@@ -87,7 +87,9 @@ extension MemoryReplication {
     var parcel = Parcel()
     parcel.texts = texts
     _ = try accept(parcel, &store, &effects)
-    if try texts.allSatisfy({ try canOpen($0, store) }) { parcel.keys = try keys(of: space, store) }
+    if try texts.allSatisfy({ try canOpen($0, store) }) {
+      parcel.secrets = try seeds(of: space, store)
+    }
     return parcel
   }
 
@@ -151,7 +153,7 @@ extension MemoryReplication {
 
   private func isConfirmed(_ delivery: Delivery, _ pending: PendingWrite) -> Bool {
     // The parts of a parcel may overtake the one with the keys.
-    delivery.isStored && (!delivery.lacksKey || !pending.write.parcel.keys.isEmpty)
+    delivery.isStored && (!delivery.lacksKey || !pending.write.parcel.secrets.isEmpty)
   }
 
   /// The outcome of a write; `nil` while it may still improve.
@@ -167,7 +169,7 @@ extension MemoryReplication {
       member == node || !delivery.hasFailed || isReachable(member)
     }
     let isAlone = possible.allSatisfy { $0.0 == node }
-    if write.parcel.keys.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
+    if write.parcel.secrets.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
       let stored = deliveries.count { $0.1.isStored || pending.keyless.contains($0.0) }
       if stored >= majority { return .needsKey }
       if !write.isQuorum, view.rules >= SpaceKey.rules { return .needsKey }

@@ -160,6 +160,11 @@ package struct MemoryReplication: Sendable {
     directory.space(space) != nil && isReplica(of: space)
   }
 
+  /// The public keys of a space, the earliest first.
+  func namedKeys(of space: SpaceID) -> [Digest] {
+    directory.space(space)?.keys ?? []  // order: an array
+  }
+
   var otherMembers: [ReplicaMember] { view.members.filter { $0.node != node } }
 
   var isEdge: Bool { view.members.contains { $0.node == node && $0.isEdge } }

@@ -26,7 +26,7 @@ package struct Parcel: Hashable, Sendable {
   static let countMax = 4_096
 
   /// Secrets.
-  package var keys: [Key] = []
+  package var secrets: [Key] = []
   /// Texts, sealed.
   package var texts: [SealedText] = []
 
@@ -34,10 +34,10 @@ package struct Parcel: Hashable, Sendable {
   package init() {}
 
   /// Whether there is nothing in it.
-  package var isEmpty: Bool { keys.isEmpty && texts.isEmpty }
+  package var isEmpty: Bool { secrets.isEmpty && texts.isEmpty }
 
   /// The spaces that it concerns, ascending.
-  package var spaces: [SpaceID] { Set(keys.map(\.space) + texts.map(\.space)).sorted() }
+  package var spaces: [SpaceID] { Set(secrets.map(\.space) + texts.map(\.space)).sorted() }
 
   /// The size of its texts.
   package var byteCount: Int { texts.reduce(0) { $0 + $1.bytes.count } }
@@ -45,11 +45,11 @@ package struct Parcel: Hashable, Sendable {
   /// The parcel in parts that fit one message each.
   package var parts: [Parcel] {
     var parts: [Parcel] = []
-    var (keys, texts) = (keys[...], texts[...])
-    while !keys.isEmpty || !texts.isEmpty {
+    var (secrets, texts) = (secrets[...], texts[...])
+    while !secrets.isEmpty || !texts.isEmpty {
       var part = Parcel()
-      part.keys = Array(keys.prefix(Wants.countMax))
-      keys.removeFirst(part.keys.count)
+      part.secrets = Array(secrets.prefix(Wants.countMax))
+      secrets.removeFirst(part.secrets.count)
       var byteCount = 0
       while byteCount < Parcel.textBytesMax, part.texts.count < Wants.countMax,
         let text = texts.popFirst()
@@ -63,13 +63,13 @@ package struct Parcel: Hashable, Sendable {
   }
 
   /// Whether a write must wait for replicas. A `local` one need not if the writer has the key.
-  package func needsConfirmation(isQuorum: Bool) -> Bool { isQuorum || keys.isEmpty }
+  package func needsConfirmation(isQuorum: Bool) -> Bool { isQuorum || secrets.isEmpty }
 }
 
 /// What a holder of spaces lacks.
 package struct Wants: Hashable, Sendable {
   /// Spaces whose keys it lacks.
-  package var keys: [SpaceID] = []
+  package var spaces: [SpaceID] = []
   /// Memories whose texts it lacks.
   package var texts: [MemoryID] = []
 
@@ -77,13 +77,13 @@ package struct Wants: Hashable, Sendable {
   package init() {}
 
   /// Whether it lacks nothing.
-  package var isEmpty: Bool { keys.isEmpty && texts.isEmpty }
+  package var isEmpty: Bool { spaces.isEmpty && texts.isEmpty }
 }
 
 extension Parcel: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    writer.writeVariable(UInt64(keys.count))
-    for key in keys {
+    writer.writeVariable(UInt64(secrets.count))
+    for key in secrets {
       writer.write(key.space)
       writer.write(key.seed)
     }
@@ -99,7 +99,7 @@ extension Parcel: WireCodable {
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) {
     for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 48)) {
-      keys.append(
+      secrets.append(
         Key(space: try cursor.readIdentifier(span), seed: try cursor.readDigest(span)))
     }
     for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 33)) {
@@ -116,8 +116,8 @@ extension Wants: WireCodable {
   package static let countMax = 1_000
 
   package func encode(into writer: inout WireWriter) {
-    writer.writeVariable(UInt64(keys.count))
-    for space in keys { writer.write(space) }
+    writer.writeVariable(UInt64(spaces.count))
+    for space in spaces { writer.write(space) }
     writer.writeVariable(UInt64(texts.count))
     for memory in texts { writer.write(memory) }
   }
@@ -126,7 +126,7 @@ extension Wants: WireCodable {
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) {
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 16)) {
-      keys.append(try cursor.readIdentifier(span))
+      spaces.append(try cursor.readIdentifier(span))
     }
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 16)) {
       texts.append(try cursor.readIdentifier(span))

@@ -18,8 +18,8 @@ struct Repair: Sendable {
     /// Where the missing list is read next; only in a full round.
     var hasMoreRows: Bool
     var lastRow: MemoryID?
-    /// The page: what is being asked for.
-    var keys: [SpaceID] = []
+    /// The page: the spaces whose keys are being asked for, and the texts.
+    var spaces: [SpaceID] = []
     var texts: [MemoryReference] = []
     /// The members that are yet to be asked for the page, the next one first.
     var sources: [NodeID] = []

@@ -140,7 +140,7 @@ package enum Trouble: String, CaseIterable, Sendable {
       "wait before you stop another node; if it lasts, check the disk and the network"),
     .memoriesUnavailable: Row(
       "some memories of this node are on no reachable member",
-      "start the members that are down and keep their data; remove one only if it is lost for good"),
+      "start the members that are down, with their data; remove one only if it is gone for good"),
     .memoriesLost: Row(
       "no member has the text or key of some memories",
       "their agents find them in GET /v1/spaces/{spaceId} and can import or delete them"),
