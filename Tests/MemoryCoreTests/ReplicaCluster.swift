@@ -22,6 +22,8 @@ struct ReplicaCluster {
     var receivesLog = true
     /// Whether it loses all requests although it counts as reachable.
     var isSilent = false
+    /// Whether it confirms every parcel unchecked, as programs before protocol version 7 do.
+    var isOld = false
     var labels: [String] = []
     /// Nodes that it takes for edges, if that differs from the truth.
     var believedEdges: Set<Int>?
@@ -234,7 +236,9 @@ struct ReplicaCluster {
       guard !nodes[receiver].isSilent else { return }
       let effects =
         isRunning(receiver) ? try step(receiver, .request(0, request, from: nodes[sender].id)) : nil
-      messages.append(.response(id: id, run: run, effects?.responses.first?.body, to: sender))
+      var body = effects?.responses.first?.body
+      if nodes[receiver].isOld, request.kind == .keep, body != nil { body = [1] }
+      messages.append(.response(id: id, run: run, body, to: sender))
     case .response(let id, let run, let body, let receiver):
       guard isRunning(receiver), nodes[receiver].run == run else { return }
       try step(receiver, .response(id, body))

@@ -165,14 +165,15 @@ struct ReplicaRepairTests {
     }
   }
 
-  @Test func `a receipt without reservations is the byte that earlier programs send`() throws {
-    #expect(KeepReceipt().encoded == [1])
+  @Test func `a receipt has one encoding, and that of earlier programs is read`() throws {
+    #expect(KeepReceipt().encoded == [2, 0, 0])
+    #expect(try KeepReceipt(decoding: [1]).isChecked == false)
     var receipt = KeepReceipt()
     receipt.foreign = [SpaceID(high: 0, low: 3)]
     let bytes = receipt.encoded
     #expect(bytes == [2, 0, 1] + [UInt8](repeating: 0, count: 15) + [3])
     #expect(try KeepReceipt(decoding: bytes) == receipt)
-    for wrong in bytes.indices.map({ Array(bytes[..<$0]) }) + [[2, 0, 0], [1, 0], [3]] {
+    for wrong in bytes.indices.map({ Array(bytes[..<$0]) }) + [[1, 0], [3]] {
       #expect(throws: WireError.self) { try KeepReceipt(decoding: wrong) }
     }
   }

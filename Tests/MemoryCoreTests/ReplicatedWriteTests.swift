@@ -68,6 +68,24 @@ struct ReplicatedWriteTests {
     }
   }
 
+  @Test(arguments: [true, false], [(old: 1, isLost: true), (1, false), (3, false)])
+  func `the word of an older program counts only if no replica doubts the key`(
+    isQuorum: Bool, state: (old: Int, isLost: Bool)
+  ) throws {
+    var cluster = try ReplicaCluster(4)
+    cluster.rules = 6
+    let space = try cluster.makeSpace()
+    let replicas = cluster.replicas(of: space)
+    for replica in replicas.prefix(state.old) { cluster.nodes[replica].isOld = true }
+    for replica in replicas where state.isLost { cluster.restart(replica, wiping: true) }
+    try cluster.run(.seconds(1))
+    let card = try cluster.write(
+      in: space, at: cluster.others(than: replicas)[0], isQuorum: isQuorum)
+    try cluster.run(.seconds(2))
+    #expect(cluster.readers(of: card) == replicas.sorted())
+    #expect(cluster.nodes[0].core.directory.space(space)?.keys.count == (state.isLost ? 2 : 1))
+  }
+
   @Test func `a stored text whose key is lost is reported, until it is forgotten`() throws {
     var cluster = try ReplicaCluster(1)
     let space = try cluster.makeSpace()

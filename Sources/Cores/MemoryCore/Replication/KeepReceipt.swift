@@ -4,9 +4,11 @@ package import Wire
 
 /// The response to a `keep` request: the parcel is durable, with these reservations.
 ///
-/// Without reservations it is the single byte that programs before protocol version 7 send. Those
-/// programs do not read the response, so the longer form needs no version.
+/// Programs before protocol version 7 send a single byte and check nothing. They do not read the
+/// response either, so the longer form needs no version.
 package struct KeepReceipt: Hashable, Sendable {
+  /// Whether the responder has checked for reservations.
+  package var isChecked = true
   /// Texts whose key the responder lacks.
   package var unreadable: [MemoryID] = []
   /// Spaces of which the responder is no replica, as far as it knows.
@@ -18,7 +20,7 @@ package struct KeepReceipt: Hashable, Sendable {
 
 extension KeepReceipt: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    guard self != KeepReceipt() else { return writer.write(UInt8(1)) }
+    guard isChecked else { return writer.write(UInt8(1)) }
     writer.write(UInt8(2))
     writer.writeVariable(UInt64(unreadable.count))
     for memory in unreadable { writer.write(memory) }
@@ -28,15 +30,14 @@ extension KeepReceipt: WireCodable {
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let tag = try cursor.readUInt8(span)
-    if tag == 1 { return }
-    guard tag == 2 else { throw .unknownTag(tag) }
+    guard tag == 1 || tag == 2 else { throw .unknownTag(tag) }
+    isChecked = tag == 2
+    guard isChecked else { return }
     for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 16)) {
       unreadable.append(try cursor.readIdentifier(span))
     }
     for _ in 0..<(try cursor.readCount(span, limit: 2 * Parcel.countMax, bytesEach: 16)) {
       foreign.append(try cursor.readIdentifier(span))
     }
-    // The empty receipt has one encoding.
-    guard self != KeepReceipt() else { throw .unknownTag(tag) }
   }
 }

@@ -16,6 +16,8 @@ struct Delivery: Sendable {
   var pendingCount: Int
   var hasFailed = false
   var lacksKey = false
+  /// Whether the member's program is too old to report that it lacks the key.
+  var isUnchecked = false
   /// Whether the member regards itself as no replica of the space.
   var isForeign = false
 
@@ -25,6 +27,7 @@ struct Delivery: Sendable {
   mutating func end(_ part: Parcel, _ receipt: KeepReceipt?) {
     pendingCount -= 1
     guard let receipt else { return hasFailed = true }
+    if !receipt.isChecked { isUnchecked = true }
     if !receipt.unreadable.isEmpty {
       let unreadable = Set(receipt.unreadable)
       if part.texts.contains(where: { unreadable.contains($0.memory) }) { lacksKey = true }

@@ -156,14 +156,27 @@ extension MemoryReplication {
     delivery.isStored && (!delivery.lacksKey || !pending.write.parcel.secrets.isEmpty)
   }
 
+  /// How many replicas have texts and key. Those with an older program only count if it is known
+  /// that the key exists, or if no other replica can say anything about it.
+  private func confirmations(among deliveries: [Delivery], _ pending: PendingWrite) -> Int {
+    let confirmed = deliveries.filter { isConfirmed($0, pending) }
+    if !pending.write.parcel.secrets.isEmpty || confirmed.contains(where: { !$0.isUnchecked }) {
+      return confirmed.count
+    }
+    let isDenied = !pending.keyless.isEmpty || deliveries.contains(where: \.lacksKey)
+    let isOpen = now.instant < pending.keyDeadline && deliveries.contains { $0.pendingCount > 0 }
+    return isDenied || isOpen ? 0 : confirmed.count
+  }
+
   /// The outcome of a write; `nil` while it may still improve.
   private func evaluate(_ pending: PendingWrite, _ replicas: [NodeID]) -> ReplicaOutcome? {
+    guard !directory.isForgotten(pending.space) else { return .unavailable }
     let write = pending.write
     let deliveries = replicas.compactMap { member in pending.deliveries[member].map { (member, $0) }
     }
     let majority = replicas.count / 2 + 1
     let needed = write.isQuorum ? majority : 1
-    let confirmed = deliveries.count { isConfirmed($0.1, pending) }
+    let confirmed = confirmations(among: deliveries.map(\.1), pending)
     if confirmed >= needed { return .replicated }
     let possible = deliveries.filter { member, delivery in
       member == node || !delivery.hasFailed || isReachable(member)
