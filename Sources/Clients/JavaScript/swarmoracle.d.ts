@@ -93,6 +93,7 @@ export interface Problem {
   round?: number;
   endsAt?: string;
   missing?: Array<string>;
+  nodes?: Array<string>;
   allowance?: ProblemAllowance;
 }
 
@@ -997,6 +998,10 @@ export interface Space {
   createdAt: string;
   /** The nodes that keep its texts and keys. */
   holders: Array<string>;
+  /** How many memories no member has the text or key of. Only when one space is read, and a replica can tell. */
+  lost?: number;
+  /** The first 1,000 of them. */
+  lostMemories?: Array<string>;
   /** Whether an earlier request has written the same. */
   replayed: boolean;
   /** The names of what was written. */
@@ -1027,6 +1032,10 @@ export interface SpaceEntry {
   createdAt: string;
   /** The nodes that keep its texts and keys. */
   holders: Array<string>;
+  /** How many memories no member has the text or key of. Only when one space is read, and a replica can tell. */
+  lost?: number;
+  /** The first 1,000 of them. */
+  lostMemories?: Array<string>;
 }
 
 export interface SpacesNoted {
@@ -1338,6 +1347,7 @@ export interface SettingsSettings {
   votersMax: number;
   egressBytesPerSecond: number;
   writesPerMinute: number;
+  backupRecipients: Array<string>;
 }
 
 export interface Settings {
@@ -1349,8 +1359,8 @@ export interface Settings {
 }
 
 export interface SettingSet {
-  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute";
-  value: number;
+  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "backupRecipients";
+  value: unknown;
   revision: number;
   consistency: "ordered";
   position: string;
@@ -1882,7 +1892,7 @@ export interface LedgerResource {
   /** Gives all that shows offline, to whom has the genesis, that an operation is final. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives all that shows offline, to whom has the genesis, what a table of the final state has under a key, absence included. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "sessions_end" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "sessions_end" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives what executing an operation answered, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
 }
@@ -1926,7 +1936,7 @@ export interface SettingsResource {
   /** Lists the cluster's settings. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Settings>;
   /** Changes a setting of the cluster. */
-  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute", value: number, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
+  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
 }
 
 export interface WebhooksResource {

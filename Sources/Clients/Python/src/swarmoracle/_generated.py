@@ -115,6 +115,10 @@ class QuestionClosed(SwarmOracleError, kind="question-closed"):
     """The question takes no more answers."""
 
 
+class ReadOnly(SwarmOracleError, kind="read-only"):
+    """The node accepts no writes."""
+
+
 class RecordFull(SwarmOracleError, kind="record-full"):
     """The record holds as much as it may."""
 
@@ -228,6 +232,7 @@ class Problem(Model):
     round: int | None
     ends_at: str | None
     missing: list[str] | None
+    nodes: list[str] | None
     allowance: ProblemAllowance | None
 
     _shapes = {"errors": "FieldError", "receipts": "Receipt", "troubles": "Trouble", "allowance": "ProblemAllowance"}
@@ -1218,6 +1223,10 @@ class Space(Model):
     created_at: str
     holders: list[str]
     """The nodes that keep its texts and keys."""
+    lost: int | None
+    """How many memories no member has the text or key of. Only when one space is read, and a replica can tell."""
+    lost_memories: list[str] | None
+    """The first 1,000 of them."""
     replayed: bool
     """Whether an earlier request has written the same."""
     operations: list[str]
@@ -1252,6 +1261,10 @@ class SpaceEntry(Model):
     created_at: str
     holders: list[str]
     """The nodes that keep its texts and keys."""
+    lost: int | None
+    """How many memories no member has the text or key of. Only when one space is read, and a replica can tell."""
+    lost_memories: list[str] | None
+    """The first 1,000 of them."""
 
     _shapes = {"admitted": "SpaceReader"}
 
@@ -1585,6 +1598,7 @@ class SettingsSettings(Model):
     voters_max: int
     egress_bytes_per_second: int
     writes_per_minute: int
+    backup_recipients: list[str]
 
 
 class Settings(Model):
@@ -1598,8 +1612,8 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute"]
-    value: int
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"]
+    value: Any
     revision: int
     consistency: Literal["ordered"]
     position: str
@@ -2067,6 +2081,7 @@ __all__ = [
     "QuestionResolved",
     "QuestionStatus",
     "Rank",
+    "ReadOnly",
     "Ready",
     "Receipt",
     "Recollection",
@@ -3630,7 +3645,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
         key: str,
         *,
         format: int | None = None,
@@ -3984,8 +3999,8 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute"],
-        value: int,
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"],
+        value: Any,
         *,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -3993,7 +4008,7 @@ class SettingsResource(Resource):
         """Changes a setting of the cluster.
 
         setting: A setting's name.
-        value: The new value.
+        value: The new value: a whole number, or for backupRecipients a list of up to 16 recipients.
         """
         return self._client.call(
             SettingSet,
@@ -5887,7 +5902,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
         key: str,
         *,
         format: int | None = None,
@@ -6241,8 +6256,8 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute"],
-        value: int,
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"],
+        value: Any,
         *,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -6250,7 +6265,7 @@ class AsyncSettingsResource(AsyncResource):
         """Changes a setting of the cluster.
 
         setting: A setting's name.
-        value: The new value.
+        value: The new value: a whole number, or for backupRecipients a list of up to 16 recipients.
         """
         return await self._client.call(
             SettingSet,
