@@ -59,6 +59,25 @@ struct SnapshotJoinTests {
     #expect(try swarm.metric("swarmoracle_snapshot_joined_height", at: place.api) == 0)
   }
 
+  @Test func `finality goes on after every disk of three was replaced by a snapshot`() throws {
+    let swarm = try TestSwarm(voters: 3) { $0.snapshotBlocks = 32 }
+    var voters = try (1...3).map { try swarm.start($0) }
+    defer { for voter in voters { voter.crash() } }
+    let token = try writeUntilSnapshot(swarm, voters)
+    for number in 1...3 {
+      voters[number - 1].crash()
+      try FileManager.default.removeItem(atPath: "\(swarm.places[number - 1].directory)/data")
+      let replaced = try swarm.start(number)
+      voters[number - 1] = replaced
+      try #require(replaced.line(containing: "joined by a snapshot") != nil, "\(replaced.log)")
+      try swarm.eventually("node \(number) has no trouble") {
+        try swarm.get("/v1/status", from: number)["troubles"]?.array?.isEmpty == true
+      }
+      #expect(try swarm.metric("swarmoracle_snapshot_height", of: number) >= 32)
+    }
+    _ = try swarm.ask("Does this still become final?", token: token, level: "final")
+  }
+
   /// What the voters say to have served must be what the learner says to have fetched.
   private func expectCounted(_ swarm: TestSwarm, at learner: String) throws {
     func fetched(_ name: String) throws -> Int {

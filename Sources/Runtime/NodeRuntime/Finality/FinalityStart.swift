@@ -91,7 +91,7 @@ enum FinalityStart {
     let snapshots = SnapshotKeeper(
       SnapshotPaths(data: configuration.dataDirectory), ledgerDirectory: "\(directory)/ledger",
       chain: chain, interval: UInt64(configuration.settings.limits.snapshotBlocks),
-      isFirstWanted: configuration.genesis.base != nil, logger)
+      isFirstWanted: try configuration.genesis.base != nil || storage.makeReader().hasBases, logger)
     var state = try execution(
       chain, founders, opening, base: configuration.genesis.base, lanes: storage.makeReader(),
       snapshots: snapshots)

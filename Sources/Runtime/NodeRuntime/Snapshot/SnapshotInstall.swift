@@ -100,8 +100,22 @@ enum SnapshotInstall {
     if Files.exists(paths.swarm.own) { try FileSystem.syncDirectory(paths.swarm.own) }
     try FileSystem.syncDirectory("\(paths.data)/finality")
     try FileSystem.syncDirectory(paths.data)
+    try serveIncoming(paths)
     try discard(paths)
     try SnapshotExport.remove(paths.incoming)
+  }
+
+  /// Keeps the snapshot that was fetched, to serve it. This node has nothing below it, so that
+  /// once every disk has been replaced in turn there would be no other way to join.
+  private static func serveIncoming(_ paths: SnapshotPaths) throws {
+    let path = "\(paths.incoming)/\(SnapshotPaths.manifestName)"
+    guard Files.exists(path) else { return }
+    let bytes = try Files.read(path, limit: SnapshotLimits.manifestBytesMax)
+    let served = paths.served(try SnapshotManifest(decoding: bytes).height)
+    try SnapshotFile(path: "\(paths.incoming)/\(SnapshotPaths.partsName)", isNew: false).sync()
+    try SnapshotExport.remove(served)
+    try Files.makeDirectory(paths.served)
+    try Files.move(paths.incoming, to: served)
   }
 
   static func discard(_ paths: SnapshotPaths) throws {

@@ -17,8 +17,8 @@ internal import Wire
 /// It is written on a thread of its own. `SnapshotRhythm` leaves out multiples when the state is
 /// large and little has happened.
 ///
-/// Where a chain began with a state, nobody can join by replay: a node that has no snapshot makes
-/// one at once.
+/// Nobody can join by replay where a chain began with a state, or from a node whose lanes lack
+/// their beginning: such a node makes a snapshot at once if it has none.
 final class SnapshotKeeper: Sendable {
   /// Heights after a multiple of the interval that may become the snapshot.
   static let candidatesMax: UInt64 = 16
