@@ -237,6 +237,8 @@ private final class NodeProcess {
     http.stop()
     webhooks.stop()
     node.backup?.stop()
+    // What still waits for room will not get it, and would keep its thread from ending.
+    reserve.end()
     node.memories?.stop()
     try run(nanoseconds: 2_000_000_000) { [loop] in
       node.links.transport.shutdown { loop.stop() }
@@ -245,8 +247,6 @@ private final class NodeProcess {
     sockets.stop()
     node.main.verifier.stop()
     node.main.verifierThread?.join()
-    // What still waits for room will not get it.
-    reserve.end()
     try node.main.closeFinality()
     if let found = damage.first ?? node.main.restart as? StorageDamage {
       let found = closed(after: found)

@@ -95,10 +95,13 @@ test("a read-only node is left, and not asked again", async (t) => {
   const readOnly = () => fakeNode(t, problem("read-only", 421));
   const [one, other] = [await readOnly(), await fakeNode(t, { document: {} })];
   await client(t, one, other).answers.submit("q", { value: "a" });
-  assert.deepEqual([one.requests.length, other.requests.length], [1, 1]);
+  // The Fetch standard itself repeats a request once after 421, on a new connection.
+  const wasAskedOnce = (node) => [1, 2].includes(node.requests.length);
+  assert.ok(wasAskedOnce(one));
+  assert.equal(other.requests.length, 1);
   const all = [await readOnly(), await readOnly()];
   await assert.rejects(client(t, ...all).answers.submit("q", { value: "a" }), { kind: "read-only" });
-  assert.deepEqual(all.map((node) => node.requests.length), [1, 1]);
+  assert.ok(all.every(wasAskedOnce));
 });
 
 test("what has no name is not repeated once it was sent", async (t) => {
