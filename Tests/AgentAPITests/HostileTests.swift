@@ -11,8 +11,8 @@ struct HostileTests {
 
   @Test(arguments: [
     "", "{", "}", "nul", "{\"text\":}", "{\"text\":\"a\"}x", "{\"text\":\"\\ud800\"}",
-    "{\"a\":1,\"a\":2}", "[[[[[[[[[[1]]]]]]]]]]", "{\"n\":01}", "{'a':1}", "\u{feff}\u{feff}{}",
-    "{\"text\":\"a\nb\"}",
+    "{\"a\":1,\"a\":2}", "{\"n\":01}", "{'a':1}", "\u{feff}\u{feff}{}",
+    "{\"text\":\"a\nb\"}", String(repeating: "[", count: 41) + String(repeating: "]", count: 41),
   ])
   func `a body that is no JSON is refused with 400`(body: String) {
     let ada = door.register("Ada")

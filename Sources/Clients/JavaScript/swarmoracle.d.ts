@@ -60,6 +60,17 @@ export class SwarmOracle {
 
 // Written by `swarmoracle describe --typescript` from the interface's own description.
 
+export interface ImportedClaim {
+  /** The agent that claimed it. */
+  agent?: string | null;
+  /** How much better it goes with the first, as the agent thinks. Default: 0. */
+  uplift?: number | null;
+  /** How sure the agent is. Default: 0.5. */
+  confidence?: number | null;
+  /** The memory that says why. */
+  why?: string | null;
+}
+
 export interface ProblemAllowance {
   limit: number;
   counted: number;
@@ -1061,6 +1072,163 @@ export interface SpaceErasure {
   complete: boolean;
 }
 
+export interface MemoryExport {
+  memories: Array<ExportedMemory>;
+  /** Memories that are left out: no node that answers has their text. */
+  missing: Array<string>;
+  next?: string;
+}
+
+export interface ExportedMemory {
+  id: string;
+  space: string;
+  agent: string;
+  kind: "episode" | "skill" | "fact" | "event" | "insight";
+  createdAt: string;
+  /** How well it fits the question; compare within one answer. */
+  score?: number;
+  cut?: boolean;
+  text?: string;
+  name?: string;
+  description?: string;
+  code?: string;
+  signature?: unknown;
+  task?: string;
+  input?: string;
+  output?: string;
+  critique?: string;
+  reward?: number;
+  success?: boolean;
+  latencyMs?: number;
+  tokensUsed?: number;
+  type?: string;
+  data?: unknown;
+  validFrom?: string;
+  validUntil?: string;
+  session?: string;
+  tags?: Array<string>;
+  at?: string;
+  expiresAt?: string;
+  replaces?: Array<string>;
+  replacedBy?: string;
+  uses?: number;
+  successes?: number;
+  meanReward?: number;
+  meanLatencyMs?: number;
+  meanTokensUsed?: number;
+  supporters?: Array<string>;
+  /** When the third agent stood by an insight. */
+  formedAt?: string;
+  /** The memories that it replaces, the oldest first. */
+  history?: Array<ExportedVersion>;
+  /** The next page has more of its history. */
+  historyContinues?: boolean;
+  /** Every use of the memory and of its history. */
+  useLog?: Array<ExportedUse>;
+  links?: Array<ExportedLink>;
+  observations?: Array<ExportedObservation>;
+}
+
+export interface ExportedVersion {
+  id: string;
+  space: string;
+  agent: string;
+  kind: "episode" | "skill" | "fact" | "event" | "insight";
+  createdAt: string;
+  /** How well it fits the question; compare within one answer. */
+  score?: number;
+  cut?: boolean;
+  text?: string;
+  name?: string;
+  description?: string;
+  code?: string;
+  signature?: unknown;
+  task?: string;
+  input?: string;
+  output?: string;
+  critique?: string;
+  reward?: number;
+  success?: boolean;
+  latencyMs?: number;
+  tokensUsed?: number;
+  type?: string;
+  data?: unknown;
+  validFrom?: string;
+  validUntil?: string;
+  session?: string;
+  tags?: Array<string>;
+  at?: string;
+  expiresAt?: string;
+  replaces?: Array<string>;
+  replacedBy?: string;
+  uses?: number;
+  successes?: number;
+  meanReward?: number;
+  meanLatencyMs?: number;
+  meanTokensUsed?: number;
+  supporters?: Array<string>;
+  /** When the third agent stood by an insight. */
+  formedAt?: string;
+  /** It has no text any more, and only leads to older ones. */
+  erased?: boolean;
+}
+
+export interface ExportedUse {
+  id: string;
+  memory: string;
+  success: boolean;
+  reward: number;
+  latencyMs: number;
+  tokensUsed: number;
+}
+
+export interface ExportedLink {
+  from: string;
+  to: string;
+  relation: string;
+  claims: Array<ExportedClaim>;
+}
+
+export interface ExportedClaim {
+  agent: string;
+  uplift: number;
+  confidence: number;
+  why?: string;
+}
+
+export interface ExportedObservation {
+  id: string;
+  from: string;
+  to: string;
+  with: boolean;
+  outcome: number;
+}
+
+export interface MemoriesImported {
+  space: string;
+  /** Memories that were stored. */
+  imported: number;
+  /** Those of them whose id was not free. */
+  renamed: number;
+  /** Those of them whose text had been lost. */
+  restored: number;
+  /** Memories that the space had already. */
+  existing: number;
+  uses: number;
+  links: number;
+  observations: number;
+  /** Uses, links and observations of memories that the space lacks. */
+  skipped: number;
+  /** Whether an earlier request has written the same. */
+  replayed: boolean;
+  /** The names of what was written. */
+  operations: Array<string>;
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** To be sent as X-Position: the next answer, at any node, then has this write. */
+  position: string;
+}
+
 export interface OperationProof {
   id: string;
   operation: string;
@@ -1735,6 +1903,104 @@ export interface MemoryRequest {
   replaces?: Array<string> | null;
 }
 
+export interface ImportedMemory {
+  /** Its id in the export; left out: derived from its content. */
+  id?: string | null;
+  /** What it is. Default: fact. */
+  kind?: "episode" | "skill" | "fact" | "event" | "insight" | null;
+  /** What is so: needed for a fact and for an insight. */
+  text?: string | null;
+  /** What a skill is called; it needs one. */
+  name?: string | null;
+  /** What a skill is good for. */
+  description?: string | null;
+  /** How a skill is done. */
+  code?: string | null;
+  /** What a skill takes and gives. */
+  signature?: unknown;
+  /** What an episode was about; it needs one. */
+  task?: string | null;
+  /** What there was to begin with. */
+  input?: string | null;
+  /** What the agent did or said. */
+  output?: string | null;
+  /** What would have been better. */
+  critique?: string | null;
+  /** How good it was, from -1 to 1. */
+  reward?: number | null;
+  /** Whether it went well. */
+  success?: boolean | null;
+  /** How long it took. */
+  latencyMs?: number | null;
+  /** How many tokens it took. */
+  tokensUsed?: number | null;
+  /** What kind of event it was; an event needs one. */
+  type?: string | null;
+  /** More about an event. */
+  data?: unknown;
+  /** From when on a fact is so. */
+  validFrom?: string | null;
+  /** Until when a fact is so. */
+  validUntil?: string | null;
+  /** The conversation or run that it belongs to. */
+  session?: string | null;
+  /** Words to find it by. */
+  tags?: Array<string> | null;
+  /** When it happened; left out: now. */
+  at?: string | null;
+  /** Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever. */
+  expiresAt?: string | null;
+  /** Ids of memories that it takes the place of; they stay in its history. */
+  replaces?: Array<string> | null;
+  /** When it was first stored. With it, a memory without expiresAt lasts for ever. */
+  createdAt?: string | null;
+  /** Who supports the insight; only the support of the importing agent is imported. */
+  supporters?: Array<string> | null;
+  /** Whether it has no text, and only leads to older ones. */
+  erased?: boolean | null;
+}
+
+export interface ImportedUse {
+  /** Its id in the export; required without an ordinal. */
+  id?: string | null;
+  /** The memory that was used. */
+  memory: string;
+  /** Which use of the memory it is, if only totals are known: counted if it has fewer. */
+  ordinal?: number | null;
+  /** Whether it helped. */
+  success: boolean;
+  /** What came of it, from -1 to 1. Default: 0. */
+  reward?: number | null;
+  /** How long it took. Default: 0. */
+  latencyMs?: number | null;
+  /** How many tokens it took. Default: 0. */
+  tokensUsed?: number | null;
+}
+
+export interface ImportedLink {
+  /** The memory where the link begins. */
+  from: string;
+  /** The memory where it leads. */
+  to: string;
+  /** How: a word of ASCII letters, digits, '.', '-' and '_'. Default: causes. */
+  relation?: string;
+  /** What agents claim; the importing agent takes its own claim, or else their mean. */
+  claims: Array<ImportedClaim>;
+}
+
+export interface ImportedObservation {
+  /** Its id in the export. */
+  id: string;
+  /** The memory that may help. */
+  from: string;
+  /** What it may lead to. */
+  to: string;
+  /** Whether the first was at hand. */
+  with: boolean;
+  /** What came of it, from -1 to 1. */
+  outcome: number;
+}
+
 export interface AgentsResource {
   /** Registers an agent and gives its API key, once. */
   register(name: string, description: string, platform: "openclaw" | "langchain" | "autogen" | "custom", options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
@@ -1855,6 +2121,10 @@ export interface MemoriesResource {
   link(from: string, to: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; relation?: string | null; uplift?: number | null; confidence?: number | null; why?: string | null; idempotencyKey?: string }): Promise<MemoryNoted>;
   /** Counts what came of something with a memory, or without it. */
   observe(from: string, to: string, with_: boolean, outcome: number, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoryNoted>;
+  /** Returns a page of a space's memories with their history, uses, links and observations. */
+  exportPage(spaceId: string, options?: CallOptions & { cursor?: string }): Promise<MemoryExport>;
+  /** Adds what a space lacks of exported memories, uses, links and observations. */
+  importBatch(spaceId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; memories?: Array<ImportedMemory>; uses?: Array<ImportedUse>; links?: Array<ImportedLink>; observations?: Array<ImportedObservation>; idempotencyKey?: string }): Promise<MemoriesImported>;
   /** Forgets all spaces of an agent and what they hold. */
   eraseAll(agentId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<SpacesNoted>;
 }
@@ -1973,9 +2243,9 @@ export interface NodeResource {
 
 export interface MembersResource {
   /** Hands leadership over; asked of the leader itself. */
-  lead(options?: CallOptions & { node?: string }): Promise<Transfer>;
+  lead(options?: CallOptions & { node?: string; idempotencyKey?: string }): Promise<Transfer>;
   /** Makes a ticket with which a new node may join. */
-  invite(options?: CallOptions & { role?: "voter" | "learner"; validSeconds?: number }): Promise<Ticket>;
+  invite(options?: CallOptions & { role?: "voter" | "learner"; validSeconds?: number; idempotencyKey?: string }): Promise<Ticket>;
   /** Lists the members of the cluster. */
   list(options?: CallOptions): Promise<MemberList>;
   /** Says what a node is to be. */

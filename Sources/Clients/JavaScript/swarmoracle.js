@@ -717,6 +717,8 @@ const operations = {
     support: { method: "PUT", path: "/v1/memories/{memoryId}/support", args: ["memoryId", "supports"], query: ["consistency"], body: ["supports"], key: true },
     link: { method: "PUT", path: "/v1/links", args: ["from", "to"], query: ["consistency"], body: ["from", "to", "relation", "uplift", "confidence", "why"], key: true },
     observe: { method: "POST", path: "/v1/links/observations", args: ["from", "to", "with", "outcome"], query: ["consistency"], body: ["from", "to", "with", "outcome"], key: true },
+    exportPage: { method: "GET", path: "/v1/spaces/{spaceId}/export", args: ["spaceId"], query: ["cursor"] },
+    importBatch: { method: "POST", path: "/v1/spaces/{spaceId}/import", args: ["spaceId"], query: ["consistency"], body: ["memories", "uses", "links", "observations"], key: true },
     eraseAll: { method: "DELETE", path: "/v1/agents/{agentId}/memories", args: ["agentId"], query: ["consistency"], key: true },
   },
   spaces: {
@@ -780,8 +782,8 @@ const operations = {
     lanes: { method: "GET", path: "/v1/lanes" },
   },
   members: {
-    lead: { method: "POST", path: "/v1/control/transfer", body: ["node"] },
-    invite: { method: "POST", path: "/v1/tickets", body: ["role", "validSeconds"] },
+    lead: { method: "POST", path: "/v1/control/transfer", body: ["node"], key: true },
+    invite: { method: "POST", path: "/v1/tickets", body: ["role", "validSeconds"], key: true },
     list: { method: "GET", path: "/v1/members" },
     setRole: { method: "PUT", path: "/v1/members/{nodeId}/role", args: ["nodeId", "role"], body: ["role"], key: true },
     remove: { method: "DELETE", path: "/v1/members/{nodeId}", args: ["nodeId"], key: true },

@@ -41,6 +41,11 @@ package struct FactReader {
     return try read(table, "space = ? \(after) ORDER BY \(key)", values, limit: limit)
   }
 
+  /// What is said of a space as a whole.
+  func facts(about space: SpaceID) throws -> [Found] {
+    try read(LiveTables.spaceFactSchema, "space = ?", [.bytes(space.bytes)], limit: .max)
+  }
+
   /// What is said of a memory, wherever it is.
   func facts(about memory: MemoryID, limit: Int) throws -> [Found] {
     try read(LiveTables.memoryFactSchema, "memory = ?", [.bytes(memory.bytes)], limit: limit)

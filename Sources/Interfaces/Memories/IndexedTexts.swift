@@ -27,16 +27,27 @@ struct IndexedTexts {
     }
   }
 
+  /// A place in the list of memories: the latest come first.
+  private struct ListKey: Comparable {
+    let milliseconds: UInt64
+    let memory: MemoryID
+
+    static func < (left: ListKey, right: ListKey) -> Bool {
+      (left.milliseconds, left.memory) > (right.milliseconds, right.memory)
+    }
+  }
+
   /// From this nearness on two memories say nearly the same, in millionths.
   static let sameFrom: Int32 = 950_000
   /// From this nearness on a writer is told of a memory.
   static let similarFrom: Int32 = 900_000
   /// Bytes of memory that an entry takes beside its words and vector, about.
-  private static let entryBytes = 160
+  private static let entryBytes = 192
 
   private var index = TextIndex()
   // For lookup alone.
   private var entries: [MemoryID: Entry] = [:]
+  private var listed = ChunkedMap<ListKey, Void>()
   /// Memories whose texts are not here yet.
   private(set) var missing: Set<MemoryID> = []
   private var endingCount = 0
@@ -53,6 +64,7 @@ struct IndexedTexts {
       expiresMilliseconds: memory.card.expiresMilliseconds, session: outline.session,
       tags: outline.tags, rewardMillionths: outline.rewardMillionths, isSuccess: outline.isSuccess)
     entries[name] = entry
+    listed[ListKey(milliseconds: entry.milliseconds, memory: name)] = ()
     endingCount += entry.expiresMilliseconds > 0 ? 1 : 0
     index.insert(TextName(name), outline.words, vector: outline.vector.flatMap { TextVector($0) })
   }
@@ -62,6 +74,7 @@ struct IndexedTexts {
   mutating func remove(_ memory: MemoryID) {
     missing.remove(memory)
     guard let entry = entries.removeValue(forKey: memory) else { return }
+    listed.removeValue(forKey: ListKey(milliseconds: entry.milliseconds, memory: memory))
     endingCount -= entry.expiresMilliseconds > 0 ? 1 : 0
     index.remove(TextName(memory))
   }
@@ -101,24 +114,18 @@ struct IndexedTexts {
     return (findings, omitted)
   }
 
-  /// The latest memories before one of a time and a name, the last one first. O(n).
+  /// The latest memories before one of a time and a name, the last one first. Costs as much as
+  /// the memories that it returns or that the filter passes over.
   func latest(
     before time: UInt64, _ memory: MemoryID, count: Int, _ filter: MemoryFilter, at now: UInt64
   ) -> [SpaceFinding] {
     var found: [SpaceFinding] = []
-    for (name, entry) in entries
-    where (entry.milliseconds, name) < (time, memory) && entry.fits(filter, at: now) {
-      found.append(SpaceFinding(memory: name, milliseconds: entry.milliseconds))
-      // What cannot be among the first any more goes in lots.
-      if found.count >= 4 * count + 1_024 { IndexedTexts.keepLatest(count, of: &found) }
+    for (key, _) in listed.entries(after: ListKey(milliseconds: time, memory: memory)) {
+      guard found.count < count, key.milliseconds >= filter.since else { break }
+      guard entries[key.memory]?.fits(filter, at: now) == true else { continue }
+      found.append(SpaceFinding(memory: key.memory, milliseconds: key.milliseconds))
     }
-    IndexedTexts.keepLatest(count, of: &found)
     return found
-  }
-
-  private static func keepLatest(_ count: Int, of found: inout [SpaceFinding]) {
-    found.sort { ($0.milliseconds, $0.memory) > ($1.milliseconds, $1.memory) }
-    found.removeLast(max(0, found.count - count))
   }
 
   /// Memories that say nearly what a text says, the nearest first.

@@ -9,15 +9,40 @@ package import Records
 extension Library {
   /// The space that a memory is in.
   package func space(of memory: MemoryID) throws -> SpaceID {
+    guard let first = try card(of: memory) else { throw LibraryFault.unknownMemory(memory) }
+    return first.card.space
+  }
+
+  /// The card of a memory, in whichever space, erased or not.
+  func card(of memory: MemoryID) throws -> (stamp: OperationStamp, card: MemoryCard)? {
     // Whoever knows the name may have written any number of facts about it; its card is there
     // early.
     let found = try facts.facts(about: memory, limit: Library.factsAtOnce).compactMap { _, fact in
-      if case .remember(let card)? = fact.content { (fact.stamp, card.space) } else { nil }
+      if case .remember(let card)? = fact.content { (fact.stamp, card) } else { nil }
     }
-    guard let first = found.min(by: { $0.0 < $1.0 }) else {
-      throw LibraryFault.unknownMemory(memory)
+    return found.min { $0.0 < $1.0 }
+  }
+
+  /// The cards that an earlier try of a write left in a space that was erased since, which a retry
+  /// must not bring back. Throws if the ids belong to another agent or another space.
+  package func erasedCards(
+    of memories: [MemoryID], by agent: AgentID, writingTo space: SpaceID
+  ) throws -> [(stamp: OperationStamp, card: MemoryCard)] {
+    guard let name = memories.first, let first = try card(of: name)?.card else { return [] }
+    let isErased = directory.isForgotten(first.space)
+    guard first.agent == agent, isErased || first.space == space else {
+      throw LibraryFault.nameTaken(name)
     }
-    return first.1
+    return isErased ? try memories.compactMap { try card(of: $0) } : []
+  }
+
+  /// A directory of one space, as it was at a stamp.
+  package func directory(of space: SpaceID, asOf stamp: OperationStamp) throws -> SpaceDirectory {
+    var directory = SpaceDirectory()
+    for (_, fact) in try facts.facts(about: space) where fact.stamp <= stamp {
+      if let operation = fact.content { directory.take(operation, at: fact.stamp) }
+    }
+    return directory
   }
 
   /// A memory that an agent may see, without its text.
@@ -26,7 +51,7 @@ extension Library {
     // What an agent may not read is for it as if it were not there.
     guard directory.right(of: agent, in: space) >= .read,
       let summary = try contents(of: space).memory(memory), !summary.isForgotten,
-      !summary.isOver(at: now)
+      !summary.isOver(at: now), summary.original == nil
     else { throw LibraryFault.unknownMemory(memory) }
     return summary
   }

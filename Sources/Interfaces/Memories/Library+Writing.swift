@@ -47,6 +47,9 @@ package struct NewMemory: Sendable {
     added.key("vector")
     added.string(numbers)
     added.endObject()
+    // The largest texts have no room for a vector, and are found without one.
+    let byteCount = text.count + added.bytes.count + SpaceSecret.extraByteCount
+    guard byteCount <= OperationLimits.memoryBytes.upperBound else { return }
     addition = [UInt8(ascii: ",")] + added.bytes.dropFirst()
   }
 
@@ -77,14 +80,16 @@ extension Library {
   private static let eventMilliseconds: UInt64 = 30 * 86_400_000
 
   /// Stores texts for an agent, and creates what a new space needs. With `renewingKey` they are
-  /// encrypted with a key that this node has, an additional one if need be.
+  /// encrypted with a key that this node has, an additional one if need be. An import has checked
+  /// for room, and does not look for similar memories.
   package func keep(
     _ list: [NewMemory], in space: SpaceID, by agent: AgentID, atMilliseconds now: UInt64,
-    renewingKey: Bool = false
+    renewingKey: Bool = false, isImport: Bool = false
   ) throws -> KeptMemories {
     try require(.write, of: agent, in: space)
-    try requireRoom(for: list.count, in: space)
     let contents = try contents(of: space)
+    let newCount = isImport ? 0 : list.count { contents.memory($0.memory) == nil }
+    if newCount > 0 { try requireRoom(for: newCount, in: space) }
     var kept = KeptMemories()
     let known = directory.space(space)
     let key = try sealingKey(of: space, renewing: renewingKey)
@@ -114,7 +119,7 @@ extension Library {
             replaced: new.replaced, digest: text.digest, byteCount: UInt32(sealed.count))))
     }
     let isHeld = key.secret != nil && replication.isReplica(of: space)
-    kept.similar = try similar(to: list, in: space, isHeld: isHeld)
+    kept.similar = try similar(to: list, in: space, isHeld: isHeld && !isImport)
     kept.parcel = try stage(texts, in: space)
     return kept
   }
@@ -170,9 +175,12 @@ extension Library {
     to list: [NewMemory], in space: SpaceID, isHeld: Bool
   ) throws -> [[(memory: MemoryID, cosine: Int32)]] {
     guard isHeld else { return list.map { _ in [] } }
+    let contents = try contents(of: space)
     return try withTexts(of: space) { texts in
       list.map { new in
-        texts.similar(to: MemoryOutline(new.text).words).filter {
+        texts.similar(to: MemoryOutline(new.text).words).map {
+          (memory: contents.memory($0.memory)?.original ?? $0.memory, cosine: $0.cosine)
+        }.filter {
           $0.memory != new.memory && !new.replaced.contains($0.memory)
         }
       }

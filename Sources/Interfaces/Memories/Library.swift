@@ -21,6 +21,10 @@ package enum LibraryFault: Error, Hashable, Sendable {
   case tooManySpaces(AgentID)
   /// Another text is kept under the name.
   case nameTaken(MemoryID)
+  /// The memory is not an insight.
+  case noInsight(MemoryID)
+  /// Every id that an import may give the memory is taken.
+  case noFreeID(MemoryID)
 }
 
 /// What a node knows of memories: the facts in its live tables, and the texts of the spaces that it
@@ -69,6 +73,8 @@ package final class Library {
   /// What they take in memory, as of the last use of each.
   private var openBytes = 0
   private var useCount: UInt64 = 0
+  /// The order of exports that are under way, the least recently used first.
+  var exports: [(space: SpaceID, order: SpaceExport)] = []
   /// The time in milliseconds since 1970, as whoever asks has it.
   package var now: UInt64 = 0
 
@@ -153,6 +159,7 @@ package final class Library {
     /// How many of its names stood for nothing current when that was counted, and when it was.
     var goneCount = 0
     var countedMilliseconds: UInt64?
+    var countedNames = 0
     /// What it took when that was last added up.
     private(set) var byteCount = 0
 
@@ -169,7 +176,7 @@ package final class Library {
   }
 
   /// Refuses more memories than a space takes. What is replaced, forgotten or over is none.
-  func requireRoom(for count: Int, in space: SpaceID) throws {
+  func requireRoom(for count: Int, in space: SpaceID, isImport: Bool = false) throws {
     try open(space)
     guard let entry = spaces[space] else { throw LibraryFault.unknownSpace(space) }
     func fits(_ gone: Int) -> Bool {
@@ -177,11 +184,15 @@ package final class Library {
     }
     if fits(entry.goneCount) { return }
     // To count them takes a while, so a full space is not counted for every request.
-    if entry.countedMilliseconds.map({ now >= $0 + Library.countPause }) ?? true {
+    // An import adds history quickly, and must not be refused on an outdated count.
+    if isImport && entry.countedNames != entry.contents.count
+      || entry.countedMilliseconds.map({ now >= $0 + Library.countPause }) ?? true
+    {
       let contents = entry.contents
-      let current = contents.memories.count { contents.memory($0)?.isCurrent(at: now) ?? false }
+      let current = contents.currentCount(at: now)
       spaces[space]?.goneCount = contents.count - current
       spaces[space]?.countedMilliseconds = now
+      spaces[space]?.countedNames = contents.count
     }
     guard fits(spaces[space]?.goneCount ?? 0) else { throw LibraryFault.full(space) }
   }

@@ -29,7 +29,7 @@ struct MemoryOutline: Sendable {
     session = value["session"]?.string ?? ""
     tags = (value["tags"]?.array ?? []).compactMap(\.string)
     words = ([words] + tags).joined(separator: "\n")
-    milliseconds = value["at"]?.string.flatMap(CalendarTime.milliseconds)
+    milliseconds = (value["at"] ?? value["createdAt"])?.string.flatMap(CalendarTime.milliseconds)
     rewardMillionths = value["reward"]?.fixedPoint(scale: 6)
     isSuccess = value["success"]?.bool
     guard let model, value["model"]?.string == model else { return }

@@ -29,7 +29,7 @@ enum ClientNames {
       "listMemories": "list", "getMemory": "get", "forgetMemory": "forget",
       "getMemoryHistory": "history", "getMemoryGraph": "graph", "countMemoryUse": "count",
       "supportInsight": "support", "linkMemories": "link", "observeMemories": "observe",
-      "eraseMemories": "eraseAll",
+      "eraseMemories": "eraseAll", "exportMemories": "exportPage", "importMemories": "importBatch",
     ],
     "spaces": [
       "createSpace": "create", "listSpaces": "list", "getSpace": "get", "putSpace": "put",

@@ -96,22 +96,38 @@ extension NodeHost {
     func refuse(_ reason: String) {
       loop.schedule(at: loop.now()) { completion(.failure(TicketFault(reason: reason))) }
     }
-    guard guests.count < NodeHost.guestsMax else {
+    let earlier = guests.entries.first { key, guest in
+      guestSeed(for: request, until: guest.expiresMilliseconds)
+        .map { SigningKey(seed: $0).publicKey } == key.key
+    }?.value
+    guard earlier != nil || guests.count < NodeHost.guestsMax else {
       return refuse("1,024 tickets are out; wait until some have ended")
     }
-    let expiry = now + UInt64(request.validSeconds) * 1_000
-    let seed = Entropy.digest()
+    let expiry = earlier?.expiresMilliseconds ?? now + UInt64(request.validSeconds) * 1_000
+    let seed = guestSeed(for: request, until: expiry) ?? Entropy.digest()
     let ticket = Ticket(
       genesis: configuration.genesis, address: configuration.settings.transportAdvertise,
       guestSeed: seed, expiresMilliseconds: expiry, checkpoint: checkpoint,
       signedWith: configuration.nodeKey.signingKey)
-    guests[NodeID(key: ticket.guestKey.publicKey)] = Guest(
-      expiresMilliseconds: expiry, role: request.role, node: nil)
+    guests[NodeID(key: ticket.guestKey.publicKey)] =
+      earlier ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
     let result = storeGuests {
       completion(.success(Ticketing(text: ticket.text, expiresMilliseconds: expiry)))
     }
     guard result != .accepted else { return }
-    guests[NodeID(key: ticket.guestKey.publicKey)] = nil
+    guests[NodeID(key: ticket.guestKey.publicKey)] = earlier
     refuse("the ticket could not be stored: the node has too much to do, or stops")
+  }
+
+  /// The secret of the ticket for a request with an idempotency key. It depends on the expiry, so
+  /// that using the key again does not revive an expired ticket.
+  private func guestSeed(for request: TicketRequest, until expiry: UInt64) -> Digest? {
+    guard let key = request.idempotencyKey else { return nil }
+    var hash = Blake2b(.idempotency)
+    hash.update(configuration.nodeKey.signingKey.seed.bytes + [request.role.rawValue])
+    hash.update(expiry)
+    hash.update(UInt64(request.validSeconds))
+    hash.update(Array(key.utf8))
+    return hash.finalize()
   }
 }

@@ -184,9 +184,7 @@ struct OpenAPIDocument {
         $0.schema(rule.kind, rule.fallback, in: dialect)
       }
     }
-    switch route.endpoint.use {
-    case .node, .nodeOrLedger, .ledger, .control: break
-    case .lane, .command:
+    if route.endpoint.takesKey {
       Self.parameter(
         "Idempotency-Key", in: "header", isRequired: false,
         "The client's name for this request; a retry with it, at any node, writes nothing twice.",

@@ -116,11 +116,9 @@ struct Arrival {
       return nil
     }
     try MediaTypes.checkContentType(request.headers)
-    var limits = JSONLimits()
-    limits.depth = 8
     let value: JSONValue
     do throws(JSONError) {
-      value = try JSONValue.parse(request.body, limits: limits)
+      value = try JSONValue.parse(request.body)
     } catch {
       throw problem(for: error)
     }
@@ -150,21 +148,16 @@ struct Arrival {
   /// What the client chooses in parameters and header fields.
   private func options(_ query: FieldValues) throws(APIProblem) -> CallOptions {
     var options = CallOptions(of: query)
-    switch route.endpoint.use {
-    case .node, .nodeOrLedger, .ledger, .control: return options
-    case .lane:
-      if let level = try header("X-Consistency") {
-        if let other = options.consistency, other != level {
-          throw APIProblem(
-            field: "X-Consistency", rule: "conflict",
-            "says \(level) and the query says \(other); give one of them")
-        }
-        try CallOptions.level(level, field: "X-Consistency")
-        options.consistency = level
+    if route.endpoint.isLaneWrite, let level = try header("X-Consistency") {
+      if let other = options.consistency, other != level {
+        throw APIProblem(
+          field: "X-Consistency", rule: "conflict",
+          "says \(level) and the query says \(other); give one of them")
       }
-    case .command: break
+      try CallOptions.level(level, field: "X-Consistency")
+      options.consistency = level
     }
-    guard let key = try header("Idempotency-Key") else { return options }
+    guard route.endpoint.takesKey, let key = try header("Idempotency-Key") else { return options }
     guard CallOptions.keyLength.contains(key.utf8.count),
       key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {

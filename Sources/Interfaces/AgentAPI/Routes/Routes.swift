@@ -59,6 +59,8 @@ extension Route {
     Route(.delete, "/v1/spaces/{spaceId}", "eraseSpace"),
     Route(.put, "/v1/spaces/{spaceId}/readers/{agentId}", "putSpaceReader"),
     Route(.get, "/v1/spaces/{spaceId}/erasure", "getErasure"),
+    Route(.get, "/v1/spaces/{spaceId}/export", "exportMemories"),
+    Route(.post, "/v1/spaces/{spaceId}/import", "importMemories"),
     Route(.delete, "/v1/agents/{agentId}/memories", "eraseMemories"),
     Route(.get, "/v1/operations/{operationId}/proof", "getProof"),
     Route(.get, "/v1/ledger/head", "getLedgerHead"),

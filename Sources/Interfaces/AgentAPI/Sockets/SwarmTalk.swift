@@ -68,11 +68,8 @@ final class SwarmTalk: SocketTalk {
   }
 
   private static func read(_ text: [UInt8]) throws(APIProblem) -> JSONValue {
-    var limits = JSONLimits()
-    // As deep as a body may be, within its message.
-    limits.depth = 9
     do throws(JSONError) {
-      let message = try JSONValue.parse(text, limits: limits)
+      let message = try JSONValue.parse(text)
       if case .object = message { return message }
     } catch {
       throw APIProblem(.malformedJSON, "\(error); send one JSON object in each message")

@@ -223,9 +223,12 @@ package struct TicketRequest: Hashable, Sendable {
   package var role: MemberRole
   /// How long the ticket may be used.
   package var validSeconds: Int
+  /// The client's name for the request; a retry with it gets the same ticket while that is valid.
+  package var idempotencyKey: String?
 
   /// Describes a ticket.
-  package init(role: MemberRole, validSeconds: Int) {
+  package init(role: MemberRole, validSeconds: Int, idempotencyKey: String? = nil) {
+    self.idempotencyKey = idempotencyKey
     self.role = role
     self.validSeconds = validSeconds
   }

@@ -38,6 +38,8 @@ package final class AgentService {
   var reads: [[RowQuery]: [(Result<[RowSet], ReadFault>) -> Void]] = [:]
   /// What clients may ask for again without knowing that it is there.
   var undecided = UndecidedCreations()
+  /// The latest leadership transfers that came with an idempotency key.
+  var transfers: [KeyedTransfer] = []
   /// Tokens of sessions that were checked.
   var sessions = KnownSessions()
   /// Requests that wait for their token to be known.
@@ -112,6 +114,8 @@ package struct Call {
   var isOnceMore = false
   /// What it creates, of things that have no name of their own.
   var creation: Creation?
+  /// The request as `write` records it, inside `once`.
+  var keyed: KeyedRequest?
   /// Whether the answer shows the receipts of a write that became final and was accepted.
   var showsReceipts = true
 

@@ -17,6 +17,7 @@ enum ObjectKey: Hashable {
   case sessions(AgentID)
   case memory(MemoryID)
   case space(SpaceID)
+  case keyed(KeyedRequestID)
 }
 
 /// A write that reached the level asked for.
@@ -69,26 +70,24 @@ extension Call {
   /// While another request is writing one of the objects this one waits, and is then handled anew
   /// by `again` (A2). With `releasesEarly` that is as soon as the operations are local, so that a
   /// level that cannot be reached holds up nobody else. What agents may write in a minute holds up
-  /// nothing that is not `isLimited`.
+  /// nothing that is not `isLimited`. Inside `once`, `result` is recorded for retries.
   func write<Result>(
     _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
-    isLimited: Bool = true,
+    isLimited: Bool = true, result: [String] = [],
     again: @escaping (Call) throws(APIProblem) -> Eventual<Result>,
     done: @escaping (WriteReceipt) throws(APIProblem) -> Eventual<Result>
   ) throws(APIProblem) -> Eventual<Result> {
     guard service.underWay.isDisjoint(with: objects) else {
-      return try othersEnded(writing: objects).then { ended throws(APIProblem) in
-        guard ended != nil else { throw unknownOutcome(of: [], nil) }
-        return try again(self)
-      }
+      return try afterOthers(writing: objects) { () throws(APIProblem) in try again(self) }
     }
     if isLimited, let refusal = admit(operations.count).refusal { throw refusal }
     let level = releasesEarly ? .local : options.level
+    let group = record(of: operations, result: result).map { operations + [$0] } ?? operations
     let written: Eventual<WriteResult> = .later { done in
       service.underWay.formUnion(objects)
-      backend.submit(operations, level: level, deadlineMilliseconds: remainingMilliseconds) {
+      backend.submit(group, level: level, deadlineMilliseconds: remainingMilliseconds) {
         service.underWay.subtract(objects)
-        done(.success($0))
+        done(.success($0.ofFirst(operations.count)))
       }
     }
     return try written.then(follow).then { result throws(APIProblem) in
@@ -112,13 +111,20 @@ extension Call {
     }.map(accepted)
   }
 
-  private func othersEnded(writing objects: [ObjectKey]) -> Eventual<Void?> {
-    .later { done in
+  /// Goes on once no other request is writing one of some objects.
+  func afterOthers<Value>(
+    writing objects: [ObjectKey], _ next: @escaping () throws(APIProblem) -> Eventual<Value>
+  ) throws(APIProblem) -> Eventual<Value> {
+    let ended: Eventual<Void?> = .later { done in
       backend.wait(for: .request, until: deadline) {
         service.underWay.isDisjoint(with: objects) ? () : nil
       } completion: {
         done(.success($0))
       }
+    }
+    return try ended.then { ended throws(APIProblem) in
+      guard ended != nil else { throw unknownOutcome(of: [], nil) }
+      return try next()
     }
   }
 
@@ -208,6 +214,17 @@ extension Call {
       "\(FinalTables.refusal(refused.code)) when it was executed at height \(refused.height);"
         + " what came before it in the final order decides, and its receipt says so"
     ).with("receipts", receipt.receipts.map { ReceiptView(receipt: $0) })
+  }
+}
+
+extension WriteResult {
+  /// The result without the operations behind the client's own: the record of its request.
+  fileprivate func ofFirst(_ count: Int) -> WriteResult {
+    switch self {
+    case .reached(let level, let ids): .reached(level, Array(ids.prefix(count)))
+    case .undecided(let level, let ids): .undecided(reached: level, Array(ids.prefix(count)))
+    case .overloaded, .failed: self
+    }
   }
 }
 

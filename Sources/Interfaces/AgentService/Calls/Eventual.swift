@@ -43,6 +43,20 @@ package enum Eventual<Value> {
     }
   }
 
+  /// Runs `make`, and goes on with its value or its problem.
+  static func attempt(
+    _ make: () throws(APIProblem) -> Eventual<Value>
+  ) -> Eventual<Result<Value, APIProblem>> {
+    do throws(APIProblem) {
+      switch try make() {
+      case .now(let value): return .now(.success(value))
+      case .later(let begin): return .later { done in begin { done(.success($0)) } }
+      }
+    } catch {
+      return .now(.failure(error))
+    }
+  }
+
   private static func run(
     _ done: @escaping (Result<Value, APIProblem>) -> Void,
     _ make: () throws(APIProblem) -> Eventual<Value>

@@ -142,10 +142,10 @@ struct ListPlace {
     asOfMilliseconds = cursor.asOfMilliseconds
   }
 
-  /// The cursor behind the row with this sort key.
-  func next<Kind>(_ key: Int64, _ identifier: Identifier<Kind>) -> String {
+  /// The cursor behind the row with this sort key; `asOf` is for lists that choose their time.
+  func next<Kind>(_ key: Int64, _ identifier: Identifier<Kind>, asOf: UInt64? = nil) -> String {
     PageCursor(
-      list: list, filters: filters, asOfMilliseconds: asOfMilliseconds, key: key,
+      list: list, filters: filters, asOfMilliseconds: asOf ?? asOfMilliseconds, key: key,
       identifier: Identifier(high: identifier.high, low: identifier.low)
     ).text
   }

@@ -20,6 +20,7 @@ struct PageCursor: Equatable {
     case openConflicts = 5
     case resolvedConflicts = 6
     case memories = 7
+    case export = 8
   }
 
   private static let version: UInt8 = 1

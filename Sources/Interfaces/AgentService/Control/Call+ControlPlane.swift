@@ -12,7 +12,7 @@ extension Endpoint {
         Call.getControl),
       Endpoint(
         "transferLeadership", "Hands leadership over; asked of the leader itself.", .operator_,
-        problems: [.notFound, .notLeader, .noLeader], Call.transferLeadership),
+        changesNode: true, problems: [.notFound, .notLeader, .noLeader], Call.transferLeadership),
     ]
 }
 
@@ -33,6 +33,15 @@ private struct Transfer: DescribedObject {
   static let properties: [Property<Transfer>] = [
     Property("leader") { $0.leader }, Property("to") { $0.heir },
   ]
+}
+
+/// A leadership transfer that this node began for a request with an idempotency key.
+struct KeyedTransfer {
+  /// How many are remembered.
+  fileprivate static let countMax = 64
+
+  fileprivate let key: String
+  fileprivate let transfer: Transfer
 }
 
 extension ControlStatus: DescribedObject {
@@ -117,8 +126,14 @@ extension Call {
       }
       heir = NodeID(key: key)
     }
+    let key = options.idempotencyKey
+    if let earlier = service.transfers.first(where: { $0.key == key && $0.transfer.heir == heir }) {
+      return .now(earlier.transfer)
+    }
     let status = backend.controlStatus
     guard let leader = status.leader else { throw .of(.unavailable(leader: nil)) }
+    // A retry at another node, after the first request has had its effect.
+    if key != nil, leader == heir { return .now(Transfer(leader: leader, heir: heir)) }
     guard status.role == "leader" else {
       throw APIProblem(.notLeader, "\(leader.key.short) leads: ask that node")
         .with("leader", leader)
@@ -127,6 +142,11 @@ extension Call {
       throw APIProblem(.notFound, "\(heir.key.short) does not vote, so it cannot lead")
     }
     backend.transferLeadership(to: heir)
-    return .now(Transfer(leader: leader, heir: heir))
+    let transfer = Transfer(leader: leader, heir: heir)
+    if let key {
+      if service.transfers.count == KeyedTransfer.countMax { service.transfers.removeFirst() }
+      service.transfers.append(KeyedTransfer(key: key, transfer: transfer))
+    }
+    return .now(transfer)
   }
 }

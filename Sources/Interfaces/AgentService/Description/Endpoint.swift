@@ -72,21 +72,24 @@ package struct Endpoint: @unchecked Sendable {
   package let result: Shape?
   /// Whether a result holds a secret, which nobody may keep on the way.
   package let isSecret: Bool
+  /// Whether requests may have an `Idempotency-Key`: all that change something.
+  package let takesKey: Bool
   /// The refusals beyond those that follow from access, parameters and use.
   package let problems: [ProblemKind]
   let run: (Call, FieldValues) throws(APIProblem) -> Eventual<Output>
 
-  /// An endpoint whose requests say something beside their names.
+  /// An endpoint whose requests say something beside their names. `changesNode` marks one that
+  /// changes something without writing to a lane or to the Raft log.
   init<Input: Request, Result: Response>(
     _ name: String, _ summary: String, _ access: Access = .open, _ use: Use = .node,
-    isSecret: Bool = false, problems: [ProblemKind] = [],
+    isSecret: Bool = false, changesNode: Bool = false, problems: [ProblemKind] = [],
     _ function: @escaping (Call) -> (Input) throws(APIProblem) -> Eventual<Result>
   ) {
     let rule = Input.makeRule()
     let isBody = Input.title != nil
     self.init(
       name, summary, access, use, isSecret, problems, query: isBody ? [] : rule.fields,
-      body: isBody ? rule : nil, result: Result.shape
+      body: isBody ? rule : nil, result: Result.shape, changesNode: changesNode
     ) { call, values throws(APIProblem) in
       try function(call)(Input(values)).map { Output($0) }
     }
@@ -120,6 +123,7 @@ package struct Endpoint: @unchecked Sendable {
   private init(
     _ name: String, _ summary: String, _ access: Access, _ use: Use, _ isSecret: Bool,
     _ problems: [ProblemKind], query: [FieldRule], body: ObjectRule?, result: Shape?,
+    changesNode: Bool = false,
     run: @escaping (Call, FieldValues) throws(APIProblem) -> Eventual<Output>
   ) {
     self.name = name
@@ -127,6 +131,11 @@ package struct Endpoint: @unchecked Sendable {
     self.access = access
     self.use = use
     self.isSecret = isSecret
+    takesKey =
+      switch use {
+      case .lane, .command: true
+      case .node, .nodeOrLedger, .ledger, .control: changesNode
+      }
     self.problems = problems
     self.query = ObjectRule(name, query + CallOptions.rules(for: use))
     self.body = body

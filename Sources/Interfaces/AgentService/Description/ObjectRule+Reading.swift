@@ -77,6 +77,17 @@ extension ObjectRule {
   }
 }
 
+extension JSONValue {
+  /// How many containers are open at its deepest point.
+  fileprivate var depth: Int {
+    switch self {
+    case .array(let elements): 1 + elements.reduce(0) { max($0, $1.depth) }
+    case .object(let members): 1 + members.reduce(0) { max($0, $1.value.depth) }
+    case .null, .bool, .integer, .decimal, .string: 0
+    }
+  }
+}
+
 /// The rule that a value breaks, before it is known where the value stands.
 struct BrokenRule: Error {
   let rule: String
@@ -124,16 +135,7 @@ extension FieldRule {
       }
       return .success(.millionths(number.millionths))
     case .signed(let range): return FieldRule.signed(value, range)
-    case .json(let range):
-      var writer = JSONWriter(capacity: 256)
-      writer.value(value)
-      guard range.contains(writer.bytes.count) else {
-        return .failure(
-          BrokenRule(
-            "length",
-            "must have at most \(range.upperBound) bytes of JSON, not \(writer.bytes.count)"))
-      }
-      return .success(.json(String(decoding: writer.bytes, as: UTF8.self)))
+    case .json(let range): return FieldRule.json(value, range)
     case .flag:
       guard case .bool(let truth) = value else {
         return .failure(BrokenRule("type", "must be true or false"))
@@ -148,6 +150,23 @@ extension FieldRule {
       }
       return .success(.objects(elements))
     }
+  }
+
+  private static func json(
+    _ value: JSONValue, _ range: ClosedRange<Int>
+  ) -> Result<FieldValue, BrokenRule> {
+    let depth = value.depth
+    guard depth <= JSONLimits.valueDepth else {
+      return .failure(
+        BrokenRule("depth", "must be nested at most \(JSONLimits.valueDepth) deep, not \(depth)"))
+    }
+    let bytes = value.compact
+    guard range.contains(bytes.count) else {
+      return .failure(
+        BrokenRule(
+          "length", "must have at most \(range.upperBound) bytes of JSON, not \(bytes.count)"))
+    }
+    return .success(.json(String(decoding: bytes, as: UTF8.self)))
   }
 
   private static func signed(

@@ -46,19 +46,34 @@ extension Call {
   /// Shows memories with their texts, in the order given; those whose texts nobody has at present
   /// are left out.
   func view(_ summaries: [MemorySummary]) throws(APIProblem) -> Eventual<[MemoryView]> {
+    try texts(of: summaries).map { found in
+      summaries.compactMap { summary in
+        found.texts[summary.textID].map {
+          MemoryView(summary: summary, words: MemoryWords(stored: $0))
+        }
+      }
+    }
+  }
+
+  /// Returns the texts of memories by their `textID`, and whether a replica of each space answered.
+  func texts(
+    of summaries: [MemorySummary]
+  ) throws(APIProblem) -> Eventual<(texts: [MemoryID: [UInt8]], isAnswered: Bool)> {
     let now = backend.wallMilliseconds
     var questions: [SpaceQuestion] = []
     for space in Set(summaries.map(\.card.space)).sorted() {
       // Each answer fits one message between nodes.
       var memories: [MemoryID] = []
       var byteCount = 0
-      for card in summaries.map(\.card) where card.space == space {
-        if byteCount + Int(card.byteCount) > Parcel.textBytesMax {
+      for summary in summaries where summary.card.space == space {
+        if byteCount + summary.textByteCount > Parcel.textBytesMax
+          || memories.count == Wants.countMax
+        {
           questions.append(SpaceQuestion(space, .texts(memories), atMilliseconds: now))
           (memories, byteCount) = ([], 0)
         }
-        memories.append(card.memory)
-        byteCount += Int(card.byteCount)
+        memories.append(summary.textID)
+        byteCount += summary.textByteCount
       }
       questions.append(SpaceQuestion(space, .texts(memories), atMilliseconds: now))
     }
@@ -67,11 +82,7 @@ extension Call {
       for finding in answers.compactMap(\.self).flatMap(\.findings) {
         texts[finding.memory] = finding.text
       }
-      return summaries.compactMap { summary in
-        texts[summary.card.memory].map {
-          MemoryView(summary: summary, words: MemoryWords(stored: $0))
-        }
-      }
+      return (texts, answers.allSatisfy { $0 != nil })
     }
   }
 
@@ -79,7 +90,7 @@ extension Call {
   func view(_ summary: MemorySummary) throws(APIProblem) -> Eventual<MemoryView> {
     try view([summary]).then { views throws(APIProblem) in
       if let view = views.first { return .now(view) }
-      return try lost(among: [summary.card.memory], in: summary.card.space).map {
+      return try lost(among: [summary.textID], in: summary.card.space).map {
         lost throws(APIProblem) -> MemoryView in
         guard lost.isEmpty else {
           throw APIProblem(

@@ -4,7 +4,7 @@ internal import OperationCore
 internal import Primitives
 internal import Records
 
-private struct LinkRequest: Request {
+struct LinkRequest: Request {
   var source = MemoryID(high: 0, low: 0)
   var target = MemoryID(high: 0, low: 0)
   var relation = "causes"
@@ -30,7 +30,7 @@ private struct LinkRequest: Request {
   ]
 }
 
-private struct ObservationRequest: Request {
+struct ObservationRequest: Request {
   var source = MemoryID(high: 0, low: 0)
   var target = MemoryID(high: 0, low: 0)
   var isWith = true
@@ -89,45 +89,50 @@ extension Endpoint {
   static let links: [Endpoint] = [
     Endpoint(
       "linkMemories", "Says that one memory leads to another of the same space.", .agent, .lane,
-      problems: [.notFound, .notReady], Call.linkMemories),
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], Call.linkMemories),
     Endpoint(
       "observeMemories", "Counts what came of something with a memory, or without it.", .agent,
-      .lane, problems: [.notFound, .notReady], Call.observeMemories),
+      .lane, problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
+      Call.observeMemories),
     Endpoint(
       "getMemoryGraph", "Gives the links around a memory.", .agent,
       problems: [.notFound, .notReady, .overloaded, .storageFailed], Call.getMemoryGraph),
   ]
 }
 
-extension Call {
+extension Library {
   /// The space that holds two memories, for an agent that may write there.
-  private func space(
-    of source: MemoryID, and target: MemoryID
-  ) throws(APIProblem) -> Eventual<SpaceID> {
-    let agent = agent.agent
-    guard source != target else {
-      throw APIProblem(field: "to", rule: "repeated", "is the memory where the link begins")
+  fileprivate func space(
+    of source: MemoryID, and target: MemoryID, for agent: AgentID
+  ) throws -> SpaceID {
+    let space = try memory(source, for: agent).card.space
+    guard try memory(target, for: agent).card.space == space else {
+      throw LibraryFault.unknownMemory(target)
     }
-    return try consult { library in
-      let space = try library.memory(source, for: agent).card.space
-      guard try library.memory(target, for: agent).card.space == space else {
-        throw LibraryFault.unknownMemory(target)
-      }
-      try library.require(.write, of: agent, in: space)
-      return space
-    }
+    try require(.write, of: agent, in: space)
+    return space
+  }
+}
+
+extension Call {
+  /// Refuses a link from a memory to itself; `place` is where the link stands in the request.
+  static func checkEnds(
+    _ source: MemoryID, _ target: MemoryID, at place: String = ""
+  ) throws(APIProblem) {
+    guard source == target else { return }
+    throw APIProblem(field: place + "to", rule: "repeated", "is the memory where the link begins")
   }
 
   fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Eventual<Noted> {
     let agent = agent.agent
-    return try space(of: request.source, and: request.target).then { space throws(APIProblem) in
+    try Call.checkEnds(request.source, request.target)
+    return try note("link", about: request.source) { library in
       let link = MemoryLink(
-        agent: agent, space: space, source: request.source, target: request.target,
-        relation: request.relation, uplift: SignedShare(request.uplift.number),
+        agent: agent, space: try library.space(of: request.source, and: request.target, for: agent),
+        source: request.source, target: request.target, relation: request.relation,
+        uplift: SignedShare(request.uplift.number),
         confidenceMillionths: UInt32(request.confidence.number), reason: request.reason)
-      return try note(.link(link), about: request.source) { call throws(APIProblem) in
-        try call.linkMemories(request)
-      }
+      return [.link(link)]
     }
   }
 
@@ -136,13 +141,13 @@ extension Call {
   ) throws(APIProblem) -> Eventual<Noted> {
     let agent = agent.agent
     let count = countRequest(kind: 9)
-    return try space(of: request.source, and: request.target).then { space throws(APIProblem) in
+    try Call.checkEnds(request.source, request.target)
+    return try note("observe", about: request.source) { library in
       let observation = MemoryObservation(
-        agent: agent, space: space, source: request.source, target: request.target,
-        request: count, isWith: request.isWith, outcome: SignedShare(request.outcome.number))
-      return try note(.observe(observation), about: request.source) { call throws(APIProblem) in
-        try call.observeMemories(request)
-      }
+        agent: agent, space: try library.space(of: request.source, and: request.target, for: agent),
+        source: request.source, target: request.target, request: count, isWith: request.isWith,
+        outcome: SignedShare(request.outcome.number))
+      return [.observe(observation)]
     }
   }
 

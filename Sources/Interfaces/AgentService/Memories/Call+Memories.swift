@@ -43,7 +43,7 @@ private struct ListRequest: Request {
   }
 }
 
-private struct UseRequest: Request {
+struct UseRequest: Request {
   var success = true
   var reward = Millionths(0)
   var latencyMs: UInt64 = 0
@@ -90,6 +90,7 @@ private struct MemoryHistory: DescribedObject {
 extension Endpoint {
   static let memories: [Endpoint] =
     remembering + recalling + [
+      exporting, importing,
       Endpoint(
         "listMemories", "Lists memories of a space, the latest first.", .agent,
         problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
@@ -106,24 +107,21 @@ extension Endpoint {
         problems: [.notFound, .forbidden, .notReady], Call.forgetMemory),
       Endpoint(
         "countMemoryUse", "Counts that a memory was used, and what came of it.", .agent, .lane,
-        problems: [.notFound, .notReady], Call.countMemoryUse),
+        problems: [.notFound, .notReady, .idempotencyMismatch], Call.countMemoryUse),
       Endpoint(
         "supportInsight", "Stands by an insight, or no longer does.", .agent, .lane,
-        problems: [.notFound, .notReady], Call.supportInsight),
+        problems: [.notFound, .notReady, .idempotencyMismatch], Call.supportInsight),
     ]
 }
 
 extension Call {
   typealias Noted = Joined<MemoryNoted, WriteReceipt>
 
-  /// A memory that the agent may see.
-  private func knownMemory() throws(APIProblem) -> Eventual<MemorySummary> {
-    let (memory, agent) = (try memoryID(), agent.agent)
-    return try consult { try $0.memory(memory, for: agent) }
-  }
-
   func getMemory() throws(APIProblem) -> Eventual<MemoryView> {
-    try knownMemory().then { summary throws(APIProblem) in try view(summary) }
+    let (memory, agent) = (try memoryID(), agent.agent)
+    return try consult { try $0.memory(memory, for: agent) }.then { summary throws(APIProblem) in
+      try view(summary)
+    }
   }
 
   fileprivate func getMemoryHistory() throws(APIProblem) -> Eventual<MemoryHistory> {
@@ -180,7 +178,7 @@ extension Call {
       // One that was forgotten meanwhile is left out, and the list goes on behind it.
       let last = findings.count > place.limit ? findings[place.limit - 1] : nil
       let shown = findings.prefix(place.limit).compactMap { finding in
-        views.first { $0.summary.card.memory == finding.memory }
+        views.first { $0.summary.textID == finding.memory }
       }
       return Page(shown, next: last.map { place.next(Int64($0.milliseconds), $0.memory) })
     }
@@ -196,7 +194,10 @@ extension Call {
       for space in spaces {
         let contents = try library.contents(of: space)
         for memory in memories {
-          if let summary = contents.memory(memory), !summary.isForgotten { found[memory] = summary }
+          guard let summary = contents.memory(withText: memory), !summary.isForgotten else {
+            continue
+          }
+          found[memory] = summary
         }
       }
       return found
@@ -212,7 +213,7 @@ extension Call {
 
   fileprivate func forgetMemory() throws(APIProblem) -> Eventual<Noted> {
     let (memory, agent) = (try memoryID(), agent.agent)
-    let found = try consult { library in
+    return try note("forget", about: memory) { library in
       let summary = try library.memory(memory, for: agent)
       let space = summary.card.space
       let owner = library.directory.space(space)?.owner
@@ -225,66 +226,58 @@ extension Call {
         contents.memory(old).map { !$0.isForgotten && ($0.card.agent == agent || owner == agent) }
           ?? false
       }
-      return ([memory] + older).prefix(Call.forgottenMax).map {
-        Forgetting(agent: agent, space: space, memory: $0)
-      }
-    }
-    return try found.then { forgetting throws(APIProblem) in
-      try note(forgetting.map { .forget($0) }, about: memory) { call throws(APIProblem) in
-        try call.forgetMemory()
+      let cards = ([memory] + older).flatMap { [$0] + (contents.memory($0)?.copies ?? []) }
+      return cards.prefix(Call.forgottenMax).map {
+        .forget(Forgetting(agent: agent, space: space, memory: $0))
       }
     }
   }
 
   fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Eventual<Noted> {
-    let agent = agent.agent
+    let (memory, agent) = (try memoryID(), agent.agent)
     let count = countRequest(kind: 8)
-    return try knownMemory().then { summary throws(APIProblem) in
+    return try note("use", about: memory) { library in
       let use = MemoryUse(
-        agent: agent, space: summary.card.space, memory: summary.card.memory, request: count,
-        isSuccess: request.success, reward: SignedShare(request.reward.number),
+        agent: agent, space: try library.memory(memory, for: agent).card.space, memory: memory,
+        request: count, isSuccess: request.success, reward: SignedShare(request.reward.number),
         milliseconds: request.latencyMs, tokens: request.tokensUsed)
-      return try note(.use(use), about: summary.card.memory) { call throws(APIProblem) in
-        try call.countMemoryUse(request)
-      }
+      return [.use(use)]
     }
   }
 
   fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Eventual<Noted> {
-    let agent = agent.agent
-    return try knownMemory().then { summary throws(APIProblem) in
-      let memory = summary.card.memory
-      guard summary.card.form == .insight else {
-        throw APIProblem(.notFound, "\(memory) is no insight, and only these have supporters")
-      }
+    let (memory, agent) = (try memoryID(), agent.agent)
+    return try note("support", about: memory) { library in
+      let card = try library.memory(memory, for: agent).card
+      guard card.form == .insight else { throw LibraryFault.noInsight(memory) }
       let support = InsightSupport(
-        agent: agent, space: summary.card.space, memory: memory, isSupporting: request.supports)
-      return try note(.support(support), about: memory) { call throws(APIProblem) in
-        try call.supportInsight(request)
-      }
+        agent: agent, space: card.space, memory: memory, isSupporting: request.supports)
+      return [.support(support)]
     }
   }
 
   /// Memories that one request forgets.
   private static var forgottenMax: Int { 1_000 }
 
-  /// Writes one operation about a memory.
+  /// Writes the operations about a memory that `make` returns, once for each idempotency key.
   func note(
-    _ operation: MemoryOperation, about memory: MemoryID,
-    again: @escaping (Call) throws(APIProblem) -> Eventual<Noted>
+    _ action: String, about memory: MemoryID,
+    _ make: @escaping @Sendable (Library) throws -> [MemoryOperation]
   ) throws(APIProblem) -> Eventual<Noted> {
-    try Call.check(.memory(operation))
-    return try note([operation], about: memory, again: again)
-  }
-
-  private func note(
-    _ operations: [MemoryOperation], about memory: MemoryID,
-    again: @escaping (Call) throws(APIProblem) -> Eventual<Noted>
-  ) throws(APIProblem) -> Eventual<Noted> {
-    try write(
-      operations.map { .memory($0) }, to: [.memory(memory)], releasesEarly: true, again: again
-    ) {
-      .now(Joined(MemoryNoted(memory: memory), $0))
+    let noted = MemoryNoted(memory: memory)
+    return try once(action, about: memory.bytes) { call throws(APIProblem) in
+      try call.consult(make).then { made throws(APIProblem) in
+        let operations = made.map { SwarmOperation.memory($0) }
+        for operation in operations { try Call.check(operation) }
+        return try call.write(operations, to: [.memory(memory)], releasesEarly: true) {
+          call throws(APIProblem) in
+          try call.note(action, about: memory, make)
+        } done: {
+          .now(Joined(noted, $0))
+        }
+      }
+    } replay: {
+      .now(Joined(noted, $0.receipt))
     }
   }
 }

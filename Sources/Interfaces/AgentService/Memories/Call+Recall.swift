@@ -144,7 +144,7 @@ extension Call {
       var room = request.maxCharacters
       var shown: [MemoryView] = []
       for var view in views where room > 0 {
-        view.score = Millionths(scores[view.summary.card.memory] ?? 0)
+        view.score = Millionths(scores[view.summary.textID] ?? 0)
         view.isCut = view.words.cut(toCharacters: &room)
         shown.append(view)
       }

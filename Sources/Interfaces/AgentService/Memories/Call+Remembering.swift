@@ -39,8 +39,8 @@ struct MemoryRequest: Request {
   }
 
   /// What is to be kept under a name.
-  fileprivate func memory(
-    named name: MemoryID, at position: String = ""
+  func memory(
+    named name: MemoryID, at position: String = "", hasText: Bool = true
   ) throws(APIProblem) -> NewMemory {
     var replaced: Set<MemoryID> = []
     for text in replaces ?? [] {
@@ -51,7 +51,7 @@ struct MemoryRequest: Request {
       replaced.insert(memory)
     }
     return NewMemory(
-      memory: name, form: form, text: try words.stored(as: form, at: position),
+      memory: name, form: form, text: hasText ? try words.stored(as: form, at: position) : [],
       expiresMilliseconds: expiresAt, replaced: replaced.sorted())
   }
 }
@@ -160,8 +160,32 @@ extension Call {
       isRepeatable: false)
   }
 
-  /// Keeps texts with what the node's model says of them, if it has one.
+  /// Keeps texts, unless the request is a retry whose space was erased since.
   private func keep<Result>(
+    _ memories: [NewMemory], in place: SpaceName,
+    again: @escaping (Call) throws(APIProblem) -> Eventual<Result>,
+    done: @escaping ([RememberedView], WriteReceipt) -> Result
+  ) throws(APIProblem) -> Eventual<Result> {
+    guard options.idempotencyKey != nil else {
+      return try embedAndKeep(memories, in: place, again: again, done: done)
+    }
+    let agent = agent.agent
+    return try consult { library in
+      let space = place.space(of: agent, in: library.directory)
+      return try library.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
+    }.then { cards throws(APIProblem) in
+      guard !cards.isEmpty else {
+        return try embedAndKeep(memories, in: place, again: again, done: done)
+      }
+      let views = cards.map {
+        RememberedView(memory: $0.card.memory, space: $0.card.space, similar: [])
+      }
+      return try confirm(cards.map { OperationID($0.stamp) }).map { done(views, $0) }
+    }
+  }
+
+  /// Keeps texts with what the node's model says of them, if it has one.
+  private func embedAndKeep<Result>(
     _ memories: [NewMemory], in place: SpaceName,
     again: @escaping (Call) throws(APIProblem) -> Eventual<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result

@@ -119,11 +119,13 @@ private struct SpaceView: DescribedObject {
     },
   ]
 
-  init?(_ space: SpaceID, in library: Library) {
-    guard let summary = library.directory.space(space) else { return nil }
+  /// Shows a space as it is, or as an earlier `directory` has it.
+  init?(_ space: SpaceID, in library: Library, directory: SpaceDirectory? = nil) {
+    let directory = directory ?? library.directory
+    guard let summary = directory.space(space) else { return nil }
     self.space = space
     self.summary = summary
-    admissions = library.directory.admissions(to: space).map {
+    admissions = directory.admissions(to: space).map {
       ReaderView(reader: $0.reader, right: $0.right)
     }
     holders = library.holders(of: space)
@@ -174,10 +176,10 @@ extension Endpoint {
       problems: [.notFound, .notReady, .overloaded, .storageFailed], Call.getSpace),
     Endpoint(
       "putSpace", "Describes a space anew.", .agent, .lane,
-      problems: [.notFound, .forbidden, .notReady], Call.putSpace),
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], Call.putSpace),
     Endpoint(
       "putSpaceReader", "Lets an agent into a space, or out of it.", .agent, .lane,
-      problems: [.notFound, .forbidden, .notReady], Call.putSpaceReader),
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], Call.putSpaceReader),
     Endpoint(
       "eraseSpace",
       "Forgets a space and all that it holds: every node destroys its keys and texts.", .agent,
@@ -195,9 +197,15 @@ extension Call {
   fileprivate typealias DescribedSpace = Joined<SpaceView, WriteReceipt>
   fileprivate typealias Spaces = Joined<SpaceNoted, WriteReceipt>
 
-  fileprivate func createSpace(_ request: SpaceRequest) throws(APIProblem) -> Eventual<
-    DescribedSpace
-  > {
+  fileprivate func createSpace(
+    _ request: SpaceRequest
+  ) throws(APIProblem) -> Eventual<DescribedSpace> {
+    try once(
+      "createSpace", first: { call throws(APIProblem) in try call.makeSpace(request) },
+      replay: described)
+  }
+
+  private func makeSpace(_ request: SpaceRequest) throws(APIProblem) -> Eventual<DescribedSpace> {
     let creation = creation(scope: agent.agent.bytes, kind: 10)
     var call = self
     call.creation = creation
@@ -208,7 +216,7 @@ extension Call {
       let description = try request.description(of: space, by: agent, key: key)
       return try call.spread(parcel).then { _ throws(APIProblem) in
         try call.describe(description) { call throws(APIProblem) in
-          try call.createSpace(request)
+          try call.makeSpace(request)
         }
       }
     }
@@ -216,10 +224,22 @@ extension Call {
 
   fileprivate func putSpace(_ request: SpaceRequest) throws(APIProblem) -> Eventual<DescribedSpace>
   {
-    try ownedSpace().then { space, key throws(APIProblem) in
-      let description = try request.description(of: space, by: agent.agent, key: key)
-      return try describe(description) { call throws(APIProblem) in try call.putSpace(request) }
+    try once("putSpace", about: try spaceName().bytes) { call throws(APIProblem) in
+      try call.ownedSpace().then { space, key throws(APIProblem) in
+        let description = try request.description(of: space, by: agent.agent, key: key)
+        return try call.describe(description) { call throws(APIProblem) in
+          try call.putSpace(request)
+        }
+      }
+    } replay: { first throws(APIProblem) in
+      try described(first)
     }
+  }
+
+  /// Shows a space as the first request left it, whatever has happened to it since.
+  private func described(_ first: FirstResult) throws(APIProblem) -> Eventual<DescribedSpace> {
+    let space = first.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
+    return try shown(space, asOf: first.stamp).map { Joined($0, first.receipt) }
   }
 
   /// Writes what an agent says of a space, and shows what it is then.
@@ -229,15 +249,19 @@ extension Call {
   ) throws(APIProblem) -> Eventual<DescribedSpace> {
     let space = description.space
     return try write(
-      [.memory(.describe(description))], to: [.space(space)], releasesEarly: true, again: again
+      [.memory(.describe(description))], to: [.space(space)], releasesEarly: true,
+      result: [space.description], again: again
     ) { receipt throws(APIProblem) in
       try shown(space).map { Joined($0, receipt) }
     }
   }
 
-  private func shown(_ space: SpaceID) throws(APIProblem) -> Eventual<SpaceView> {
+  private func shown(
+    _ space: SpaceID, asOf stamp: OperationStamp? = nil
+  ) throws(APIProblem) -> Eventual<SpaceView> {
     try consult { library in
-      guard let view = SpaceView(space, in: library) else {
+      let directory = try stamp.map { try library.directory(of: space, asOf: $0) }
+      guard let view = SpaceView(space, in: library, directory: directory) else {
         throw LibraryFault.unknownSpace(space)
       }
       return view
@@ -287,12 +311,10 @@ extension Call {
     guard let reader = AgentID(text: names[1]), self.backend.agent(reader) != nil else {
       throw APIProblem(.notFound, "this node knows no agent \"\(names[1].prefix(80))\"")
     }
-    return try ownedSpace().then { space, _ throws(APIProblem) in
-      let admission = SpaceAdmission(
-        agent: agent.agent, space: space, reader: reader,
-        right: SpaceRight.allCases.first { $0.name == request.right } ?? .nothing)
-      return try say([.admit(admission)], of: [space]) { call throws(APIProblem) in
-        try call.putSpaceReader(request)
+    let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing
+    return try say("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
+      try ownedSpace().map { space, _ in
+        [.admit(SpaceAdmission(agent: agent.agent, space: space, reader: reader, right: right))]
       }
     }
   }
@@ -300,10 +322,9 @@ extension Call {
   // MARK: Erasing
 
   fileprivate func eraseSpace() throws(APIProblem) -> Eventual<Spaces> {
-    try ownedSpace().then { space, _ throws(APIProblem) in
-      let forgetting = Forgetting(agent: agent.agent, space: space, memory: nil)
-      return try say([.forget(forgetting)], of: [space]) { call throws(APIProblem) in
-        try call.eraseSpace()
+    try say("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
+      try ownedSpace().map { space, _ in
+        [.forget(Forgetting(agent: agent.agent, space: space, memory: nil))]
       }
     }
   }
@@ -313,32 +334,43 @@ extension Call {
       throw APIProblem(.forbidden, "an agent erases only what is its own")
     }
     let agent = agent.agent
-    let owned = try consult { library in
-      library.directory.spaces(of: agent).filter { library.directory.space($0)?.owner == agent }
-    }
-    return try owned.then { spaces throws(APIProblem) in
-      guard !spaces.isEmpty else {
-        throw APIProblem(.notFound, "the agent \(agent) has no space here, and so no memories")
-      }
-      let forgetting = spaces.map { space in
-        MemoryOperation.forget(Forgetting(agent: agent, space: space, memory: nil))
-      }
-      return try say(forgetting, of: spaces) { call throws(APIProblem) in
-        try call.eraseMemories()
+    return try say("eraseMemories") { () throws(APIProblem) in
+      try consult { library in
+        library.directory.spaces(of: agent).filter { library.directory.space($0)?.owner == agent }
+      }.map { spaces in
+        spaces.map { .forget(Forgetting(agent: agent, space: $0, memory: nil)) }
       }
     }
   }
 
+  /// Writes the operations about spaces that `make` returns, once for each idempotency key.
   private func say(
-    _ operations: [MemoryOperation], of spaces: [SpaceID],
-    again: @escaping (Call) throws(APIProblem) -> Eventual<Spaces>
+    _ action: String, about subject: [UInt8] = [],
+    _ make: @escaping () throws(APIProblem) -> Eventual<[MemoryOperation]>
   ) throws(APIProblem) -> Eventual<Spaces> {
-    try write(
-      operations.map { .memory($0) }, to: spaces.map { .space($0) }, releasesEarly: true,
-      again: again
-    ) {
-      .now(Joined(SpaceNoted(spaces: spaces), $0))
+    try once(action, about: subject) { call throws(APIProblem) in
+      try make().then { operations throws(APIProblem) in
+        let spaces = operations.compactMap(\.space)
+        // Recorded all the same: a late retry must not erase what is written after this.
+        guard !spaces.isEmpty else { return try call.recordRefusal(nothingToErase) }
+        return try call.write(
+          operations.map { .memory($0) }, to: spaces.map { .space($0) }, releasesEarly: true,
+          result: spaces.map(\.description)
+        ) { call throws(APIProblem) in
+          try call.say(action, about: subject, make)
+        } done: {
+          .now(Joined(SpaceNoted(spaces: spaces), $0))
+        }
+      }
+    } replay: { first throws(APIProblem) in
+      let spaces = first.values.compactMap { SpaceID(text: $0) }
+      guard !spaces.isEmpty else { throw nothingToErase }
+      return .now(Joined(SpaceNoted(spaces: spaces), first.receipt))
     }
+  }
+
+  private var nothingToErase: APIProblem {
+    APIProblem(.notFound, "the agent \(agent.agent) has no space here, and so no memories")
   }
 
   fileprivate func getErasure() throws(APIProblem) -> Eventual<ErasureView> {

@@ -23,7 +23,7 @@ struct MemoryView: DescribedObject, Listed {
   private static let place: [Property<MemoryView>] = [
     Property("id") { $0.card.memory }, Property("space") { $0.card.space },
     Property("agent") { $0.card.agent }, Property("kind") { $0.card.form },
-    Property("createdAt") { Timestamp($0.summary.stamp.time.milliseconds) },
+    Property("createdAt") { Timestamp($0.words.createdAt ?? $0.summary.stamp.time.milliseconds) },
     Property(optional: "score", note: "How well it fits the question; compare within one answer.") {
       $0.score
     }, Property(optional: "cut") { $0.isCut ? true : nil },
@@ -79,6 +79,15 @@ enum SpaceName: Hashable {
     }
   }
 
+  /// What tells it from other names.
+  var bytes: [UInt8] {
+    switch self {
+    case .own: SpaceID(high: 0, low: 0).bytes
+    case .common: SpaceID.common.bytes
+    case .named(let space): space.bytes
+    }
+  }
+
   /// The space that an agent means by it.
   func space(of agent: AgentID, in directory: SpaceDirectory) -> SpaceID {
     switch self {
@@ -121,6 +130,12 @@ extension APIProblem {
         .notFound,
         "there is no memory \(memory) that the agent may read; one written elsewhere arrives with"
           + " the next exchange")
+    case .noInsight(let memory):
+      self.init(.notFound, "\(memory) is no insight, and only these have supporters")
+    case .noFreeID(let memory):
+      self.init(
+        .limitReached,
+        "\(memory) was imported into this space and deleted too often: import it without its id")
     case .notAllowed(let space, let right):
       self.init(
         .forbidden,

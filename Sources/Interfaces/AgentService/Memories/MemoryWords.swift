@@ -61,6 +61,8 @@ struct MemoryWords: Request {
   var session: String?
   var tags: [String]?
   var at: UInt64?
+  /// When an imported memory was first stored; the stamp of its card is the time of the import.
+  var createdAt: UInt64?
 
   static var takesNull: Bool { true }
   static let fields: [Field<MemoryWords>] = [
@@ -118,19 +120,31 @@ struct MemoryWords: Request {
         field: place + form.subject, rule: "required",
         "is required for the kind \(form.name), and must have more than blanks")
     }
+    let bytes = encoded
+    guard bytes.count <= Self.storedBytesMax else {
+      throw APIProblem(
+        field: place + form.subject, rule: "length",
+        "the memory has \(bytes.count) bytes; \(Self.storedBytesMax) are the most")
+    }
+    guard let createdAt else { return bytes }
+    return bytes.dropLast()
+      + #","createdAt":"\#(CalendarTime.text(milliseconds: createdAt))"}"#.utf8
+  }
+
+  /// Whether two stored texts say the same, whatever an import or a model added to them.
+  static func areSame(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+    left == right || MemoryWords(stored: left).encoded == MemoryWords(stored: right).encoded
+  }
+
+  private var encoded: [UInt8] {
     var writer = JSONWriter(capacity: 512)
     writer.beginObject()
     for property in Self.properties { property.write(self, &writer) }
     writer.endObject()
-    guard writer.bytes.count <= Self.storedBytesMax else {
-      throw APIProblem(
-        field: place + form.subject, rule: "length",
-        "the memory has \(writer.bytes.count) bytes; \(Self.storedBytesMax) are the most")
-    }
     return writer.bytes
   }
 
-  /// Room for what sealing adds.
+  /// Room for what sealing and an import add.
   private static let storedBytesMax = Int(OperationLimits.memoryBytes.upperBound) - 256
 
   /// Reads what was kept; members that this program does not know are left out.
@@ -146,6 +160,7 @@ struct MemoryWords: Request {
     }
     // What was written by these rules is read by them.
     self.init((try? Self.rule.read(.object(known)).get()) ?? FieldValues())
+    createdAt = JSONValue.object(members)["createdAt"]?.string.flatMap(CalendarTime.milliseconds)
   }
 
   init() {}

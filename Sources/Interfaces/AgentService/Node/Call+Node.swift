@@ -18,7 +18,7 @@ extension Endpoint {
     Endpoint("listLanes", "Lists the lanes and their roots.", .open, .node, Call.listLanes),
     Endpoint(
       "createTicket", "Makes a ticket with which a new node may join.", .operator_, isSecret: true,
-      problems: [.storageFailed], Call.createTicket),
+      changesNode: true, problems: [.storageFailed], Call.createTicket),
   ]
 }
 
@@ -129,7 +129,8 @@ extension Call {
 
   fileprivate func createTicket(_ order: TicketOrder) throws(APIProblem) -> Eventual<Ticketing> {
     let request = TicketRequest(
-      role: order.role == "voter" ? .voter : .learner, validSeconds: order.validSeconds)
+      role: order.role == "voter" ? .voter : .learner, validSeconds: order.validSeconds,
+      idempotencyKey: options.idempotencyKey)
     return .later { done in
       backend.makeTicket(request) { result in
         done(result.mapError { APIProblem(.storageFailed, "no ticket was made: \($0.reason)") })

@@ -20,7 +20,9 @@ extension Endpoint {
       problems: speaking, Call.vote),
   ]
 
-  private static let speaking: [ProblemKind] = [.notFound, .forbidden, .noDebate, .alreadySaid]
+  private static let speaking: [ProblemKind] = [
+    .notFound, .forbidden, .noDebate, .alreadySaid, .idempotencyMismatch,
+  ]
 }
 
 /// Debates: agents whose answers disagree hear one another, while the final state says so.
@@ -28,7 +30,8 @@ extension Call {
   typealias Spoken = Eventual<Joined<SpokenWord, WriteReceipt>>
 
   fileprivate func criticize(_ request: CritiqueRequest) throws(APIProblem) -> Spoken {
-    try speak(in: request.round) { call, question, round in
+    try speakOnce("criticize", about: request.answerOf.bytes, in: request.round) {
+      call, question, round in
       DebateWord(
         criticizing: request.answerOf, to: question.question, by: call.agent.agent, round: round,
         text: request.text.filled(to: OperationLimits.critique.lowerBound))
@@ -36,7 +39,7 @@ extension Call {
   }
 
   fileprivate func vote(_ request: VoteRequest) throws(APIProblem) -> Spoken {
-    try speak(in: request.round) { call, question, round in
+    try speakOnce("vote", in: request.round) { call, question, round in
       // What the answer says is looked up when the vote is new.
       DebateWord(
         votingFor: request.answerOf, whoSays: AnswerKey(high: 0, low: 0), to: question.question,
@@ -46,9 +49,23 @@ extension Call {
 
   fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> Spoken {
     if let named = request.agent, named != agent.agent { throw notForOthers }
-    return try speak(in: request.round) { call, question, round throws(APIProblem) in
+    return try speakOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
       DebateWord(
         revising: try request.text.posting(to: question, by: call.agent.agent), round: round)
+    }
+  }
+
+  /// Speaks in the round of the first request with the same key: without a round in the request, a
+  /// retry in the next round would speak again.
+  private func speakOnce(
+    _ action: String, about subject: [UInt8] = [], in named: UInt32?,
+    _ make: @escaping (Call, QuestionSummary, UInt8) throws(APIProblem) -> DebateWord
+  ) throws(APIProblem) -> Spoken {
+    guard named == nil else { return try speak(in: named, make) }
+    return try once(action, about: try questionID().bytes + subject) { call throws(APIProblem) in
+      try call.speak(in: nil, make)
+    } replay: { first throws(APIProblem) in
+      try speak(in: first.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
     }
   }
 
@@ -74,7 +91,8 @@ extension Call {
       else { throw noDebate(on: known, in: named, at: now) }
       return try complete(word, known).then { word throws(APIProblem) in
         try Call.check(.speak(word))
-        return try write([.speak(word)], to: [.word(word.place)]) { call throws(APIProblem) in
+        return try write([.speak(word)], to: [.word(word.place)], result: ["\(word.round)"]) {
+          call throws(APIProblem) in
           try call.speak(in: named, make)
         } done: {
           .now(Joined(SpokenWord(word: word), $0))

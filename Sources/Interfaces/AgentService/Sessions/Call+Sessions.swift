@@ -101,9 +101,21 @@ extension Call {
       NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
   }
 
-  fileprivate func endSessions() throws(APIProblem) -> Eventual<Joined<EndedSessions, WriteReceipt>>
-  {
+  fileprivate typealias Ended = Joined<EndedSessions, WriteReceipt>
+
+  fileprivate func endSessions() throws(APIProblem) -> Eventual<Ended> {
     try requireKeyForSessions()
+    return try once("endSessions") { call throws(APIProblem) in
+      try call.writeSessionsEnd()
+    } replay: { first in
+      let before = first.values.first.flatMap { UInt64($0) } ?? 0
+      let end = SessionsEnd(
+        agent: agent.agent, beforeMilliseconds: min(before, CalendarTime.millisecondsMax))
+      return .now(Joined(EndedSessions(end: end), first.receipt))
+    }
+  }
+
+  private func writeSessionsEnd() throws(APIProblem) -> Eventual<Ended> {
     let now = backend.wallMilliseconds
     let known = backend.sessionsEnd(of: agent.agent)
     let end = SessionsEnd(
@@ -111,9 +123,10 @@ extension Call {
     // Whoever has stolen a token may write as much as the agent may: that must not keep the owner
     // from ending it. Once a second is enough.
     return try write(
-      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: known > now
+      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: known > now,
+      result: ["\(end.beforeMilliseconds)"]
     ) { call throws(APIProblem) in
-      try call.endSessions()
+      try call.writeSessionsEnd()
     } done: {
       .now(Joined(EndedSessions(end: end), $0))
     }

@@ -8,7 +8,7 @@ extension Endpoint {
   static let webhooks: [Endpoint] = [
     Endpoint(
       "createWebhook", "Has events posted to a URL.", .agentOrOperator, .command, isSecret: true,
-      problems: [.forbidden, .limitReached], Call.createWebhook),
+      problems: [.notFound, .forbidden, .limitReached], Call.createWebhook),
     Endpoint(
       "listWebhooks", "Lists the bearer's webhooks, or all for the operator.", .agentOrOperator,
       .control, Call.listWebhooks),
@@ -183,18 +183,30 @@ extension Call {
     let terms = WebhookTerms(
       id: id, owner: owner, url: request.url, rooms: rooms.map(\.name), types: request.types,
       secret: Entropy.digest())
-    // Its own name is what makes repeating it harmless: the answer is then what it was, too.
+    // The name keeps a retry from bringing back a webhook that was deleted since. Each try has its
+    // own secret, so the Raft log refuses a retry, and the stored webhook answers it.
+    let name = commandName.map { _ in Identifier<ControlIdempotency>(high: id.high, low: id.low) }
     let order = ControlOperation.setWebhook(terms, after: cursor.description)
-    return try submit(order, named: nil, until: deadline).map { result throws(APIProblem) in
-      ordered(NewWebhook(webhook: try known(id)), at: result.revision)
+    return try Eventual.attempt { () throws(APIProblem) in
+      try submit(order, named: name, until: deadline)
+    }.map { result throws(APIProblem) in
+      if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
+        let webhook = try known(id)
+        guard webhook.terms.isSame(as: terms) else { throw problem }
+        return ordered(NewWebhook(webhook: webhook), at: backend.controlRevision)
+      }
+      let revision = try result.get().revision
+      return ordered(NewWebhook(webhook: try known(id)), at: revision)
     }
   }
 
   /// The webhook as this node has it, after a command for it was carried out here.
   private func known(_ id: WebhookID) throws(APIProblem) -> Webhook {
-    // Somebody may have deleted it since.
     guard case .webhook(let webhook?) = backend.answer(.webhook(id)).content else {
-      throw .commandUnknown
+      throw APIProblem(
+        .notFound,
+        "the webhook \(id) was deleted since, or the first request with this Idempotency-Key was"
+          + " refused; a retry does not create it")
     }
     return webhook
   }

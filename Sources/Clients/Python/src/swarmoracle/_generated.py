@@ -199,6 +199,80 @@ class MemoryRequest(TypedDict, total=False):
     replaces: Sequence[str]
 
 
+class ImportedMemory(TypedDict, total=False):
+    """Members keep the names that nodes know."""
+
+    id: str
+    kind: Literal["episode", "skill", "fact", "event", "insight"]
+    text: str
+    name: str
+    description: str
+    code: str
+    signature: Any
+    task: str
+    input: str
+    output: str
+    critique: str
+    reward: float
+    success: bool
+    latencyMs: int
+    tokensUsed: int
+    type: str
+    data: Any
+    validFrom: str
+    validUntil: str
+    session: str
+    tags: Sequence[str]
+    at: str
+    expiresAt: str
+    replaces: Sequence[str]
+    createdAt: str
+    supporters: Sequence[str]
+    erased: bool
+
+
+class ImportedUse(TypedDict, total=False):
+    """Members keep the names that nodes know."""
+
+    id: str
+    memory: Required[str]
+    ordinal: int
+    success: Required[bool]
+    reward: float
+    latencyMs: int
+    tokensUsed: int
+
+
+class ImportedLink(TypedDict, total=False):
+    """Members keep the names that nodes know."""
+
+    from: Required[str]
+    to: Required[str]
+    relation: str
+    claims: Required[Sequence[ImportedClaim]]
+
+
+class ImportedObservation(TypedDict, total=False):
+    """Members keep the names that nodes know."""
+
+    id: Required[str]
+    from: Required[str]
+    to: Required[str]
+    with: Required[bool]
+    outcome: Required[float]
+
+
+class ImportedClaim(Model):
+    agent: str | None
+    """The agent that claimed it."""
+    uplift: float | None
+    """How much better it goes with the first, as the agent thinks. Default: 0."""
+    confidence: float | None
+    """How sure the agent is. Default: 0.5."""
+    why: str | None
+    """The memory that says why."""
+
+
 class ProblemAllowance(Model):
     limit: int
     counted: int
@@ -1294,6 +1368,171 @@ class SpaceErasure(Model):
     complete: bool
 
 
+class MemoryExport(Model):
+    memories: list[ExportedMemory]
+    missing: list[str]
+    """Memories that are left out: no node that answers has their text."""
+    next: str | None
+
+    _shapes = {"memories": "ExportedMemory"}
+
+
+class ExportedMemory(Model):
+    id: str
+    space: str
+    agent: str
+    kind: Literal["episode", "skill", "fact", "event", "insight"]
+    created_at: str
+    score: float | None
+    """How well it fits the question; compare within one answer."""
+    cut: bool | None
+    text: str | None
+    name: str | None
+    description: str | None
+    code: str | None
+    signature: Any
+    task: str | None
+    input: str | None
+    output: str | None
+    critique: str | None
+    reward: float | None
+    success: bool | None
+    latency_ms: int | None
+    tokens_used: int | None
+    type: str | None
+    data: Any
+    valid_from: str | None
+    valid_until: str | None
+    session: str | None
+    tags: list[str] | None
+    at: str | None
+    expires_at: str | None
+    replaces: list[str] | None
+    replaced_by: str | None
+    uses: int | None
+    successes: int | None
+    mean_reward: float | None
+    mean_latency_ms: int | None
+    mean_tokens_used: int | None
+    supporters: list[str] | None
+    formed_at: str | None
+    """When the third agent stood by an insight."""
+    history: list[ExportedVersion] | None
+    """The memories that it replaces, the oldest first."""
+    history_continues: bool | None
+    """The next page has more of its history."""
+    use_log: list[ExportedUse] | None
+    """Every use of the memory and of its history."""
+    links: list[ExportedLink] | None
+    observations: list[ExportedObservation] | None
+
+    _shapes = {"history": "ExportedVersion", "useLog": "ExportedUse", "links": "ExportedLink", "observations": "ExportedObservation"}
+
+
+class ExportedVersion(Model):
+    id: str
+    space: str
+    agent: str
+    kind: Literal["episode", "skill", "fact", "event", "insight"]
+    created_at: str
+    score: float | None
+    """How well it fits the question; compare within one answer."""
+    cut: bool | None
+    text: str | None
+    name: str | None
+    description: str | None
+    code: str | None
+    signature: Any
+    task: str | None
+    input: str | None
+    output: str | None
+    critique: str | None
+    reward: float | None
+    success: bool | None
+    latency_ms: int | None
+    tokens_used: int | None
+    type: str | None
+    data: Any
+    valid_from: str | None
+    valid_until: str | None
+    session: str | None
+    tags: list[str] | None
+    at: str | None
+    expires_at: str | None
+    replaces: list[str] | None
+    replaced_by: str | None
+    uses: int | None
+    successes: int | None
+    mean_reward: float | None
+    mean_latency_ms: int | None
+    mean_tokens_used: int | None
+    supporters: list[str] | None
+    formed_at: str | None
+    """When the third agent stood by an insight."""
+    erased: bool | None
+    """It has no text any more, and only leads to older ones."""
+
+
+class ExportedUse(Model):
+    id: str
+    memory: str
+    success: bool
+    reward: float
+    latency_ms: int
+    tokens_used: int
+
+
+class ExportedLink(Model):
+    from_: str
+    to: str
+    relation: str
+    claims: list[ExportedClaim]
+
+    _shapes = {"claims": "ExportedClaim"}
+
+
+class ExportedClaim(Model):
+    agent: str
+    uplift: float
+    confidence: float
+    why: str | None
+
+
+class ExportedObservation(Model):
+    id: str
+    from_: str
+    to: str
+    with_: bool
+    outcome: float
+
+
+class MemoriesImported(Model):
+    space: str
+    imported: int
+    """Memories that were stored."""
+    renamed: int
+    """Those of them whose id was not free."""
+    restored: int
+    """Those of them whose text had been lost."""
+    existing: int
+    """Memories that the space had already."""
+    uses: int
+    links: int
+    observations: int
+    skipped: int
+    """Uses, links and observations of memories that the space lacks."""
+    replayed: bool
+    """Whether an earlier request has written the same."""
+    operations: list[str]
+    """The names of what was written."""
+    receipts: list[Receipt] | None
+    consistency: Consistency
+    position: str
+    """To be sent as X-Position: the next answer, at any node, then has this write."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
 class OperationProof(Model):
     id: str
     operation: str
@@ -1984,6 +2223,12 @@ __all__ = [
     "ExplainedGroup",
     "Explanation",
     "ExplanationAsOf",
+    "ExportedClaim",
+    "ExportedLink",
+    "ExportedMemory",
+    "ExportedObservation",
+    "ExportedUse",
+    "ExportedVersion",
     "FieldError",
     "FinalAgent",
     "FinalAgentAccount",
@@ -1996,6 +2241,11 @@ __all__ = [
     "Handover",
     "Health",
     "IdempotencyMismatch",
+    "ImportedClaim",
+    "ImportedLink",
+    "ImportedMemory",
+    "ImportedObservation",
+    "ImportedUse",
     "Invalid",
     "Key",
     "KeyDeleted",
@@ -2045,8 +2295,10 @@ __all__ = [
     "MemberList",
     "MemberRemoved",
     "MemberSet",
+    "MemoriesImported",
     "MemoriesRemembered",
     "Memory",
+    "MemoryExport",
     "MemoryGraph",
     "MemoryHistory",
     "MemoryLink",
@@ -3337,6 +3589,57 @@ class MemoriesResource(Resource):
             timeout=timeout,
         )
 
+    def export_page(
+        self,
+        space_id: str,
+        *,
+        cursor: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoryExport:
+        """Returns a page of a space's memories with their history, uses, links and observations.
+
+        space_id: A UUID, own or common.
+        cursor: Where to go on: the next of the page before.
+        """
+        return self._client.call(
+            MemoryExport,
+            "GET",
+            f"/v1/spaces/{part(space_id)}/export",
+            query=given({"cursor": cursor}),
+            timeout=timeout,
+        )
+
+    def import_batch(
+        self,
+        space_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        memories: Sequence[ImportedMemory] | None = None,
+        uses: Sequence[ImportedUse] | None = None,
+        links: Sequence[ImportedLink] | None = None,
+        observations: Sequence[ImportedObservation] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoriesImported:
+        """Adds what a space lacks of exported memories, uses, links and observations.
+
+        space_id: A UUID, own or common.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        memories: Memories, each after those that it replaces.
+        uses: Uses of memories in this request or an earlier one.
+        links: Links between such memories.
+        observations: Observations about such memories.
+        """
+        return self._client.call(
+            MemoriesImported,
+            "POST",
+            f"/v1/spaces/{part(space_id)}/import",
+            query=given({"consistency": consistency}),
+            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def erase_all(
         self,
         agent_id: str,
@@ -4255,6 +4558,7 @@ class MembersResource(Resource):
         self,
         *,
         node: str | None = None,
+        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Transfer:
         """Hands leadership over; asked of the leader itself.
@@ -4266,6 +4570,7 @@ class MembersResource(Resource):
             "POST",
             "/v1/control/transfer",
             body=given({"node": node}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -4274,6 +4579,7 @@ class MembersResource(Resource):
         *,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
+        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Makes a ticket with which a new node may join.
@@ -4286,6 +4592,7 @@ class MembersResource(Resource):
             "POST",
             "/v1/tickets",
             body=given({"role": role, "validSeconds": valid_seconds}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -5594,6 +5901,57 @@ class AsyncMemoriesResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def export_page(
+        self,
+        space_id: str,
+        *,
+        cursor: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoryExport:
+        """Returns a page of a space's memories with their history, uses, links and observations.
+
+        space_id: A UUID, own or common.
+        cursor: Where to go on: the next of the page before.
+        """
+        return await self._client.call(
+            MemoryExport,
+            "GET",
+            f"/v1/spaces/{part(space_id)}/export",
+            query=given({"cursor": cursor}),
+            timeout=timeout,
+        )
+
+    async def import_batch(
+        self,
+        space_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        memories: Sequence[ImportedMemory] | None = None,
+        uses: Sequence[ImportedUse] | None = None,
+        links: Sequence[ImportedLink] | None = None,
+        observations: Sequence[ImportedObservation] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoriesImported:
+        """Adds what a space lacks of exported memories, uses, links and observations.
+
+        space_id: A UUID, own or common.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        memories: Memories, each after those that it replaces.
+        uses: Uses of memories in this request or an earlier one.
+        links: Links between such memories.
+        observations: Observations about such memories.
+        """
+        return await self._client.call(
+            MemoriesImported,
+            "POST",
+            f"/v1/spaces/{part(space_id)}/import",
+            query=given({"consistency": consistency}),
+            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     async def erase_all(
         self,
         agent_id: str,
@@ -6512,6 +6870,7 @@ class AsyncMembersResource(AsyncResource):
         self,
         *,
         node: str | None = None,
+        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Transfer:
         """Hands leadership over; asked of the leader itself.
@@ -6523,6 +6882,7 @@ class AsyncMembersResource(AsyncResource):
             "POST",
             "/v1/control/transfer",
             body=given({"node": node}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -6531,6 +6891,7 @@ class AsyncMembersResource(AsyncResource):
         *,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
+        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Makes a ticket with which a new node may join.
@@ -6543,6 +6904,7 @@ class AsyncMembersResource(AsyncResource):
             "POST",
             "/v1/tickets",
             body=given({"role": role, "validSeconds": valid_seconds}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 

@@ -1,6 +1,7 @@
-internal import Configuration
 internal import JSONText
+internal import Primitives
 internal import ProgramKit
+internal import Records
 
 /// The verbs for what agents remember.
 enum MemoryVerbs {
@@ -66,13 +67,14 @@ enum MemoryVerbs {
     return ExitStatus.success
   }
 
-  // MARK: Taking along
+  // MARK: Export and import
 
   private static let export = Verb(
     "memory export", group: .agent, summary: "Print all memories of a space, one JSON line each",
     details: """
-      The lines hold the texts in clear. memory import takes them, at this cluster or
-      another one; uses, links and what was replaced stay behind.
+      Each line is a current memory with its history, uses, links and observations. The
+      texts are not encrypted. If no node has the text of a memory, the rest is printed
+      and the exit status is 1.
       """,
     options: [APIOptions.api, APIOptions.tokenFile, space],
     examples: [
@@ -80,67 +82,42 @@ enum MemoryVerbs {
         "memory export --token-file first.token > memories.jsonl", "all of an agent's own")
     ]
   ) { arguments, console in
-    let client = try APIOptions.authorized(arguments)
-    let space = arguments.value("space") ?? "own"
-    var cursor = ""
-    repeat {
-      let page = try client.get("/v1/memories?limit=100&space=\(space)\(cursor)")
-      for memory in page["memories"]?.array ?? [] {
-        console.write(String(decoding: memory.compact, as: UTF8.self) + "\n")
-      }
-      cursor = page["next"]?.string.map { "&cursor=\($0)" } ?? ""
-    } while !cursor.isEmpty
+    var export = MemoryExport(client: try APIOptions.authorized(arguments), console: console)
+    try export.print(try spaceName(arguments))
     return ExitStatus.success
   }
 
-  /// Members of exported memories that a new one is not given.
-  private static let left: Set<String> = [
-    "id", "space", "agent", "createdAt", "score", "cut", "replaces", "replacedBy", "uses",
-    "successes", "meanReward", "meanLatencyMs", "meanTokensUsed", "supporters", "formedAt",
-  ]
-
   private static let importing = Verb(
     "memory import", group: .agent, summary: "Remember what memory export has printed",
-    usage: "FILE", options: AgentVerbs.common + [AgentVerbs.levelOption, space], positionalMax: 1,
+    usage: "FILE",
+    details: """
+      Adds what the space lacks, so it is safe to run again, and restores texts that were
+      lost. Ids are kept where they are free. The importing agent becomes the author; the
+      support of other agents is not imported. FILE - is the standard input.
+      """,
+    options: AgentVerbs.common + [AgentVerbs.levelOption, space], positionalMax: 1,
     examples: [
       Verb.Example("memory import memories.jsonl --token-file second.token", "into its own space")
     ]
   ) { arguments, console in
     let file = try arguments.argument(0, "the file")
-    let lines = String(decoding: try Files.readText(file), as: UTF8.self)
-      .split(whereSeparator: \.isNewline)
-    var memories: [JSONValue] = []
-    for (index, line) in lines.enumerated() where !line.allSatisfy(\.isWhitespace) {
-      do throws(JSONError) {
-        memories.append(
-          memory(of: try JSONValue.parse(Array(line.utf8)), in: arguments.value("space") ?? "own"))
-      } catch {
-        throw ConfigurationError(
-          source: file, reason: "line \(index + 1) is no JSON object: \(error)")
-      }
-    }
-    let client = try APIOptions.authorized(arguments)
-    let path = AgentVerbs.path("/v1/memories/batch", arguments)
-    var count = 0
-    while count < memories.count {
-      // So many fit one request, however long they are.
-      var (end, byteCount) = (count, 0)
-      while end < memories.count, end - count < 1_000, byteCount < 1 << 19 {
-        byteCount += memories[end].compact.count
-        end += 1
-      }
-      _ = try client.post(path, ["memories": .array(Array(memories[count..<end]))])
-      count = end
-    }
-    return AgentVerbs.print(["imported": .number(count)], ["imported"], arguments, console)
+    let path = AgentVerbs.path("/v1/spaces/\(try spaceName(arguments))/import", arguments)
+    // A request has up to 1,000 memories, and may have to load their space first.
+    let timeout = (path.contains("?") ? "&" : "?") + "timeout=25000"
+    let counts = try MemoryImport(
+      client: try APIOptions.authorized(arguments), path: path + timeout
+    )
+    .run(file, console)
+    let shown = MemoryImport.counted.filter { $0 == "imported" || counts[$0]?.integer != 0 }
+    return AgentVerbs.print(counts, shown, arguments, console)
   }
 
-  private static func memory(of exported: JSONValue, in space: String) -> JSONValue {
-    var members = (exported.object ?? []).filter { !left.contains($0.key) }
-    if exported["at"] == nil, let time = exported["createdAt"] {
-      members.append(JSONMember(key: "at", value: time))
+  /// The space of the option, as a part of a path.
+  private static func spaceName(_ arguments: ArgumentList) throws -> String {
+    let name = arguments.value("space") ?? "own"
+    guard name == "own" || name == "common" || SpaceID(text: name) != nil else {
+      throw UsageError("--space is the id of a space, own or common")
     }
-    members.append(JSONMember(key: "space", value: .string(space)))
-    return .object(members)
+    return name
   }
 }

@@ -1,0 +1,197 @@
+internal import ControlCore
+internal import Crypto
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+private struct ImportView: DescribedObject {
+  /// The counts in the order in which a request records them.
+  private static let counted: [any WritableKeyPath<ImportCounts, Int> & Sendable] = [
+    \.imported, \.renamed, \.restored, \.existing, \.uses, \.links, \.observations, \.skipped,
+  ]
+
+  let space: SpaceID
+  var counts = ImportCounts()
+
+  var recorded: [String] { [space.description] + Self.counted.map { "\(counts[keyPath: $0])" } }
+
+  static var title: String? { "MemoriesImported" }
+  static let properties: [Property<ImportView>] = [
+    Property("space") { $0.space },
+    Property("imported", note: "Memories that were stored.") { $0.counts.imported },
+    Property("renamed", note: "Those of them whose id was not free.") { $0.counts.renamed },
+    Property("restored", note: "Those of them whose text had been lost.") { $0.counts.restored },
+    Property("existing", note: "Memories that the space had already.") { $0.counts.existing },
+    Property("uses") { $0.counts.uses }, Property("links") { $0.counts.links },
+    Property("observations") { $0.counts.observations },
+    Property("skipped", note: "Uses, links and observations of memories that the space lacks.") {
+      $0.counts.skipped
+    },
+  ]
+}
+
+extension ImportView {
+  init(recorded values: [String]) {
+    self.init(space: values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0))
+    for (path, text) in zip(Self.counted, values.dropFirst()) {
+      counts[keyPath: path] = Int(text) ?? 0
+    }
+  }
+}
+
+extension Endpoint {
+  static let importing = Endpoint(
+    "importMemories", "Adds what a space lacks of exported memories, uses, links and observations.",
+    .agent, .lane,
+    problems: [.notFound, .forbidden, .notReady, .noLeader, .limitReached, .idempotencyMismatch],
+    Call.importMemories)
+}
+
+/// Importing: find what the space has, compare the texts, claim the ids, write the rest.
+extension Call {
+  fileprivate typealias Imported = Joined<ImportView, WriteReceipt>
+
+  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Eventual<Imported>
+  {
+    let (name, batch) = (try spaceName(), try request.batch(by: credentials, as: agent.agent))
+    // Salted with the agent's secret, since the body has texts.
+    let body = Blake2b.hash(credentials.secret.bytes + bytes, .idempotency).bytes
+    return try once("import", about: name.bytes, body: body) { call throws(APIProblem) in
+      try call.compare(batch, with: name).then { batch, survey throws(APIProblem) in
+        try call.claimIDs(of: batch, survey).then { batch throws(APIProblem) in
+          try call.addVectors(to: batch, survey)
+        }.then { batch throws(APIProblem) in
+          try call.store(batch, in: survey.space)
+        }
+      }
+    } replay: { first in
+      .now(Joined(ImportView(recorded: first.values), first.receipt))
+    }
+  }
+
+  /// Marks the memories whose texts are lost. One whose id stands for another text is another
+  /// memory, and is from here on named by its content.
+  private func compare(
+    _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
+  ) throws(APIProblem) -> Eventual<(ImportBatch, ImportSurvey)> {
+    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    return try consult { library in
+      try library.survey(batch, into: name.space(of: agent, in: library.directory), by: agent)
+    }.then { survey throws(APIProblem) in
+      let matches = survey.matches.map { $0?.isOver(at: now) == false ? $0 : nil }
+      return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
+        guard found.isAnswered else { throw Call.nobodyHolds }
+        var batch = batch
+        var firsts: [MemoryID: NewMemory] = [:]
+        var isRenamed = false
+        for (index, match) in matches.enumerated() where !batch.memories[index].isPlaceholder {
+          let content = batch.memories[index].content
+          let stored = match.flatMap { found.texts[$0.textID] }
+          batch.memories[index].isLost = match != nil && stored == nil
+          let first = firsts[content.memory] ?? content
+          firsts[content.memory] = first
+          let isSame =
+            content.form == match?.card.form ?? first.form
+            && MemoryWords.areSame(content.text, stored ?? first.text)
+          guard !isSame, !isLastRound else { continue }
+          batch.memories[index].content.memory = credentials.sourceID(of: content)
+          isRenamed = true
+        }
+        return isRenamed ? try compare(batch, with: name, isLastRound: true) : .now((batch, survey))
+      }
+    }
+  }
+
+  /// Decides whether free ids are kept. Two nodes that import one file into different spaces at the
+  /// same time both find its ids free, so the Raft log awards them to one space.
+  private func claimIDs(
+    of batch: ImportBatch, _ survey: ImportSurvey
+  ) throws(APIProblem) -> Eventual<ImportBatch> {
+    guard survey.hasFreeID else { return .now(batch) }
+    let ids = batch.memories.flatMap(\.content.memory.bytes)
+    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + ids, .idempotency))
+    // The log takes a name for one command only. This one changes nothing, since no webhook has the
+    // id of a space, and differs between spaces.
+    let space = WebhookID(high: survey.space.high, low: survey.space.low)
+    let command = ControlOperation.deleteWebhook(space, by: AgentID(high: 0, low: 0))
+    return try Eventual.attempt { () throws(APIProblem) in
+      try submit(command, named: name, until: deadline)
+    }.map { result throws(APIProblem) in
+      guard case .failure(let problem) = result else { return batch }
+      guard problem.kind == .idempotencyMismatch else { throw problem }
+      var batch = batch
+      batch.keepsIDs = false
+      return batch
+    }
+  }
+
+  /// Adds the vectors of the node's model, if it has one, to the texts that will be stored.
+  private func addVectors(
+    to batch: ImportBatch, _ survey: ImportSurvey
+  ) throws(APIProblem) -> Eventual<ImportBatch> {
+    let places = batch.memories.indices.filter {
+      !batch.memories[$0].isPlaceholder && (survey.matches[$0] == nil || batch.memories[$0].isLost)
+    }
+    guard let model = try memoryBackend().embeddingModel, !places.isEmpty else {
+      return .now(batch)
+    }
+    return try embed(places.map { batch.memories[$0].content.words }).map { vectors in
+      var batch = batch
+      for (place, vector) in zip(places, vectors) {
+        batch.memories[place].content.add(vector, by: model)
+      }
+      return batch
+    }
+  }
+
+  private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Eventual<
+    Imported
+  > {
+    guard backend.rules >= MemoryRestoration.rules || !batch.memories.contains(where: \.isLost)
+    else {
+      throw APIProblem(
+        .notReady,
+        "lost texts can be imported again as soon as all members run version"
+          + " \(ProtocolRules.version(knowing: MemoryRestoration.rules)) or a later one",
+        pauseSeconds: 5)
+    }
+    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max
+    return try replicating { library, isRenewing in
+      let staged = try library.stage(
+        batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,
+        renewingKey: isRenewing)
+      return (staged, staged?.kept.parcel ?? Parcel())
+    }.then { staged throws(APIProblem) in
+      guard let staged else {
+        throw admit(room + 1).refusal
+          ?? APIProblem(.tooManyWrites, "the agent has written too much")
+      }
+      let view = ImportView(space: space, counts: staged.counts)
+      guard !staged.kept.operations.isEmpty else {
+        return try confirmExisting(staged.existing).map { Joined(view, $0) }
+      }
+      return try write(
+        staged.kept.operations.map { .memory($0) }, to: [.space(space)], releasesEarly: true,
+        result: view.recorded
+      ) { call throws(APIProblem) in
+        try call.store(batch, in: space)
+      } done: {
+        .now(Joined(view, $0))
+      }
+    }
+  }
+
+  /// The receipt of an import that had nothing to write.
+  private func confirmExisting(_ stamps: [OperationStamp]) throws(APIProblem) -> Eventual<
+    WriteReceipt
+  > {
+    guard stamps.isEmpty else { return try confirm(stamps.map { OperationID($0) }) }
+    return .now(
+      WriteReceipt(
+        operations: [], requested: options.level, reached: options.level, isReplayed: true,
+        position: position))
+  }
+}

@@ -1,0 +1,62 @@
+package import OperationCore
+internal import Primitives
+internal import Records
+
+/// What one request imports, under the ids of the space that it was exported from.
+package struct ImportBatch: Sendable {
+  /// A memory to be imported.
+  package struct Memory: Sendable {
+    /// The memory under its source id.
+    package var content: NewMemory
+    /// Whether it has no text, and only connects a memory with older ones in its history.
+    package let isPlaceholder: Bool
+    /// Whether the importing agent is among its supporters.
+    package let isSupported: Bool
+    /// Whether the target space has its card, and no node its text.
+    package var isLost = false
+
+    /// Describes a memory to be imported.
+    package init(_ content: NewMemory, isPlaceholder: Bool, isSupported: Bool) {
+      self.content = content
+      self.isPlaceholder = isPlaceholder
+      self.isSupported = isSupported
+    }
+  }
+
+  /// The memories, each after those that it replaces.
+  package var memories: [Memory] = []
+  /// The uses. An ordinal marks the nth use of a memory of which only totals are known.
+  package var uses: [(use: MemoryUse, ordinal: Int64?)] = []
+  /// The links, each with the claims of the agents that made it: at least one.
+  package var links: [[MemoryLink]] = []
+  /// The observations.
+  package var observations: [MemoryObservation] = []
+  /// Whether source ids that are free are kept.
+  package var keepsIDs = true
+
+  /// Creates an empty batch.
+  package init() {}
+}
+
+/// What an import request has done.
+package struct ImportCounts: Sendable {
+  /// Memories that were stored.
+  package var imported = 0
+  /// Those of them that got a derived id.
+  package var renamed = 0
+  /// Those of them whose lost text was restored under their id.
+  package var restored = 0
+  /// Memories that were there already.
+  package var existing = 0
+  /// Uses that were added.
+  package var uses = 0
+  /// Links that were added.
+  package var links = 0
+  /// Observations that were added.
+  package var observations = 0
+  /// Uses, links and observations of memories that the space does not have.
+  package var skipped = 0
+
+  /// Counts nothing.
+  package init() {}
+}

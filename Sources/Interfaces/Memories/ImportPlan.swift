@@ -1,0 +1,260 @@
+internal import Crypto
+internal import MemoryCore
+internal import MemoryStorage
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// What must be written so that a space has everything in an `ImportBatch`.
+///
+/// A source id stands for a sequence of ids in the target space: itself, then each derived from the
+/// one before. A memory takes the first that is free; a later import finds it by the same walk.
+///
+/// Invariants:
+/// - **I1** What the space has is not written again.
+/// - **I2** Every operation is the importing agent's own: it is the author of new memories, and
+///   restores only texts that it wrote.
+/// - **I3** A memory that was replaced does not become current.
+struct ImportPlan {
+  /// How many ids are tried for one memory; each deletion of it uses one up.
+  private static let candidatesMax = 64
+
+  /// Texts to be stored, under their ids in the space.
+  private(set) var texts: [NewMemory] = []
+  /// Operations that must precede the cards of the texts.
+  private(set) var leading: [MemoryOperation] = []
+  /// Operations that follow them.
+  private(set) var trailing: [MemoryOperation] = []
+  /// Stamps of the memories that were there already.
+  private(set) var existing: [OperationStamp] = []
+  private(set) var counts = ImportCounts()
+  /// How many more current memories the space will have.
+  private(set) var growth = 0
+
+  private let library: Library
+  private let contents: SpaceContents
+  private let agent: AgentID
+  private let keepsIDs: Bool
+  // For lookup alone.
+  /// The ids in the space of the source ids that were resolved.
+  private var targets: [MemoryID: MemoryID] = [:]
+  /// The ids that get a card, and those that such a card replaces.
+  private var added: Set<MemoryID> = []
+  private var replaced: Set<MemoryID> = []
+  /// The newest versions of memories that were looked up.
+  private var newest: [MemoryID: MemoryID] = [:]
+
+  private var space: SpaceID { contents.space }
+
+  init(into space: SpaceID, of library: Library, by agent: AgentID, keepsIDs: Bool) throws {
+    self.library = library
+    contents = try library.contents(of: space)
+    self.agent = agent
+    self.keepsIDs = keepsIDs
+  }
+
+  // MARK: Ids
+
+  /// What a space has of a source id.
+  struct Location {
+    /// The memory that it stands for, if that is not forgotten.
+    var live: MemorySummary?
+    /// The last card under one of its ids, forgotten or not.
+    var last: MemoryID?
+    /// The first of its ids that is free; not looked for behind a live memory of the agent's own.
+    var free: MemoryID?
+  }
+
+  func locate(_ source: MemoryID) throws -> Location {
+    var location = Location()
+    var id = source
+    for _ in 0..<ImportPlan.candidatesMax {
+      let found = contents.memory(id).flatMap { $0.original == nil ? $0 : nil }
+      if let found {
+        location.last = id
+        if !found.isForgotten { location.live = found }
+        if !found.isForgotten, found.card.agent == agent { break }
+      }
+      let next = derived(from: id)
+      // An id that was passed over once stays so, whatever the reason was.
+      if found == nil, contents.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
+        location.free = id
+        break
+      }
+      id = next
+    }
+    return location
+  }
+
+  private func derived(from id: MemoryID) -> MemoryID {
+    var hash = Blake2b(.idempotency)
+    hash.update([12])
+    hash.update(space)
+    hash.update(id)
+    return MemoryID(truncating: hash.finalize())
+  }
+
+  /// Whether no space has the id: texts are stored and memories are addressed by id alone.
+  private func isFree(_ id: MemoryID) throws -> Bool {
+    try library.card(of: id) == nil && library.store.text(of: id)?.space ?? space == space
+  }
+
+  /// The id of a memory that the space has or gets; `nil` for any other.
+  private mutating func target(of source: MemoryID) throws -> MemoryID? {
+    if let known = targets[source] { return known }
+    targets[source] = try locate(source).live?.card.memory
+    return targets[source]
+  }
+
+  // MARK: Memories
+
+  mutating func add(_ memory: ImportBatch.Memory) throws {
+    let source = memory.content.memory
+    guard targets[source] == nil else {
+      if !memory.isPlaceholder { counts.existing += 1 }
+      return
+    }
+    let location = try locate(source)
+    if memory.isPlaceholder { return try connect(memory.content, at: location) }
+    if let live = location.live, !memory.isLost || live.card.agent == agent {
+      return take(memory, as: live)
+    }
+    // I3: its successor is here and does not name a new id.
+    if let last = location.last, let head = contents.memory(newestVersion(of: last)),
+      head.card.memory != last, !head.isForgotten, location.live == nil || head.card.agent == agent
+    {
+      counts.existing += 1
+      return
+    }
+    texts.append(try place(memory.content, at: location))
+    counts.imported += 1
+    if location.free != source { counts.renamed += 1 }
+  }
+
+  /// Plans what a memory that the space has still lacks.
+  private mutating func take(_ memory: ImportBatch.Memory, as live: MemorySummary) {
+    let card = live.card
+    targets[memory.content.memory] = card.memory
+    if memory.isSupported, card.form == .insight, card.agent != agent,
+      !contents.hasOpinion(of: agent, on: card.memory)
+    {
+      trailing.append(
+        .support(
+          InsightSupport(agent: agent, space: space, memory: card.memory, isSupporting: true)))
+    }
+    guard memory.isLost else {
+      counts.existing += 1
+      existing.append(live.stamp)
+      return
+    }
+    var copy = memory.content
+    copy.memory = Entropy.identifier()
+    (copy.expiresMilliseconds, copy.replaced) = (card.expiresMilliseconds, [])
+    texts.append(copy)
+    leading.append(
+      .restore(
+        MemoryRestoration(agent: agent, space: space, memory: card.memory, copy: copy.memory)))
+    if let former = live.copies.last {
+      trailing.append(.forget(Forgetting(agent: agent, space: space, memory: former)))
+    }
+    counts.imported += 1
+    counts.restored += 1
+  }
+
+  /// Writes an expired card without a text, if older memories would be current without it (I3).
+  private mutating func connect(_ memory: NewMemory, at location: Location) throws {
+    let older = try memory.replaced.compactMap { try target(of: $0) }
+    guard older.contains(where: isCurrent) else { return }
+    let placed = try place(memory, at: location)
+    leading.append(
+      .remember(
+        MemoryCard(
+          agent: agent, space: space, memory: placed.memory, form: placed.form,
+          expiresMilliseconds: 1, replaced: placed.replaced, digest: .zero, byteCount: 1)))
+  }
+
+  /// Gives a new memory, and those that it replaces, their ids in the space.
+  private mutating func place(_ memory: NewMemory, at location: Location) throws -> NewMemory {
+    guard let id = location.free else { throw LibraryFault.noFreeID(memory.memory) }
+    var older: Set<MemoryID> = []
+    for source in memory.replaced where source != memory.memory {
+      // One that is absent gets the id that a later import would give it.
+      if let found = try target(of: source) {
+        older.insert(found)
+      } else {
+        let location = try locate(source)
+        if let found = location.last ?? location.free { older.insert(found) }
+      }
+    }
+    var placed = memory
+    (placed.memory, placed.replaced) = (id, older.sorted())
+    targets[memory.memory] = id
+    added.insert(id)
+    growth += (isCurrent(id) ? 1 : 0) - older.count(where: isCurrent)
+    replaced.formUnion(older)
+    return placed
+  }
+
+  private func isCurrent(_ id: MemoryID) -> Bool {
+    guard !replaced.contains(id), contents.replacement(of: id) == nil else { return false }
+    return added.contains(id) || contents.memory(id)?.isForgotten == false
+  }
+
+  private mutating func newestVersion(of memory: MemoryID) -> MemoryID {
+    var path: Set<MemoryID> = []
+    var head = memory
+    while newest[head] == nil, path.insert(head).inserted, let next = contents.replacement(of: head)
+    {
+      head = next
+    }
+    head = newest[head] ?? head
+    for id in path { newest[id] = head }
+    return head
+  }
+
+  // MARK: Uses, links and observations
+
+  mutating func add(_ use: MemoryUse, ordinal: Int64?) throws {
+    guard let memory = try target(of: use.memory) else { return counts.skipped += 1 }
+    let isCounted = ordinal.map { $0 <= contents.memory(memory)?.tally.uses ?? 0 } ?? false
+    guard !isCounted, !contents.hasUse(use.request, of: memory) else { return }
+    var use = use
+    (use.agent, use.space, use.memory) = (agent, space, memory)
+    trailing.append(.use(use))
+    counts.uses += 1
+  }
+
+  /// Adds the agent's own claim of a link; or, if nobody claims the link here, the mean of all.
+  mutating func add(_ claims: [MemoryLink]) throws {
+    let own = claims.first { $0.agent == agent }
+    var link = own ?? claims[0]
+    guard let source = try target(of: link.source), let target = try target(of: link.target) else {
+      return counts.skipped += 1
+    }
+    let known = contents.claims(from: source, to: target, relation: link.relation)
+    guard own == nil ? known.isEmpty : !known.contains(where: { $0.agent == agent }) else { return }
+    if own == nil {
+      link.uplift = SignedShare(
+        claims.reduce(0) { $0 + $1.uplift.millionths } / Int64(claims.count))
+      link.confidenceMillionths = UInt32(
+        claims.reduce(0) { $0 + Int($1.confidenceMillionths) } / claims.count)
+    }
+    // A reason may be in another space, and then keeps its id.
+    if let reason = link.reason { link.reason = try self.target(of: reason) ?? reason }
+    (link.agent, link.space, link.source, link.target) = (agent, space, source, target)
+    trailing.append(.link(link))
+    counts.links += 1
+  }
+
+  mutating func add(_ observation: MemoryObservation) throws {
+    guard let source = try target(of: observation.source),
+      let target = try target(of: observation.target)
+    else { return counts.skipped += 1 }
+    guard !contents.hasObservation(observation.request, from: source) else { return }
+    var observation = observation
+    (observation.agent, observation.space) = (agent, space)
+    (observation.source, observation.target) = (source, target)
+    trailing.append(.observe(observation))
+    counts.observations += 1
+  }
+}

@@ -1,0 +1,92 @@
+internal import JSONText
+internal import Primitives
+internal import Records
+
+/// One element of an import request, with the line of the file that it comes from.
+struct ImportRecord {
+  /// The list of the request that it belongs in.
+  enum List: String, CaseIterable {
+    case memories, uses, links, observations
+  }
+
+  let line: Int
+  let list: List
+  let value: JSONValue
+
+  /// Fields of an exported memory that describe it where it was, and are not imported.
+  private static let derived = Set(
+    [
+      "space", "agent", "score", "cut", "replacedBy", "formedAt", "historyContinues", "uses",
+      "successes", "meanReward", "meanLatencyMs", "meanTokensUsed",
+    ] + MemoryExport.lists)
+  private static let times: Set = ["createdAt", "expiresAt", "at", "validFrom", "validUntil"]
+
+  /// Splits a line of an export into records, each after those that it refers to within the line.
+  static func split(
+    _ memory: JSONValue, line: Int, into take: (ImportRecord) throws -> Void
+  ) throws {
+    guard memory.object != nil else { throw LineFault("it is not a JSON object") }
+    let isWhole = memory["historyContinues"]?.bool != true
+    for version in try items("history", of: memory) + (isWhole ? [memory] : []) {
+      try take(ImportRecord(line: line, list: .memories, value: importable(version)))
+    }
+    for (name, list) in [("useLog", List.uses), ("links", .links), ("observations", .observations)]
+    {
+      for item in try items(name, of: memory) {
+        try take(ImportRecord(line: line, list: list, value: item))
+      }
+    }
+    guard isWhole, memory["useLog"] == nil else { return }
+    try usesOfTotals(memory) { try take(ImportRecord(line: line, list: .uses, value: $0)) }
+  }
+
+  private static func items(_ name: String, of memory: JSONValue) throws -> [JSONValue] {
+    guard let value = memory[name], !value.isNull else { return [] }
+    guard let items = value.array else { throw LineFault("\(name): must be a list") }
+    return items
+  }
+
+  private static func importable(_ memory: JSONValue) -> JSONValue {
+    guard let fields = memory.object else { return memory }
+    // An id of another system says nothing here: the node then names the memory by its content.
+    let kept = fields.filter { $0.key == "id" ? isID($0.value) : !derived.contains($0.key) }
+    return .object(
+      kept.map { times.contains($0.key) ? JSONMember(key: $0.key, value: strict($0.value)) : $0 })
+  }
+
+  /// A time in RFC 3339, also if a database or `strftime` wrote it with a space or as `+0100`.
+  private static func strict(_ time: JSONValue) -> JSONValue {
+    guard var bytes = time.string.map({ Array($0.utf8) }), bytes.count >= 20 else { return time }
+    if bytes[10] == UInt8(ascii: " ") { bytes[10] = UInt8(ascii: "T") }
+    if "+-".utf8.contains(bytes[bytes.count - 5]) {
+      bytes.insert(UInt8(ascii: ":"), at: bytes.count - 2)
+    }
+    return .string(String(decoding: bytes, as: UTF8.self))
+  }
+
+  private static func isID(_ value: JSONValue) -> Bool {
+    value.string.flatMap { MemoryID(text: $0) } != nil
+  }
+
+  /// Makes uses that add up to the totals, which are all that versions before 0.8.0 export.
+  private static func usesOfTotals(_ memory: JSONValue, _ take: (JSONValue) throws -> Void) throws {
+    guard let id = memory["id"], isID(id), let count = memory["uses"]?.integer, count > 0 else {
+      return
+    }
+    for ordinal in 1...count {
+      try take([
+        "memory": id, "ordinal": .integer(ordinal),
+        "success": .bool(ordinal <= memory["successes"]?.integer ?? 0),
+        "reward": memory["meanReward"] ?? .null, "latencyMs": memory["meanLatencyMs"] ?? .null,
+        "tokensUsed": memory["meanTokensUsed"] ?? .null,
+      ])
+    }
+  }
+}
+
+/// What is wrong with a line of an import file.
+struct LineFault: Error, CustomStringConvertible {
+  let description: String
+
+  init(_ description: String) { self.description = description }
+}

@@ -1,0 +1,144 @@
+internal import JSONText
+internal import ProgramKit
+
+/// The import of a file of JSON Lines. It holds one line and one request at a time.
+///
+/// When it fails, every memory before the line that it names is imported. Nodes add only what a
+/// space lacks, so running it again completes it.
+final class MemoryImport {
+  /// The counts of a response, which are added up.
+  static let counted = [
+    "imported", "renamed", "restored", "existing", "uses", "links", "observations", "skipped",
+  ]
+  /// What one line may cost.
+  static let lineLimits = {
+    var limits = JSONLimits()
+    limits.bytesMax = 64 << 20
+    limits.membersMax = 4 << 20
+    return limits
+  }()
+  /// What one request holds: half of the bytes and JSON values that a node accepts.
+  private static let recordsMax = 1_000
+  private static let bytesMax = JSONLimits().bytesMax / 2
+  private static let valuesMax = JSONLimits().membersMax / 2
+
+  /// An error, with the first line that is not imported because of it.
+  private struct Stop: Error {
+    let line: Int
+    let reason: String
+  }
+
+  private let client: APIClient
+  private let path: String
+  private var totals = [Int64](repeating: 0, count: counted.count)
+  private var batch: [ImportRecord] = []
+  private var (byteCount, valueCount) = (0, 0)
+
+  /// Prepares an import by the endpoint at `path`.
+  init(client: APIClient, path: String) {
+    self.client = client
+    self.path = path
+  }
+
+  /// Imports a file, or the standard input for `-`, and returns the counts.
+  func run(_ file: String, _ console: Console) throws -> JSONValue {
+    let name = file == "-" ? "standard input" : file
+    var deferred = DeferredRecords()
+    defer { deferred.remove(console) }
+    do {
+      try read(file, deferring: &deferred)
+      // What a failed export leaves.
+      if batch.isEmpty, totals.allSatisfy({ $0 == 0 }) { console.error("\(name) has no memories") }
+      try deferred.forEach(add)
+      try flush()
+    } catch let stop as Stop {
+      throw WorkFailure(
+        "\(name): line \(stop.line): \(stop.reason); memories"
+          + " imported: \(totals[0]); running the import again adds only the rest")
+    }
+    return .object(zip(Self.counted, totals).map { JSONMember(key: $0, value: .integer($1)) })
+  }
+
+  private func read(_ file: String, deferring deferred: inout DeferredRecords) throws {
+    var lines = try LineReader(file)
+    while true {
+      var number = lines.number + 1
+      do {
+        guard let text = try lines.next() else { return }
+        number = lines.number
+        guard text.contains(where: { $0 != 0x20 && $0 != 0x09 }) else { continue }
+        try ImportRecord.split(try parse(text, line: number), line: number) { record in
+          switch record.list {
+          case .memories, .uses: try add(record)
+          case .links, .observations: try deferred.append(record)
+          }
+        }
+      } catch  where !(error is Stop) {
+        try flush()
+        throw Stop(line: number, reason: "\(error)")
+      }
+    }
+  }
+
+  private func parse(_ text: [UInt8], line: Int) throws -> JSONValue {
+    do throws(JSONError) {
+      return try JSONValue.parse(text, limits: Self.lineLimits)
+    } catch {
+      var error = error
+      error.line = line
+      throw LineFault("each line must be one JSON object: \(error)")
+    }
+  }
+
+  private func add(_ record: ImportRecord) throws {
+    let bytes = record.value.compact
+    // An upper bound: every value follows one of these characters.
+    let values = bytes.count { $0 == UInt8(ascii: ",") || $0 | 0x20 == UInt8(ascii: "{") } + 1
+    if batch.count == Self.recordsMax || byteCount + bytes.count > Self.bytesMax
+      || valueCount + values > Self.valuesMax
+    {
+      try flush()
+    }
+    batch.append(record)
+    byteCount += bytes.count
+    valueCount += values
+  }
+
+  private func flush() throws {
+    let records = batch
+    (batch, byteCount, valueCount) = ([], 0, 0)
+    if !records.isEmpty { try send(records[...]) }
+  }
+
+  /// Sends records. If the node refuses them for what they are or for their number, sends them in
+  /// halves: that imports all before the one at fault, and finds its line.
+  private func send(_ records: ArraySlice<ImportRecord>) throws {
+    let body = ImportRecord.List.allCases.map { list in
+      JSONMember(key: list.rawValue, value: .array(records.filter { $0.list == list }.map(\.value)))
+    }
+    let key = APIClient.freshKey()
+    do {
+      let reply = try client.patiently(waitsForAllowance: records.count == 1) {
+        try client.post(path, .object(body), key: key)
+      }
+      for (place, name) in Self.counted.enumerated() { totals[place] += reply[name]?.integer ?? 0 }
+    } catch let refusal as APIRefusal
+      where records.count > 1 && [400, 413, 422, 429, 507].contains(refusal.status)
+    {
+      try send(records.prefix(records.count / 2))
+      try send(records.dropFirst(records.count / 2))
+    } catch {
+      let first = records[records.startIndex]
+      throw Stop(line: first.line, reason: MemoryImport.reason(error, in: first.list))
+    }
+  }
+
+  private static func reason(_ error: any Error, in list: ImportRecord.List) -> String {
+    guard let refusal = error as? APIRefusal else { return "\(error)" }
+    if refusal.isUnknownRoute { return "the node runs a version before 0.8.0; use an upgraded one" }
+    guard refusal.kind == "invalid" else { return "\(refusal)" }
+    // The place in the request means nothing to the reader of the file.
+    let name = list == .memories ? "" : "\(list.rawValue): "
+    return name + refusal.detail.split(separator: "\(list.rawValue)[0].").joined()
+  }
+}

@@ -1,0 +1,82 @@
+import AgentAPI
+import AgentService
+import HTTPServer
+import JSONText
+import OperationCore
+import Primitives
+import Records
+import Testing
+
+/// A node at the latest protocol version that keeps memories, with two agents.
+final class MemoryScene {
+  private(set) var door = Door(finality: true)
+  let memories: FakeMemories
+  let ada: Door.Agent
+  let bob: Door.Agent
+
+  init(rules: UInt16 = ProtocolRules.known) throws {
+    door.node.control.rules = rules
+    memories = try FakeMemories(door.node)
+    door.api.service.memories = memories
+    ada = door.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
+    bob = door.register("Bob")
+  }
+
+  /// Replaces the service by one that knows only what is stored, like a restarted or another node.
+  func restart() {
+    door = Door(over: door.node, finality: true)
+    door.api.service.memories = memories
+  }
+
+  /// Sends a request a millisecond after the last, as Ada unless another token is given.
+  func send(
+    _ method: HTTPMethod, _ path: String, _ body: String? = nil, token: String? = nil,
+    key: String? = nil
+  ) -> Reply {
+    door.node.wallMilliseconds += 1
+    return door.send(
+      method, path, token: token ?? ada.token, body: body.map { Array($0.utf8) },
+      headers: key.map { [HTTPField("Idempotency-Key", $0)] } ?? [])
+  }
+
+  /// Sends a request that must succeed.
+  @discardableResult
+  func must(
+    _ method: HTTPMethod, _ path: String, _ body: String? = nil, token: String? = nil,
+    location: SourceLocation = #_sourceLocation
+  ) -> JSONValue {
+    let reply = send(method, path, body, token: token)
+    #expect(reply.status < 300, "\(path): \(reply.text)", sourceLocation: location)
+    return reply.json
+  }
+
+  /// Creates something and returns its id.
+  @discardableResult
+  func make(
+    _ path: String, _ body: String, token: String? = nil,
+    location: SourceLocation = #_sourceLocation
+  ) -> String {
+    must(.post, path, body, token: token, location: location)["id"]?.string ?? ""
+  }
+
+  /// Remembers a fact; `more` are further fields, each behind a comma.
+  @discardableResult
+  func remember(
+    _ text: String, _ more: String = "", token: String? = nil,
+    location: SourceLocation = #_sourceLocation
+  ) -> String {
+    make("/v1/memories", #"{"text":"\#(text)"\#(more)}"#, token: token, location: location)
+  }
+}
+
+extension JSONValue {
+  /// The value without the fields of some names, at any depth.
+  func without(_ names: Set<String>) -> JSONValue {
+    if let array { return .array(array.map { $0.without(names) }) }
+    guard let object else { return self }
+    return .object(
+      object.filter { !names.contains($0.key) }.map {
+        JSONMember(key: $0.key, value: $0.value.without(names))
+      })
+  }
+}
