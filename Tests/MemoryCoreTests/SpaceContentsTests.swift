@@ -68,6 +68,27 @@ struct SpaceContentsTests {
     }
   }
 
+  @Test func `the author's latest copy holds the text, and is forgotten with its memory`() throws {
+    let copies = (3...5).map { MemoryID(high: 9, low: $0) }
+    func restore(_ copy: MemoryID, by agent: AgentID) -> MemoryOperation {
+      .restore(MemoryRestoration(agent: agent, space: Facts.shared, memory: Self.first, copy: copy))
+    }
+    let facts: [(MemoryOperation, OperationStamp)] = [
+      (Self.card(), Facts.stamp(10)), (restore(copies[0], by: Facts.ben), Facts.stamp(20)),
+      (restore(copies[1], by: Facts.ben), Facts.stamp(30)), (Self.card(copies[1]), Facts.stamp(31)),
+      (restore(copies[2], by: Facts.ann), Facts.stamp(40)),
+    ]
+    for order in Facts.orders(of: facts) {
+      var contents = contents(order)
+      #expect(contents.memory(Self.first)?.textID == copies[1])
+      #expect(contents.memory(withText: copies[1])?.card.memory == Self.first)
+      #expect(contents.currentCount(at: 50) == 1)
+      let forgetting = Forgetting(agent: Facts.ben, space: Facts.shared, memory: Self.first)
+      let changed = contents.take(.forget(forgetting), at: Facts.stamp(50))
+      #expect(changed.contains(copies[1]) && contents.memory(copies[1])?.isForgotten == true)
+    }
+  }
+
   @Test func `uses add up, and a repeated one counts once, whichever came first`() throws {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Self.card(), Facts.stamp(10)), (Self.use(1), Facts.stamp(20)),
