@@ -95,7 +95,7 @@ package struct Verdict: Sendable {
   /// The scenario's name.
   package let scenario: String
   /// The seed.
-  package let seed: UInt64
+  package internal(set) var seed: UInt64
   /// The first broken rule; `nil` when all were kept.
   package let violation: Violation?
   /// The hash over every event and effect.
@@ -126,6 +126,8 @@ package struct Verdict: Sendable {
   package internal(set) var picture: String?
   /// How soon writes were everywhere, when asked for.
   package internal(set) var reach: ReachBook?
+  /// How many episodes of an `OperationsPlan` have begun.
+  package internal(set) var episodeCount = 0
   /// What came of the other swarms that the nodes host.
   package internal(set) var others: [Verdict] = []
 }

@@ -53,6 +53,8 @@ enum Action {
   case logs
   /// A client writes.
   case write
+  /// A client makes a write of any `WriteKind`.
+  case writeAnyKind
   /// A client asks a question with a short deadline.
   case askPunctually
   /// Such a question must have ended.
@@ -111,8 +113,13 @@ final class World {
   var control = ControlBook()
   var finality = FinalityBook()
   var followers: EventFollowers
-  /// Requests of operators: they are answered like any other, and nobody waits for them.
-  var operators: [ControlRequestID] = []
+  /// Who waits for requests to the control plane that are in no history, and at which node.
+  var orders: [ControlRequestID: (node: Int, done: (ControlReply) -> Void)] = [:]
+  var operations = OperationsBook()
+  /// Whether clients write nothing for the time being.
+  var isIdle: Bool
+  /// Where the lanes of the cluster end that this one was restored from; `nil` without one.
+  var origin: Frontier?
   /// Nodes that an operator has removed.
   var removed: [Int] = []
   /// How soon writes are everywhere, when that is measured.
@@ -132,6 +139,7 @@ final class World {
   var hostileRandom: Xoshiro256
   var chainRandom: Xoshiro256
   var answerRandom: Xoshiro256
+  var operationsRandom: Xoshiro256
 
   init(
     _ scenario: Scenario, seed ofNodes: UInt64, options: Simulation.Options,
@@ -160,6 +168,8 @@ final class World {
     hostileRandom = Xoshiro256(seed: seed, purpose: "hostile")
     chainRandom = Xoshiro256(seed: seed, purpose: "chains")
     answerRandom = Xoshiro256(seed: seed, purpose: "answers at rest")
+    operationsRandom = Xoshiro256(seed: seed, purpose: "checked writes")
+    isIdle = scenario.isOperated
     if options.measuresReach { reach = ReachBook() }
     if options.isDrawn { picture = RunPicture(scenario.name, nodeCount: scenario.nodeCount) }
     makeNodes()
@@ -186,14 +196,33 @@ final class World {
     }
   }
 
+  /// The nodes of the genesis document.
+  var founders: ArraySlice<SimulatedNode> { nodes.prefix(scenario.founderCount ?? nodes.count) }
+
+  /// The nodes that have joined and are not gone for good.
+  var members: [SimulatedNode] { nodes.filter(\.isPresent) }
+
   /// Runs both phases, or until a rule is broken.
   func run() {
     let worlds = [self] + guests
-    for world in worlds { world.plan() }
+    for world in worlds {
+      world.planFaults()
+      world.begin()
+      world.queue.add(.healAll, at: .origin + scenario.duration)
+    }
     while worlds.allSatisfy({ $0.violation == nil }), let world = World.next(of: worlds) {
       world.performNext()
     }
-    for world in worlds { world.finish() }
+    for world in worlds {
+      if world.violation == nil { world.checkReported() }
+      world.finish()
+    }
+  }
+
+  /// Runs a world without guests up to an instant, or until a rule is broken.
+  func run(until end: Instant) {
+    while violation == nil, let next = queue.nextAt, next <= end { performNext() }
+    if violation == nil { now = end }
   }
 
   /// The world in which something happens next; at one time `main` comes first.
@@ -206,21 +235,25 @@ final class World {
     return next?.world
   }
 
-  private func plan() {
+  private func planFaults() {
     for step in scenario.steps where place != .main || step.swarm == 0 {
       queue.add(.fault(step.fault), at: step.at)
     }
     planChaos()
+  }
+
+  /// Starts the nodes and their clients.
+  func begin() {
     for index in nodes.indices { startNode(index) }
     for pair in network.allPairs { planDial(pair, within: .milliseconds(20)) }
-    if scenario.clients.count > 0 { queue.add(.write, at: .origin + .milliseconds(50)) }
-    if scenario.questions != nil { queue.add(.askPunctually, at: .origin + .seconds(1)) }
+    if scenario.clients.count > 0 { queue.add(.write, at: now + .milliseconds(50)) }
+    if scenario.isOperated { queue.add(.writeAnyKind, at: now) }
+    if scenario.questions != nil { queue.add(.askPunctually, at: now + .seconds(1)) }
     planCommands()
     for client in followers.clients.indices {
-      queue.add(.follow(client), at: .origin + .milliseconds(100))
+      queue.add(.follow(client), at: now + .milliseconds(100))
     }
-    if place == .main { queue.add(.logs, at: .origin + .milliseconds(100)) }
-    queue.add(.healAll, at: .origin + scenario.duration)
+    if place == .main { queue.add(.logs, at: now + .milliseconds(100)) }
   }
 
   private func performNext() {
@@ -232,12 +265,17 @@ final class World {
     perform(entry.action)
   }
 
-  private func finish() {
+  /// Checks what only the whole run shows.
+  func finish() {
     if place == .main { checkLogMatching() }
-    if violation == nil { checkEnd() }
+    if violation == nil { checkPromises() }
+    if violation == nil { checkOrderOfApplication() }
     if violation == nil { checkFollowers() }
     if violation == nil { checkHistory() }
     for index in nodes.indices { collectProbes(of: index) }
+    // Those who wait hold on to the world.
+    ledger.open = [:]
+    orders.removeAll()
   }
 
   private func perform(_ action: Action) {
@@ -270,6 +308,7 @@ final class World {
       checkLogMatching()
       queue.add(.logs, at: now + .seconds(1))
     case .write: writeSomething()
+    case .writeAnyKind: writeAnyKind()
     case .askPunctually: askPunctually()
     case .answerPunctually(let question, let number, let index):
       answerPunctually(question, by: number, near: index)

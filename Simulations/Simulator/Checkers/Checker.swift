@@ -78,6 +78,10 @@ package enum Checker: String, CaseIterable, Sendable {
   case crashesAreDetected = "crashes-are-detected"
   /// Nobody alive is taken for down.
   case nobodyIsBuriedAlive = "nobody-is-buried-alive"
+  /// Every step of a documented procedure ends, and the node that it started becomes ready.
+  case proceduresComplete = "procedures-complete"
+  /// After a procedure every kind of write succeeds on every member, at every level.
+  case writesSucceed = "writes-succeed"
   /// All nodes hold the same within the stated time after the last fault.
   case convergence = "convergence"
 }

@@ -4,7 +4,9 @@ internal import Records
 
 /// What the checkers of the control log remember: one history of entries, and who led.
 struct ControlBook {
-  /// The entries by index, counted from 1, as the first node applied them.
+  /// The index after which the log begins; above 0 in a restored cluster.
+  var base: UInt64 = 0
+  /// The entries behind it, as the first node applied them.
   var entries: [RaftEntry] = []
   /// In which term, at the latest, each of them was committed.
   var committedIn: [UInt64] = []
@@ -25,6 +27,9 @@ struct ControlBook {
   var lostDisks: [SimulatedControlDisk] = []
   /// Every entry that a log took up, by index: one per term.
   var logged: [[LoggedEntry]] = []
+
+  /// Where `entries`, `committedIn` and `logged` have an entry.
+  func place(of entry: RaftEntry) -> Int { Int(entry.index - base - 1) }
 
   /// A lease from one renewal to the next.
   struct LeasePeriod: Hashable {

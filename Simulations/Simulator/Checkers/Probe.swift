@@ -62,6 +62,10 @@ package enum Probe: String, CaseIterable, Sendable {
   case pullRefused = "pull-refused"
   /// A node that was away for too long joined again by a snapshot.
   case joinedAgain = "joined-again"
+  /// A node without data began with a snapshot.
+  case joinedBySnapshot = "joined-by-snapshot"
+  /// A new cluster began with the backup of another one.
+  case clusterRestored = "cluster-restored"
   /// A node that joined again brought back what only it held.
   case bundlesRescued = "bundles-rescued"
   /// A node went on in a new lane, since its old one ended too far ahead of the time.

@@ -27,7 +27,7 @@ extension World {
     if !isLed { return (nil, "nobody leads the control log") }
     if let edge = findVotingEdge() { return edge }
     var reference: ControlView?
-    for node in nodes where !removed.contains(node.index) && !lacksControlLog(node) {
+    for node in members where !removed.contains(node.index) && !lacksControlLog(node) {
       guard let view = view(of: node) else { return (node.index, "is not running") }
       if view.isJoint { return (node.index, "is still changing voters") }
       if view.applied != view.lastIndex {
@@ -50,7 +50,7 @@ extension World {
   }
 
   private func view(of node: SimulatedNode) -> ControlView? {
-    let others = nodes.filter { !removed.contains($0.index) }
+    let others = members.filter { !removed.contains($0.index) }
     return node.withMachine { machine in
       ControlView(
         isJoint: machine.control.raft.configuration.isJoint,

@@ -19,7 +19,7 @@ extension World {
     checkVote(of: nodes[index].memberID, for: nodes[index].memberID, inTerm: term, by: index)
     // Whoever wakes up to lead a term that is long over need not know what came later.
     let lastEarlier = control.committedIn.lastIndex { $0 < term }
-    let committed = UInt64(lastEarlier.map { $0 + 1 } ?? 0)
+    let committed = control.base + UInt64(lastEarlier.map { $0 + 1 } ?? 0)
     let log = nodes[index].withMachine {
       let first = max($0.control.raft.firstIndex, 1)
       return (
@@ -33,7 +33,7 @@ extension World {
         "leads term \(term) with a log up to \(log.last) of \(committed)")
       return
     }
-    for entry in log.entries where entry != control.entries[Int(entry.index - 1)] {
+    for entry in log.entries where entry != control.entries[control.place(of: entry)] {
       report(.leaderCompleteness, index, "leads term \(term) with another entry \(entry.index)")
     }
   }
@@ -42,7 +42,7 @@ extension World {
   /// is applied is on the disks of a quorum.
   func checkApplied(_ entry: RaftEntry, at index: Int) {
     audit.mix(0xca, UInt64(index), entry.index)
-    let place = Int(entry.index - 1)
+    let place = control.place(of: entry)
     if place < control.entries.count {
       if control.entries[place] != entry {
         report(
@@ -101,7 +101,7 @@ extension World {
       defer { previous = entry.term }
       // What was compacted already cannot be compared.
       guard let previousTerm = previous else { continue }
-      let place = Int(entry.index - 1)
+      let place = control.place(of: entry)
       while control.logged.count <= place { control.logged.append([]) }
       guard let known = control.logged[place].first(where: { $0.entry.term == entry.term }) else {
         control.logged[place].append(.init(entry: entry, previousTerm: previousTerm))

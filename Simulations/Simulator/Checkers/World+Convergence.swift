@@ -22,9 +22,10 @@ extension World {
   }
 
   /// The first difference between the nodes, if there is one.
-  private func findDifference() -> (node: Int?, text: String)? {
+  func findDifference() -> (node: Int?, text: String)? {
     var reference: Frontier?
-    for node in nodes {
+    let members = members
+    for node in members {
       guard
         let (frontier, synced) = node.withSwarm({ ($0.gossip.frontier, $0.gossip.syncedFrontier) }
         )
@@ -40,7 +41,7 @@ extension World {
       if node.withSwarm({ $0.areTablesSettled }) != true {
         return (node.index, "the tables are behind the lanes")
       }
-      if liars.isEmpty, rowsDigest(of: nodes[0]) != rowsDigest(of: node) {
+      if liars.isEmpty, rowsDigest(of: members[0]) != rowsDigest(of: node) {
         return (node.index, "the frontiers are equal and the rows are not")
       }
       for liar in liars.keys.sorted() where !isFrozen(nodes[liar].lane, at: node) {
@@ -79,7 +80,7 @@ extension World {
     for lane in ledger.authors.sorted(by: { $0.value < $1.value }).map(\.key)
     where frontier[lane] != reference[lane] {
       let author = (ledger.authors[lane] ?? 0) + 1
-      return "the node holds \(frontier[lane]) bundles of node \(author)'s lane, node 1 holds "
+      return "the node holds \(frontier[lane]) bundles of node \(author)'s lane, the first holds "
         + "\(reference[lane])"
     }
     return "the frontiers differ in a foreign lane"

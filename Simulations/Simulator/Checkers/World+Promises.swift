@@ -3,6 +3,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import Wire
 
 /// What clients were promised.
 extension World {
@@ -18,7 +19,7 @@ extension World {
       return
     }
     for (operation, bytes) in zip(operations, record.operations) {
-      ledger.promises.append(RunLedger.Promise(operation: operation, bytes: bytes))
+      ledger.promises.append(RunLedger.Promise(operation: operation, bytes: bytes, level: level))
       guard let bundle = nodes[index].disk.bundle(operation.bundle),
         bundle.operations.indices.contains(operation.index),
         bundle.operations[operation.index] == bytes
@@ -30,8 +31,12 @@ extension World {
       }
       if level == .final { checkFinal(operation, at: index) }
       guard level != .local else { continue }
-      let holders = nodes.filter { $0.disk.bundle(operation.bundle)?.digest == bundle.digest }
-      if !isQuorum(holders.map(\.id), of: index, since: record.submittedAt) {
+      // A disk counts that was lost meanwhile: whoever counted it could not know.
+      let lost = ledger.lostDisks.filter { $0.at >= record.submittedAt }.map { ($0.node, $0.disk) }
+      let holders = (nodes.map { ($0.id, $0.disk) } + lost).filter {
+        $0.1.bundle(operation.bundle)?.digest == bundle.digest
+      }
+      if !isQuorum(holders.map(\.0), of: index, since: record.submittedAt) {
         report(
           .acknowledgedIsDurable, index,
           "\(place(operation.bundle)) is acknowledged as quorum and on \(holders.count) disks "
@@ -63,16 +68,20 @@ extension World {
     }
   }
 
-  /// Checks in the end that every promise was kept and that nobody waits for an answer.
-  func checkEnd() {
+  /// Checks in the end that nobody waits for an answer.
+  func checkReported() {
     let forgotten = ledger.open.sorted { $0.key < $1.key }
     if let (write, record) = forgotten.first {
       report(
         .writesAreReportedOnce, record.node,
         "write \(write.value) and \(forgotten.count - 1) others were never reported")
     }
+  }
+
+  /// Checks that every member has every operation that was acknowledged.
+  func checkPromises() {
     for promise in ledger.promises where !isLiars(promise.operation.bundle.lane) {
-      for index in nodes.indices {
+      for index in nodes.indices where nodes[index].isPresent {
         let bundle = nodes[index].disk.bundle(promise.operation.bundle)
         let isKept =
           bundle?.operations.indices.contains(promise.operation.index) == true
@@ -86,7 +95,6 @@ extension World {
         }
       }
     }
-    checkOrderOfApplication()
   }
 
   /// Whether a lane's node lied: where each node stopped following it is no matter of rules.
@@ -96,14 +104,14 @@ extension World {
 
   /// Applies all operations of one disk to empty tables in the order of their stamps: the tables
   /// must not depend on the order in which each node happened to apply them.
-  private func checkOrderOfApplication() {
-    guard liars.isEmpty, let first = nodes.first,
+  func checkOrderOfApplication() {
+    guard liars.isEmpty, let first = members.first,
       let (rowsDigest, rules) = first.withSwarm({ ($0.tables.rowsDigest, $0.tables.rules) })
     else { return }
     var all: [(stamp: OperationStamp, bytes: [UInt8])] = []
     for lane in first.disk.lanes.entries {
       for bundle in lane.value.bundles {
-        for (index, bytes) in bundle.operations.enumerated() {
+        for (index, bytes) in bundle.operations.enumerated() where !staysBehind(bytes, lane.key) {
           let time = HybridTime(raw: bundle.header.firstTime.raw + UInt64(index))
           all.append(
             (
@@ -123,6 +131,15 @@ extension World {
         .equalFrontiersAreEqual, first.index,
         "\(all.count) operations applied in the order of their stamps give other rows")
     }
+  }
+
+  /// Whether an operation is one that a restore leaves out: a member of the old cluster.
+  private func staysBehind(_ bytes: [UInt8], _ lane: LaneID) -> Bool {
+    // What is no operation is applied as such.
+    guard origin?[lane] ?? 0 > 0, case .announce = try? SwarmOperation(decoding: bytes) else {
+      return false
+    }
+    return true
   }
 
   /// A place in words: which node's lane, and the number.

@@ -63,7 +63,7 @@ extension World {
   /// A node that does not follow the highest rules, though every program knows them.
   func findRulesBehind() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
-    for node in nodes where !removed.contains(node.index) {
+    for node in members where !removed.contains(node.index) {
       let rules = node.withSwarm { $0.rules } ?? 0
       if rules < ProtocolRules.known { return (node.index, "it still follows rules \(rules)") }
     }

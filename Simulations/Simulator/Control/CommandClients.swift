@@ -52,9 +52,9 @@ struct CommandClients {
 
   /// How long a lease lasts, in milliseconds.
   static let leaseMilliseconds: UInt32 = 1_500
-  /// What the names of all keys start with.
-  static let prefix = "key-"
 
+  /// What the names of all keys start with.
+  var prefix = "key-"
   let scenario: Scenario.Commands
   var clients: [Client] = []
   var history = History()
@@ -77,7 +77,7 @@ struct CommandClients {
 
   /// The key or lock of a client's step.
   func name(_ client: Int, _ key: Int) -> String {
-    clients[client].purpose == .locker ? "lock-\(key)" : "\(CommandClients.prefix)\(key)"
+    clients[client].purpose == .locker ? "lock-\(key)" : "\(prefix)\(key)"
   }
 
   mutating func makeRequest() -> ControlRequestID {

@@ -81,6 +81,9 @@ struct SimulatedControlDisk {
     return isTorn
   }
 
+  /// Stores the step with which the log of a restored cluster begins.
+  mutating func begin(with step: ControlWrite) { store(step, parts: .max, entries: .max) }
+
   /// Loses everything and begins another life.
   mutating func wipe(life: UInt64) {
     self = SimulatedControlDisk(RaftMember(node: member.node, life: life))

@@ -13,13 +13,14 @@ extension World {
 
   func planCommands() {
     for client in commands.clients.indices {
-      queue.add(.command(client), at: .origin + .milliseconds(200) + commands.pause())
+      queue.add(.command(client), at: now + .milliseconds(200) + commands.pause())
     }
   }
 
   /// A client does its next operation through a node that runs.
   func command(_ client: Int) {
     guard !isHealing, commands.clients[client].open == nil else { return }
+    guard !isIdle else { return queue.add(.command(client), at: now + commands.pause()) }
     let step = commands.next(client)
     let alive = nodes.indices.filter {
       nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removed.contains($0)
@@ -66,13 +67,21 @@ extension World {
     give(.control(event), to: node)
   }
 
+  /// Submits a command that no history records to a node that runs; `done` is not called when its
+  /// process ends first.
+  func order(
+    _ operation: ControlOperation, within timeout: TimeSpan, at node: Int,
+    done: @escaping (ControlReply) -> Void
+  ) {
+    let request = commands.makeRequest()
+    orders[request] = (node, done)
+    give(.control(.submit(request, operation, name: nil, deadline: now + timeout)), to: node)
+  }
+
   /// A node told a client how its request ended.
   func take(_ reply: ControlReply, of request: ControlRequestID, at index: Int) {
     audit.mix(0xe5, request.value, UInt64(index))
-    if let place = operators.firstIndex(of: request) {
-      operators.remove(at: place)
-      return
-    }
+    if let order = orders.removeValue(forKey: request) { return order.done(reply) }
     if let open = commands.abandoned[request] {
       commands.abandoned[request] = nil
       checkAnswer(to: open, from: index)
@@ -169,6 +178,7 @@ extension World {
   /// A crash ends what its node had not answered: the outcome is not known, and the client turns to
   /// another node.
   func cutOffCommands(at index: Int) {
+    orders = orders.filter { $0.value.node != index }
     for entry in commands.abandoned.entries where entry.value.node == index {
       commands.abandoned[entry.key] = nil
     }

@@ -56,7 +56,7 @@ extension World {
 
   /// A client reads what changed since it last looked, from whatever node it comes to.
   func watch(_ client: Int, after: UInt64, at node: Int) {
-    let filter = ControlFilter(keyPrefixes: [Array(CommandClients.prefix.utf8)])
+    let filter = ControlFilter(keyPrefixes: [Array(commands.prefix.utf8)])
     guard
       let (answer, revision) = nodes[node].withMachine({
         ($0.control.state.events(after: after, matching: filter), $0.control.state.revision)
@@ -66,7 +66,7 @@ extension World {
     case .compacted: commands.clients[client].watched = max(after, revision)
     case .events(let events, let through):
       let record = HistoryRecord(
-        client: UInt64(client), key: CommandClients.prefix, operation: .watch(after: after),
+        client: UInt64(client), key: commands.prefix, operation: .watch(after: after),
         result: .observed(through: through, events: events.compactMap(World.watchEvent)),
         call: now.nanoseconds, answered: now.nanoseconds)
       guard commands.history.append(record) else { return }

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import ExecutionCore
 internal import OperationCore
 internal import Merkle
 internal import Primitives
@@ -275,23 +276,23 @@ extension SimulatedDisk {
 
   /// A disk as a node makes it that joins by a snapshot: lanes begin at the snapshot's cut, and the
   /// rows are those at the cut. `archive` has what lies below, for those who judge the run.
-  init(joiningAt cut: Frontier, _ archive: SimulatedDisk) {
-    var tables = LiveTables()
-    var rows: [Row] = []
-    for position in archive.order where position.number <= cut[position.lane] {
-      guard let bundle = archive.bundle(position) else { continue }
-      bundle.apply(to: &tables, into: &rows)
-      order.append(position)
+  init(joiningAt snapshot: SimulatedChain, _ archive: SimulatedDisk) throws(RestoreError) {
+    var restoring = StateRestoring(chain: snapshot.chain, withLiveTables: true)
+    for row in snapshot.rows {
+      try restoring.add(row)
+      if Ledger.isLive(row.table) { put(row) }
     }
-    for (name, number) in cut.entries {
-      guard let bundles = archive.lanes[name]?.bundles.prefix(Int(number)) else { continue }
-      lanes[name] = SimulatedDisk.lane(of: bundles)
-      bases[name] = lanes[name]?.head
-    }
-    for row in rows { put(row) }
-    // Rows of sums come with the first step, as in a node that takes its tables from a snapshot.
+    var changes: [Row] = []
+    rowSet = try restoring.finish(into: &changes).tables.rowSet.bytes
+    for row in changes { put(row) }
+    let cut = snapshot.cut
     applied = cut
-    rowSet = tables.rowSet.bytes
+    order = archive.order.filter { $0.number <= cut[$0.lane] }
+    for head in snapshot.ledger.laneHeads {
+      let bundles = archive.lanes[head.lane]?.bundles.prefix(Int(head.number)) ?? []
+      lanes[head.lane] = Lane(head: head, bundles: Array(bundles))
+      bases[head.lane] = head
+    }
   }
 
   /// What recovery found.
@@ -367,17 +368,5 @@ extension SimulatedDisk: RowSource {
 
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue] {
     newest(of: table, where: (1, second)).map { $0.values[0] }
-  }
-}
-
-extension SignedBundle {
-  /// Applies every operation to tables; a restatement of what the node's core does.
-  func apply(to tables: inout LiveTables, into rows: inout [Row]) {
-    for (index, operation) in operations.enumerated() {
-      let stamp = OperationStamp(
-        time: HybridTime(raw: header.firstTime.raw + UInt64(index)), lane: header.lane,
-        number: header.number, index: index)
-      tables.apply(operation, at: stamp, into: &rows)
-    }
   }
 }

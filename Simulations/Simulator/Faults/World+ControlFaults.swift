@@ -50,7 +50,8 @@ extension World {
     }
   }
 
-  private func loseControlDisk(of node: Int) {
+  /// Replaces the disk of a node's control log; the checkers keep the old one.
+  func loseControlDisk(of node: Int) {
     control.lostDisks.append(nodes[node].controlDisk)
     nodes[node].controlDisk.wipe(life: max(1, faultRandom.next()))
   }
@@ -122,9 +123,6 @@ extension World {
     guard let node = nodes.firstIndex(where: { $0.isAlive && !removed.contains($0.index) }) else {
       return
     }
-    let request = commands.makeRequest()
-    operators.append(request)
-    give(
-      .control(.submit(request, operation, name: nil, deadline: now + .seconds(10))), to: node)
+    order(operation, within: .seconds(10), at: node) { _ in }
   }
 }

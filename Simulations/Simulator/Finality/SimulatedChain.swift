@@ -1,5 +1,6 @@
 internal import BFTCore
 internal import ExecutionCore
+internal import Merkle
 internal import NodeCore
 internal import Primitives
 internal import Records
@@ -18,6 +19,8 @@ struct SimulatedChain {
   private(set) var ledger: Ledger
   private(set) var blocks: [FinalizedBlock] = []
   private(set) var stored = StoredChain()
+  /// The newest row of every key of the ledger, by its place in the tree over rows.
+  private var rowsByKey: [Digest: Row] = [:]
 
   /// What quorums said on the ends of epochs, by epoch.
   private var endings = SortedMap<UInt64, Certificate>()
@@ -31,7 +34,7 @@ struct SimulatedChain {
   private var unexecuted: [FinalizedBlock] = []
   private(set) var isExecuting = false
 
-  private let chain: ChainID
+  let chain: ChainID
   private let founders: ValidatorSet
   /// The rules of the first epoch.
   private let rules: UInt16
@@ -45,12 +48,51 @@ struct SimulatedChain {
     var changes = LedgerChanges()
     ledger = Ledger(
       chain: chain, epoch: 1, validators: founders, timestamp: 0, rules: rules, into: &changes)
+    keep(changes)
     stored.rules = ledger.rules
     stored.epochs = [
       StoredChain.Epoch(
         number: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
         validators: founders)
     ]
+  }
+
+  /// Begins a chain with the state of another one, as a restore does.
+  init(chain: ChainID, founders: ValidatorSet, after old: SimulatedChain) throws {
+    self.init(chain: chain, founders: founders, rules: old.rules)
+    let rows =
+      old.rows.compactMap(LedgerSuccession.row)
+      + LedgerSuccession(after: old.ledger, to: founders).foundingRows
+    var restoring = StateRestoring(chain: chain)
+    rowsByKey = [:]
+    for row in rows {
+      let schema = Ledger.schemas.first { $0.number == row.table }
+      rowsByKey[row.trieKey(columnCount: schema?.keyColumnCount ?? 0)] = row
+      try restoring.add(row)
+    }
+    ledger = try restoring.finish()
+    stored.roots = [(0, ledger.root)]
+    stored.startTimestamp = ledger.timestamp
+    storeLedger()
+  }
+
+  /// The rows of the ledger.
+  var rows: [Row] { rowsByKey.sorted { $0.key < $1.key }.map(\.value) }
+
+  private mutating func keep(_ changes: LedgerChanges) {
+    for (edit, row) in zip(changes.edits, changes.rows) {
+      rowsByKey[edit.key] = row.isRemoval ? nil : row
+    }
+  }
+
+  /// Takes from the ledger what agreement starts with.
+  private mutating func storeLedger() {
+    stored.cut = ledger.laneHeads.map { LanePosition(lane: $0.lane, number: $0.number) }
+    stored.nextDue = ledger.nextDue
+    stored.change = ledger.change.map { ($0.epoch, $0.height) }
+    stored.forkedLanes = ledger.forkedLanes
+    stored.jailed = ledger.jailed
+    stored.rules = ledger.rules
   }
 
   // MARK: Snapshots
@@ -66,6 +108,7 @@ struct SimulatedChain {
   /// Takes another node's blocks and what they led to; the votes stay this node's own.
   mutating func join(_ snapshot: SimulatedChain) {
     ledger = snapshot.ledger
+    rowsByKey = snapshot.rowsByKey
     blocks = snapshot.blocks
     stored = snapshot.stored
     endings = snapshot.endings
@@ -157,12 +200,8 @@ struct SimulatedChain {
     stored.recent = Array(blocks.suffix(Int(StoredChain.recentMax)))
     stored.roots.append((header.height, outcome.root))
     if stored.roots.count > Int(StoredChain.rootsMax) { stored.roots.removeFirst() }
-    stored.cut = ledger.laneHeads.map { LanePosition(lane: $0.lane, number: $0.number) }
-    stored.nextDue = outcome.nextDue
-    stored.change = ledger.change.map { ($0.epoch, $0.height) }
-    stored.forkedLanes = ledger.forkedLanes
-    stored.jailed = ledger.jailed
-    stored.rules = ledger.rules
+    keep(changes)
+    storeLedger()
     if let next = outcome.nextValidators {
       stored.epochs.append(
         StoredChain.Epoch(

@@ -10,8 +10,8 @@ internal import Wire
 
 /// What all nodes' chains have in common.
 struct FinalityBook {
-  /// Checks signatures of agreement, for all nodes.
-  var door: FinalityDoor?
+  /// Signatures of agreement that any node has checked.
+  var memo = SignatureMemo()
   /// The block and the root of each height, from 1.
   var heights: [(block: Digest, root: Digest)] = []
   /// How far each lane was reported as final.
@@ -27,11 +27,13 @@ extension World {
   /// Blocks that are executed at once.
   private static let blocksPerCommit = 64
 
-  private var chain: ChainID { ChainID(cluster: cluster, swarm: swarm) }
+  /// The chain of the swarm.
+  var chain: ChainID { ChainID(cluster: cluster, swarm: swarm) }
 
-  private var founders: ValidatorSet {
-    guard let set = ValidatorSet(nodes.map(\.id)) else {
-      preconditionFailure("\(nodes.count) nodes are no set of validators")
+  /// The validators of the first epoch.
+  var foundingValidators: ValidatorSet {
+    guard let set = ValidatorSet(founders.map(\.id)) else {
+      preconditionFailure("\(founders.count) nodes are no set of validators")
     }
     return set
   }
@@ -39,17 +41,14 @@ extension World {
   /// Begins every node's chain, when there is one.
   func makeChains() {
     guard scenario.epochLength != nil else { return }
-    var door = FinalityDoor(chain: chain)
-    door.learn(founders, epoch: 1)
-    finality.door = door
     for node in nodes {
-      node.chain = SimulatedChain(chain: chain, founders: founders, rules: scenario.rules)
+      node.chain = SimulatedChain(chain: chain, founders: foundingValidators, rules: scenario.rules)
     }
   }
 
   func finalityConfiguration(of index: Int) -> FinalityPlaneConfiguration? {
     guard let epochLength = scenario.epochLength else { return nil }
-    var engine = BFTConfiguration(chain: chain, genesis: founders, key: nodes[index].key)
+    var engine = BFTConfiguration(chain: chain, genesis: foundingValidators, key: nodes[index].key)
     engine.epochLength = epochLength
     var configuration = FinalityPlaneConfiguration(engine: engine)
     // Little enough that a node which was away has to let blocks go.
@@ -57,7 +56,15 @@ extension World {
     return configuration
   }
 
-  func recoverFinality(_ index: Int) -> FinalityRecovery? { nodes[index].chain?.recovery }
+  /// Where a node's agreement goes on; its door learns the epochs on its disk.
+  func recoverFinality(_ index: Int) -> FinalityRecovery? {
+    guard let stored = nodes[index].chain?.stored else { return nil }
+    var epochs = EpochValidators(chain: chain)
+    for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.number) }
+    if let end = stored.unconfirmed { epochs.lack(end.validators, epoch: end.epoch) }
+    nodes[index].epochs = epochs
+    return nodes[index].chain?.recovery
+  }
 
   // MARK: What the machine asks for
 
@@ -137,18 +144,14 @@ extension World {
   /// Takes a message of agreement: this is its door.
   func takeFinality(_ bytes: [UInt8], _ from: Int, _ peer: PeerIndex, at index: Int) {
     do throws(WireError) {
-      guard scenario.epochLength != nil, bytes.count <= FinalityMessage.bytesMax else {
+      guard let epochs = nodes[index].epochs, bytes.count <= FinalityMessage.bytesMax else {
         throw .overLimit
       }
       let message = try FinalityMessage(decoding: bytes)
       checkKnown(message, at: index)
-      // All nodes share one door: it lets pass what this one lacks.
-      if case .ending = message, let end = nodes[index].chain?.stored.unconfirmed {
-        finality.door?.lack(end.validators, epoch: end.epoch)
-      }
-      if let verified = finality.door?.check(message) {
+      if let verified = Verified(checking: message, in: epochs, memo: &finality.memo) {
         give(.finality(.received(verified, from: peer)), to: index)
-      } else if let epoch = message.statedEpoch, finality.door?.knows(epoch: epoch) == true {
+      } else if let epoch = message.statedEpoch, epochs[epoch] != nil {
         report(.agreementGoesOn, from, "what it says of blocks is refused at the door")
       }
     } catch {
@@ -266,7 +269,7 @@ extension World {
 
   private func hear(_ notice: BFTNotice, at index: Int) {
     switch notice {
-    case .epochBegan(let epoch, let set): finality.door?.learn(set, epoch: epoch)
+    case .epochBegan(let epoch, let set): nodes[index].epochs?.learn(set, epoch: epoch)
     case .halted(let breach):
       report(.agreementGoesOn, index, "agreement halts: \(breach.reason)")
     case .diverged(let height, let own, let theirs):
@@ -287,7 +290,9 @@ extension World {
 
   /// Tells a node which epoch's end no quorum has confirmed by what is on its disk.
   private func tellUnconfirmed(_ index: Int) {
-    give(.finality(.unconfirmed(nodes[index].chain?.stored.unconfirmed)), to: index)
+    let end = nodes[index].chain?.stored.unconfirmed
+    if let end { nodes[index].epochs?.lack(end.validators, epoch: end.epoch) }
+    give(.finality(.unconfirmed(end)), to: index)
   }
 
   /// Whether something of a forked lane was applied that did not become final.

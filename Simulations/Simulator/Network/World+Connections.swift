@@ -12,7 +12,9 @@ extension World {
   }
 
   func planDial(_ pair: PairIndex, within longest: TimeSpan) {
-    guard network.noteDial(pair) else { return }
+    guard nodes[pair.low].isPresent, nodes[pair.high].isPresent, network.noteDial(pair) else {
+      return
+    }
     let pause = network.pause(longest)
     queue.add(.dial(pair), at: now + pause)
   }
@@ -22,6 +24,7 @@ extension World {
     let isReachable =
       nodes[pair.low].isAlive && nodes[pair.high].isAlive && network.isOpen(pair)
       && nodes[pair.low].pausedUntil <= now && nodes[pair.high].pausedUntil <= now
+      && admits(pair.low, at: pair.high) && admits(pair.high, at: pair.low)
     // A process that came back is let in at once; the old connection's end is dropped first.
     for (from, to) in [(pair.low, pair.high), (pair.high, pair.low)]
     where isReachable && network.link(from, to).isUp && !network.link(to, from).isUp {

@@ -1,3 +1,4 @@
+internal import BFTCore
 internal import CoreKit
 internal import Crypto
 internal import MembershipCore
@@ -26,6 +27,10 @@ final class SimulatedNode {
   /// The core; `nil` while the process is not running. Read it by `withMachine`: it is large.
   private var machine: NodeMachine?
   private(set) var isAlive = false
+  /// Whether it has joined the cluster and is not gone for good; only then can it start.
+  var isPresent: Bool
+  /// The validators whose messages the running process can check.
+  var epochs: EpochValidators?
   /// Counts the starts of the process: what belongs to an earlier life is void.
   var life: UInt64 = 0
 
@@ -125,7 +130,8 @@ final class SimulatedNode {
     key = SigningKey(
       seed: Digest(words: random.next(), random.next(), random.next(), random.next()))
     id = NodeID(key: key.publicKey)
-    controlDisk = SimulatedControlDisk(RaftMember(node: id, life: 0))
+    isPresent = index < scenario.founderCount ?? .max
+    controlDisk = SimulatedControlDisk(RaftMember(node: id, life: isPresent ? 0 : 1))
     epoch = Identifier(high: random.next(), low: random.next())
     lane = LaneID(node: id, epoch: epoch, swarm: swarm)
     coreSeed = random.next()

@@ -12,7 +12,7 @@ extension World {
 
   /// Starts a node from what its disk holds.
   func startNode(_ index: Int) {
-    guard !nodes[index].isAlive, nodes[index].isHosted else { return }
+    guard !nodes[index].isAlive, nodes[index].isPresent, nodes[index].isHosted else { return }
     let found: SimulatedDisk.Found
     do {
       guard let recovered = try nodes[index].disk.recover() else {
@@ -50,12 +50,13 @@ extension World {
     note { "node \(index + 1) starts, life \(nodes[index].life), replays \(found.replayed)" }
     checkEqualFrontiers(index)
     checkRulesAfterStart(of: index)
-    if scenario.pruning != nil {
+    if makesSnapshots {
       tellSnapshots(index)
       queue.add(.rescue(node: index, life: nodes[index].life), at: now + .milliseconds(20))
     }
     if scenario.usesRelays { give(.routes(routes[index]), to: index) }
     tellCourses(index)
+    announceSelf(index)
     plan(index)
     for pair in network.allPairs where pair.contains(index) {
       planDial(pair, within: .milliseconds(50))
@@ -78,7 +79,7 @@ extension World {
 
   private func controlConfiguration(of index: Int) -> ControlPlaneConfiguration {
     var control = ControlPlaneConfiguration(
-      node: nodes[index].id, cluster: cluster, founders: nodes.map(\.id),
+      node: nodes[index].id, cluster: cluster, founders: founders.map(\.id),
       attributes: nodes[index].attributes(knowing: toldRules(of: index)),
       seed: nodes[index].coreSeed &+ nodes[index].life)
     control.showsApplied = true

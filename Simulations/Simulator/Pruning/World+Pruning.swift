@@ -12,14 +12,14 @@ internal import Wire
 /// do in a process.
 extension World {
   /// Blocks between two snapshots.
-  private static let snapshotBlocks = 8
+  private static let snapshotBlocks: UInt64 = 8
   /// Rescued bundles that a node is given at once.
   private static let rescueCount = 64
 
   func configurePruning(_ configuration: inout SwarmConfiguration) {
     guard let pruning = scenario.pruning else {
-      // Who keeps everything is never out of reach; a look would only shift other events.
-      configuration.reachPeriod = .seconds(1_000_000)
+      // Where all hold everything nothing is out of reach; a look would only shift other events.
+      if !makesSnapshots { configuration.reachPeriod = .seconds(1_000_000) }
       return
     }
     let absence = options.mutant == .pruneAbsent ? .zero : pruning.absence
@@ -32,12 +32,18 @@ extension World {
 
   // MARK: Snapshots
 
+  /// Whether nodes make snapshots of the final state.
+  var makesSnapshots: Bool { scenario.makesSnapshots || scenario.pruning != nil }
+
   /// Makes a snapshot when it is time, and tells the node of the oldest one that it serves.
   func tellSnapshots(_ index: Int) {
-    guard scenario.pruning != nil, let chain = nodes[index].chain else { return }
-    let newest = chain.snapshots.last?.blocks.count ?? 0
+    guard makesSnapshots, let chain = nodes[index].chain else { return }
+    // A chain that began with a state cannot be replayed: its first snapshot is made at once.
+    let due =
+      chain.snapshots.last.map { $0.ledger.height + World.snapshotBlocks }
+      ?? (origin == nil ? World.snapshotBlocks : 1)
     // Who joins needs a block with a certificate of its own.
-    if chain.blocks.count >= newest + World.snapshotBlocks, chain.blocks.last?.certificate != nil,
+    if chain.ledger.height >= due, chain.blocks.last?.certificate != nil,
       chain.blocks.last?.descendants.isEmpty == true
     {
       nodes[index].chain?.keepSnapshot()
@@ -98,26 +104,38 @@ extension World {
   /// and control log stay.
   func joinAgain(_ index: Int, _ life: UInt64) {
     guard nodes[index].isAlive, nodes[index].life == life else { return }
-    let candidates = nodes.filter { $0.index != index && $0.isAlive }
-    let source = candidates.max { left, right in
-      (left.chain?.snapshots.last?.blocks.count ?? 0)
-        < (right.chain?.snapshots.last?.blocks.count ?? 0)
-    }
-    guard let source, let snapshot = source.chain?.snapshots.last else {
+    guard let (source, snapshot) = newestSnapshot(among: nodes.filter { $0.index != index }) else {
       report(.historyIsKept, index, "others have let go of history, and nobody has a snapshot")
       return
     }
     crashNode(index)
     probes[.joinedAgain] += 1
-    note { "node \(index + 1) joins again at height \(snapshot.blocks.count)" }
+    note { "node \(index + 1) joins again at height \(snapshot.ledger.height)" }
     let old = nodes[index].disk
     let cut = snapshot.cut
-    nodes[index].disk = SimulatedDisk(joiningAt: cut, source.disk)
-    nodes[index].chain?.join(snapshot)
+    install(snapshot, of: source, at: index)
     nodes[index].rescued += old.lanes.entries.flatMap { lane in
       lane.value.bundles.filter { $0.header.number > max(cut[lane.key], old.base(lane.key)) }
     }
     beginLane(of: index)
+  }
+
+  /// The newest snapshot that one of some nodes serves, and that node.
+  func newestSnapshot(
+    among peers: [SimulatedNode]
+  ) -> (source: SimulatedNode, snapshot: SimulatedChain)? {
+    peers.filter(\.isAlive).compactMap { peer in peer.chain?.snapshots.last.map { (peer, $0) } }
+      .max { $0.1.ledger.height < $1.1.ledger.height }
+  }
+
+  /// Makes the lanes, rows and ledger of a node that does not run from another's snapshot.
+  func install(_ snapshot: SimulatedChain, of source: SimulatedNode, at index: Int) {
+    do {
+      nodes[index].disk = try SimulatedDisk(joiningAt: snapshot, source.disk)
+      nodes[index].chain?.join(snapshot)
+    } catch {
+      report(.recoveryIsExact, index, "the rows of a snapshot are no state: \(error)")
+    }
   }
 
   /// Restarts a node whose lane ends too far ahead of the time, with another one.
@@ -133,7 +151,8 @@ extension World {
     queue.add(.restart(index), at: now + .milliseconds(chainRandom.next(in: 20...500)))
   }
 
-  private func renewLane(of index: Int) {
+  /// Has a node write another lane from its next start on.
+  func renewLane(of index: Int) {
     nodes[index].renewLane(
       Identifier(high: chainRandom.next(), low: chainRandom.next()), in: swarm)
     ledger.authors[nodes[index].lane] = index

@@ -110,6 +110,13 @@ package struct Scenario: Sendable {
   package var name: String
   /// How many nodes there are, 1 to `nodesMax`.
   package var nodeCount = 5
+  /// How many of them found the cluster, when the others join later.
+  var founderCount: Int?
+  /// Whether an operator drives the run. Nodes then announce themselves, and connect only with
+  /// members that they know of.
+  var isOperated = false
+  /// Whether nodes make snapshots of the final state although they keep all history.
+  var makesSnapshots = false
   /// How many swarms the nodes host, each with clients of its own.
   package var swarmCount = 1
   /// How long clients write and faults happen.

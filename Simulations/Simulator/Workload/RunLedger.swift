@@ -14,13 +14,15 @@ struct RunLedger {
     let deadline: Instant
     /// Whether the node signs contradictions: then its promises count for nothing.
     let isLiars: Bool
-    var isOpen = true
+    /// Who waits for its outcome.
+    var done: ((WriteOutcome) -> Void)?
   }
 
   /// An operation that somebody was promised.
   struct Promise {
     let operation: OperationID
     let bytes: [UInt8]
+    let level: WriteLevel
   }
 
   /// What equal frontiers must agree on.
@@ -38,6 +40,10 @@ struct RunLedger {
   var roots: [Digest: Roots] = [:]
   var open: [WriteID: Write] = [:]
   var promises: [Promise] = []
+  /// Disks of lanes that are gone, with their node and when.
+  var lostDisks: [(node: NodeID, disk: SimulatedDisk, at: Instant)] = []
+  /// The last write that somebody waits for; no other clients use such numbers.
+  var lastAwaited: UInt64 = 1 << 50
   var writes = Verdict.Writes()
   /// How long each write took that became final.
   var finalDelays: [TimeSpan] = []

@@ -12,6 +12,7 @@ extension World {
   func writeSomething() {
     guard !isHealing else { return }
     queue.add(.write, at: now + workload.pause())
+    guard !isIdle else { return }
     let alive = writableNodes()
     let request = workload.next()
     guard !alive.isEmpty else { return }
@@ -59,6 +60,17 @@ extension World {
     give(.submit(write, operations: operations, level: level, deadline: deadline), to: index)
   }
 
+  /// The same for a client that waits; `done` is not called when the node's process ends first.
+  func submit(
+    _ operations: [SwarmOperation], _ level: WriteLevel, within timeout: TimeSpan, to index: Int,
+    done: @escaping (WriteOutcome) -> Void
+  ) {
+    ledger.lastAwaited += 1
+    let write = WriteID(ledger.lastAwaited)
+    submit(operations.map(\.encoded), as: write, level, within: timeout, to: index)
+    ledger.open[write]?.done = done
+  }
+
   /// A node told a client how its write ended.
   func take(_ outcome: WriteOutcome, of write: WriteID, at index: Int) {
     audit.mix(0xe0, write.value, outcome.auditTag)
@@ -98,6 +110,7 @@ extension World {
       probes[.writeOverloaded] += 1
     }
     follow(outcome, of: write, at: index)
+    record.done?(outcome)
   }
 
   /// A crash ends what its node had not answered; what became of it is not known.

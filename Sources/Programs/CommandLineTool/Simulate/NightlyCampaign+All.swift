@@ -5,15 +5,15 @@ internal import Simulator
 internal import Synchronization
 
 extension NightlyCampaign {
-  /// Every campaign: the scenarios of whole clusters, those of agreement on blocks, planted bugs in
+  /// Every campaign: the scenarios of whole clusters and plans of operations, those of agreement on blocks, planted bugs in
   /// both, and what is tried without drawing.
   static func all(
     _ files: [ScenarioFile], seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
-    let clusters = files.map { file in
-      NightlyCampaign(name: "\(file.scenario.name), \(text(seeds))") {
+    let clusters = (files.map(SimulationSubject.scenario) + [.usualOperations]).map { subject in
+      NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
         SimulationRuns.run(
-          file, seeds: seeds, options: Simulation.Options(), threads: threads
+          subject, seeds: seeds, options: Simulation.Options(), threads: threads
         ).failures
       }
     }

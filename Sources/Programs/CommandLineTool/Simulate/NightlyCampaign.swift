@@ -6,8 +6,13 @@ struct NightlyCampaign {
   struct Failure {
     /// What was found, and from which seed.
     let finding: String
+    /// The episodes that led to it, if the run has any.
+    var sequence: [String] = []
     /// The command line that shows it again.
     let command: String
+
+    /// The lines below the finding.
+    var details: [String] { (sequence + [command]).map { "       \($0)" } }
   }
 
   private static let failuresShownMax = 10
@@ -41,7 +46,7 @@ struct NightlyCampaign {
     console.line("\(verdict) \(name) (\(seconds(since: begin)) s)")
     for failure in failures.prefix(failuresShownMax) {
       console.line("     \(failure.finding)")
-      console.line("       \(failure.command)")
+      for line in failure.details { console.line(line) }
     }
     let hidden = failures.count - failuresShownMax
     if hidden > 0 { console.line("     and \(hidden) more") }

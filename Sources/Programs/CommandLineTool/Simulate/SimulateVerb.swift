@@ -7,20 +7,29 @@ internal import Simulator
 enum SimulateVerb {
   static let verb = Verb(
     "simulate", group: .check, summary: "Run clusters in virtual time and check every rule",
-    usage: "[SCENARIO]",
+    usage: "[SCENARIO | operations]",
     details: """
       SCENARIO is a file, or the name of one that the program has; a wrong name lists
       them. Nodes run the product's own core; network, disks, clocks and clients are
       simulated. The same seed is the same run, to the bit. Exit status 1 when a rule
       is broken, with the command that shows the run again.
 
+      `operations` draws a sequence of documented procedures from each seed: rolling
+      restarts, disk replacements, changes of members and validators, leader transfers,
+      backup and restore, mixed with crashes, pauses and partitions. After each episode
+      every kind of write must succeed on every node, and everything acknowledged must
+      be readable. A failure prints its sequence.
+
       `--nightly` runs what takes too long for the tests of every change: all scenarios
-      over many seeds, those of `simulate-finality` and its campaigns, and a hunt for
-      every bug that can be planted. It takes an hour and a half on two processors.
+      and `operations` over many seeds, those of `simulate-finality` and its campaigns,
+      and a hunt for every bug that can be planted. It takes an hour and a half on two
+      processors.
       """,
     options: [
       .value("seed", "S", "run one seed"),
       .value("seeds", "A..B", "run every seed from A to B (default: 1..20)"),
+      .value("nodes", "N", "operations: begin with N nodes, 3 to 7 (default: by the seed)"),
+      .value("episodes", "N", "operations: run N episodes (default: 10)"),
       .flag("all", "run every scenario that has a name"),
       .flag("nightly", "run every long campaign (seeds by default: 1..100)"),
       .flag("trace", "print the events of the one seed"),
@@ -38,12 +47,13 @@ enum SimulateVerb {
       Verb.Example(
         "simulate leader-crash --seed 3 --history run.jsonl --picture run.html",
         "a run for other checkers, and to look at"),
+      Verb.Example("simulate operations --seeds 1..500", "random sequences of procedures"),
       Verb.Example("simulate --all", "every scenario"),
       Verb.Example("simulate --nightly", "every long campaign"),
     ]
   ) { arguments, console in
-    let files = try scenarios(arguments)
-    if arguments.has("nightly") { return try runNightly(files, arguments, console) }
+    let subjects = try subjects(arguments)
+    if arguments.has("nightly") { return try runNightly(arguments, console) }
     let seeds = try seeds(arguments)
     var options = Simulation.Options()
     options.mutant = arguments.value("plant").flatMap { Mutant(rawValue: $0) }
@@ -52,14 +62,14 @@ enum SimulateVerb {
     options.isDrawn = arguments.value("picture") != nil
     for name in ["trace", "history", "picture"]
     where (arguments.has(name) || arguments.value(name) != nil)
-      && (seeds.count > 1 || files.count > 1)
+      && (seeds.count > 1 || subjects.count > 1)
     {
       throw UsageError("--\(name) needs one scenario and one --seed")
     }
     let threads = try arguments.integer("threads", in: 1...64, default: 2)
     var reports: [SimulationReport] = []
-    for file in files {
-      let report = SimulationRuns.run(file, seeds: seeds, options: options, threads: threads)
+    for subject in subjects {
+      let report = SimulationRuns.run(subject, seeds: seeds, options: options, threads: threads)
       if let verdict = report.verdicts.first { try keep(verdict, arguments) }
       if !arguments.wantsJSON { report.show(on: console) }
       reports.append(report)
@@ -69,14 +79,14 @@ enum SimulateVerb {
   }
 
   private static func runNightly(
-    _ files: [ScenarioFile], _ arguments: ArgumentList, _ console: Console
+    _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
     for name in ["trace", "plant", "history", "picture", "output"]
     where arguments.has(name) {
       throw UsageError("--nightly and --\(name) exclude each other")
     }
     let campaigns = NightlyCampaign.all(
-      files, seeds: try seeds(arguments, default: 1...100),
+      try ScenarioFile.all(), seeds: try seeds(arguments, default: 1...100),
       threads: try arguments.integer("threads", in: 1...64, default: 2))
     return try NightlyCampaign.run(campaigns, on: console)
   }
@@ -115,13 +125,28 @@ enum SimulateVerb {
     return first...last
   }
 
-  private static func scenarios(_ arguments: ArgumentList) throws -> [ScenarioFile] {
-    guard let all = ["nightly", "all"].first(where: arguments.has) else {
-      return [try ScenarioFile(try arguments.argument(0, "the SCENARIO"))]
-    }
-    guard arguments.positional.isEmpty else {
+  private static func subjects(_ arguments: ArgumentList) throws -> [SimulationSubject] {
+    let all = ["nightly", "all"].first(where: arguments.has)
+    if let all, !arguments.positional.isEmpty {
       throw UsageError("--\(all) and a SCENARIO exclude each other")
     }
-    return try ScenarioFile.all()
+    if arguments.positional.first == OperationsPlan.name { return [try operations(arguments)] }
+    if let name = ["nodes", "episodes"].first(where: arguments.has) {
+      throw UsageError("--\(name) goes with `simulate operations` only")
+    }
+    guard all == nil else { return try ScenarioFile.all().map(SimulationSubject.scenario) }
+    return [.scenario(try ScenarioFile(try arguments.argument(0, "the SCENARIO")))]
+  }
+
+  private static func operations(_ arguments: ArgumentList) throws -> SimulationSubject {
+    if let name = ["history", "picture"].first(where: arguments.has) {
+      throw UsageError("--\(name) needs a SCENARIO: a plan of operations may span several clusters")
+    }
+    let sizes = OperationsPlan.sizes
+    let nodes = try arguments.integer("nodes", in: sizes, default: sizes.lowerBound)
+    return .operations(
+      nodes: arguments.has("nodes") ? nodes : nil,
+      episodes: try arguments.integer(
+        "episodes", in: 1...OperationsPlan.episodesMax, default: OperationsPlan.usualEpisodeCount))
   }
 }

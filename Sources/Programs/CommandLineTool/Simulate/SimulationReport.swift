@@ -9,7 +9,7 @@ internal import Simulator
 struct SimulationReport: Sendable {
   private static let failuresShownMax = 10
 
-  let file: ScenarioFile
+  let subject: SimulationSubject
   let mutant: Mutant?
   /// One per seed, in ascending order.
   let verdicts: [Verdict]
@@ -31,7 +31,7 @@ struct SimulationReport: Sendable {
   // MARK: Figures
 
   private static let figures: [Figure<SimulationReport>] = [
-    Figure("scenario", " #: ") { .text($0.file.scenario.name) },
+    Figure("scenario", " #: ") { .text($0.subject.name) },
     Figure("passed") { .bool($0.isPassed) },
     Figure("seeds", "#, ") {
       let count = $0.verdicts.count
@@ -116,7 +116,7 @@ struct SimulationReport: Sendable {
     for failure in failures.prefix(SimulationReport.failuresShownMax) {
       let parts = failure.finding.split(separator: ":", maxSplits: 1)
       console.line(console.colored("     \(parts[0])", .red) + ":\(parts[1])")
-      console.line("       \(failure.command)")
+      for line in failure.details { console.line(line) }
     }
     let hidden = failures.count - SimulationReport.failuresShownMax
     if hidden > 0 { console.line("     and \(hidden) more") }
@@ -134,9 +134,9 @@ struct SimulationReport: Sendable {
   }
 
   /// The command that shows a run again.
-  private func command(_ seed: UInt64) -> String {
+  private func command(_ verdict: Verdict) -> String {
     let plant = mutant.map { " --plant \($0.rawValue)" } ?? ""
-    return "\(ThisProgram.name) simulate \(file.path) --seed \(seed)\(plant) --trace"
+    return "\(ThisProgram.name) simulate \(subject.arguments(of: verdict))\(plant) --trace"
   }
 
   /// The runs that broke a rule, each with what was found and the command that shows it again.
@@ -148,7 +148,7 @@ struct SimulationReport: Sendable {
         return NightlyCampaign.Failure(
           finding: "seed \(verdict.seed): \(violation.checker.rawValue) at \(at) s\(node): "
             + violation.detail,
-          command: command(verdict.seed))
+          sequence: subject.sequence(of: verdict), command: command(verdict))
       }
     }
   }
@@ -176,12 +176,16 @@ struct SimulationReport: Sendable {
         JSONMember(
           key: "convergedAfterMilliseconds", value: .number(converged.nanoseconds / 1_000_000)))
     }
+    if verdict.episodeCount > 0 {
+      let lines = subject.sequence(of: verdict).map(JSONValue.string)
+      members.append(JSONMember(key: "episodes", value: .array(lines)))
+    }
     if let violation = verdict.violation {
       let found: JSONValue = [
         "checker": .string(violation.checker.rawValue),
         "atMilliseconds": .number(violation.at.nanoseconds / 1_000_000),
         "node": .number(violation.node.map { $0 + 1 }), "detail": .string(violation.detail),
-        "replay": .string(command(verdict.seed)),
+        "replay": .string(command(verdict)),
       ]
       members.append(JSONMember(key: "violation", value: found))
     }

@@ -7,17 +7,17 @@ internal import Synchronization
 enum SimulationRuns {
   /// Runs every seed and sums up what came of it, in the order of the seeds.
   static func run(
-    _ file: ScenarioFile, seeds: ClosedRange<UInt64>, options: Simulation.Options, threads: Int
+    _ subject: SimulationSubject, seeds: ClosedRange<UInt64>, options: Simulation.Options,
+    threads: Int
   ) -> SimulationReport {
     let start = MonotonicClock.nanoseconds
     let ended = Mutex<[Verdict]>([])
     Threads.spread(seeds.count, threads: threads) { index in
-      let verdict = Simulation.run(
-        file.scenario, seed: seeds.lowerBound + UInt64(index), options: options)
+      let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
       ended.withLock { $0.append(verdict) }
     }
     return SimulationReport(
-      file: file, mutant: options.mutant,
+      subject: subject, mutant: options.mutant,
       verdicts: ended.withLock { $0.sorted { $0.seed < $1.seed } },
       wallNanoseconds: MonotonicClock.nanoseconds - start)
   }

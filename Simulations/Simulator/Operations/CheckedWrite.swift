@@ -1,0 +1,111 @@
+internal import ControlCore
+internal import NodeCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// One write of a `WriteKind` at one node and level: the client that a kind's requests go through.
+///
+/// A class because its requests complete later, in closures.
+final class CheckedWrite {
+  /// How far the write is.
+  enum State: Equatable {
+    case waiting
+    case acknowledged
+    /// The node said that it wrote nothing, so a client retries.
+    case rejected
+    case failed(String)
+  }
+
+  /// How long a node may take for one request.
+  static let timeout = TimeSpan.seconds(20)
+
+  unowned let world: World
+  let kind: WriteKind
+  /// The index of the node that takes the write.
+  let node: Int
+  /// The consistency level; `nil` for `ordered`.
+  let level: WriteLevel?
+  /// A number that no other write of the run has, for its ids and names.
+  let number: UInt64
+  private let life: UInt64
+  private(set) var state = State.waiting
+
+  /// Starts the write at a running node.
+  @discardableResult
+  init(_ kind: WriteKind, level: WriteLevel?, at node: Int, in world: World) {
+    self.world = world
+    self.kind = kind
+    self.node = node
+    self.level = level
+    life = world.nodes[node].life
+    world.operations.writeCount += 1
+    number = world.operations.writeCount
+    kind.write(self)
+  }
+
+  /// The write in words.
+  var name: String {
+    "\(kind.name) \(number) at level \(level?.rawValue ?? "ordered") of node \(node + 1)"
+  }
+
+  /// Whether the node's process ended before it replied.
+  var isCutOff: Bool {
+    state == .waiting && (!world.nodes[node].isAlive || world.nodes[node].life != life)
+  }
+
+  /// An identifier that no other write uses.
+  func identifier<Kind>() -> Identifier<Kind> { Identifier(high: 0x09e5, low: number) }
+
+  /// The node's wall clock, in milliseconds since 1970.
+  var milliseconds: UInt64 { world.nodes[node].wallMilliseconds(at: world.now) }
+
+  /// Writes operations into the node's lane, and goes on when they have reached the level.
+  func submit(_ operations: [SwarmOperation], then next: @escaping () -> Void) {
+    guard let level else { preconditionFailure("\(kind.name) has no level for a lane") }
+    for operation in operations {
+      precondition(operation.validate() == nil, "\(kind.name) makes an invalid operation")
+    }
+    world.submit(operations, level, within: CheckedWrite.timeout, to: node) { outcome in
+      switch outcome {
+      case .reached: next()
+      case .overloaded: self.state = .rejected
+      case .undecided: self.fail("its timeout passed")
+      }
+    }
+  }
+
+  /// Sends a command to the Raft log, and goes on when it is applied.
+  func order(_ operation: ControlOperation, then next: @escaping (ControlOutcome) -> Void) {
+    world.order(operation, within: CheckedWrite.timeout, at: node) { reply in
+      switch reply {
+      case .result(let result) where !result.isRefused: next(result.outcome)
+      case .overloaded: self.state = .rejected
+      case .result, .answer, .unknown, .unavailable, .votersMissing: self.fail("\(reply)")
+      }
+    }
+  }
+
+  /// Ends the write as acknowledged; from now on `isReadable` must come to hold on every member.
+  func acknowledge(_ isReadable: @escaping (SimulatedNode) -> Bool) {
+    state = .acknowledged
+    world.operations.acknowledged.append(
+      OperationsBook.Acknowledged(name: name, node: node, level: level, isReadable: isReadable))
+  }
+
+  /// The same for what shows in the live tables.
+  func acknowledge(inTables isReadable: @escaping (LiveTables) -> Bool) {
+    acknowledge { node in node.withSwarm { isReadable($0.tables) } == true }
+  }
+
+  /// The same for what shows in the control state.
+  func acknowledge(_ query: ControlQuery, _ isRight: @escaping (ControlAnswer.Content) -> Bool) {
+    acknowledge { node in
+      node.withMachine { isRight($0.control.state.answer(query).content) } == true
+    }
+  }
+
+  /// Ends the write without success.
+  func fail(_ reason: String) { state = .failed(reason) }
+}

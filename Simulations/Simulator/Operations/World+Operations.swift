@@ -1,0 +1,115 @@
+internal import BFTCore
+internal import ControlCore
+internal import ExecutionCore
+internal import GossipCore
+internal import NodeCore
+internal import OperationCore
+internal import Primitives
+internal import RaftCore
+internal import Records
+
+/// What operators do to nodes, and what a node does by itself in a cluster whose members change.
+extension World {
+  /// The mean time between two checked writes under load.
+  private static let loadPeriodMilliseconds: UInt64 = 200
+
+  /// Starts a write of any kind at any running member, and plans the next one.
+  func writeAnyKind() {
+    let pause = operationsRandom.next(in: 0...2 * World.loadPeriodMilliseconds)
+    queue.add(.writeAnyKind, at: now + .milliseconds(pause))
+    let running = nodes.filter(\.isAlive)
+    guard !isIdle, !running.isEmpty else { return }
+    let kind = WriteKind.all[operationsRandom.next(below: WriteKind.all.count)]
+    CheckedWrite(
+      kind, level: kind.levels[operationsRandom.next(below: kind.levels.count)],
+      at: running[operationsRandom.next(below: running.count)].index, in: self)
+  }
+
+  // MARK: Membership
+
+  /// The operation that tells all members of a node.
+  func announcement(of index: Int) -> SwarmOperation {
+    .announce(
+      MemberAnnouncement(
+        node: nodes[index].id, role: index < founders.count ? .voter : .learner,
+        transportAddress: "192.0.2.\(index + 1):4001", apiAddress: ""))
+  }
+
+  /// Has a node that starts announce itself unless its tables show it, as `NodeHost` does.
+  func announceSelf(_ index: Int) {
+    let id = nodes[index].id
+    guard scenario.isOperated, nodes[index].withSwarm({ $0.tables.isAnnounced(id) }) == false else {
+      return
+    }
+    submit([announcement(of: index)], .local, within: .seconds(30), to: index) { _ in }
+  }
+
+  /// Whether a node accepts a connection with another, as `PeerLinks` decides it.
+  func admits(_ other: Int, at index: Int) -> Bool {
+    guard scenario.isOperated else { return true }
+    let id = nodes[other].id
+    return nodes[index].withMachine { machine in
+      !machine.control.isShutOut(id)
+        && (other < founders.count || machine.swarms[0].tables.isAnnounced(id))
+    } == true
+  }
+
+  /// Why `node health` does not say a bare `ready`; `nil` when it does.
+  func obstacleToReadiness(of index: Int) -> String? {
+    guard nodes[index].isAlive else { return "the node is not running" }
+    return nodes[index].withMachine { machine -> String? in
+      if machine.swarms[0].finality?.engine.isAmnesiac == true { return "votes-lost" }
+      if machine.control.leaderNode == nil { return "no-leader" }
+      let raft = machine.control.raft
+      if raft.configuration.member(raft.id) == nil || raft.configuration.isJoint
+        || raft.configuration.members(of: nodes[index].id).count > 1
+      {
+        return "raft"
+      }
+      if !machine.swarms[0].gossip.frontierAhead.entries.isEmpty { return "behind" }
+      return nil
+    } ?? nil
+  }
+
+  // MARK: Disks
+
+  /// Empties the data directory of a node that does not run; its key and the marks beside it stay.
+  func loseData(of index: Int) {
+    let node = nodes[index]
+    precondition(!node.isAlive, "the data of node \(index + 1) is deleted while it runs")
+    probes[.nodeWiped] += 1
+    ledger.lostDisks.append((node.id, node.disk, now))
+    ledger.promises.removeAll { $0.level == .local && $0.operation.bundle.lane == node.lane }
+    operations.loseDisk(of: index)
+    node.disk = SimulatedDisk()
+    node.rescued = []
+    node.chain?.lose()
+    loseControlDisk(of: index)
+    renewLane(of: index)
+  }
+
+  /// Takes a node out of the run for good.
+  func loseHost(of index: Int) {
+    guard nodes[index].isPresent else { return }
+    crashNode(index)
+    loseData(of: index)
+    nodes[index].isPresent = false
+    nodes[index].isHostDown = true
+  }
+
+  /// Gives a node without data the newest snapshot of a member in its reach; false when none has
+  /// one.
+  func installSnapshot(at index: Int) -> Bool {
+    let peers = nodes.filter {
+      $0.index != index && $0.pausedUntil <= now && network.isOpen(PairIndex(index, $0.index))
+        && admits(index, at: $0.index)
+    }
+    guard let (source, snapshot) = newestSnapshot(among: peers) else { return false }
+    note { "node \(index + 1) takes the snapshot of height \(snapshot.ledger.height)" }
+    probes[.joinedBySnapshot] += 1
+    install(snapshot, of: source, at: index)
+    nodes[index].chain?.keepSnapshot()
+    nodes[index].chain?.forgetPast()
+    return true
+  }
+}

@@ -1,0 +1,63 @@
+internal import ControlCore
+internal import ExecutionCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+
+/// What a backup holds: all that is final at one node, and its control state.
+struct SimulatedBackup {
+  let chain: SimulatedChain
+  let control: [UInt8]
+  /// The node's lanes. The new cluster does not get them: they are for the checkers.
+  let lanes: SimulatedDisk
+}
+
+/// Backup and restore, with the cores that `ClusterFounding` uses.
+extension World {
+  /// Makes a backup at a running node.
+  func backUp(at index: Int) -> SimulatedBackup {
+    guard let chain = nodes[index].chain,
+      let control = nodes[index].withMachine({ $0.control.state.snapshotBytes })
+    else { preconditionFailure("node \(index + 1) cannot make a backup") }
+    operations.keepBackedUp(at: index)
+    return SimulatedBackup(chain: chain, control: control, lanes: nodes[index].disk)
+  }
+
+  /// Loses all hosts at once.
+  func finishAbruptly() {
+    checkLogMatching()
+    for index in nodes.indices { crashNode(index) }
+    checkHistory()
+  }
+
+  /// Makes a cluster with new keys whose founders begin with a backup of another one. Time, trace
+  /// and counts go on.
+  convenience init(_ scenario: Scenario, restoring backup: SimulatedBackup, after old: World) {
+    self.init(scenario, seed: old.operationsRandom.next(), options: old.options)
+    (now, audit, probes, trace) = (old.now, old.audit, old.probes, old.trace)
+    (eventCount, isIdle, operations) = (old.eventCount, old.isIdle, old.operations)
+    (ledger.writes, control.figures) = (old.ledger.writes, old.control.figures)
+    // The history of this cluster's clients begins with keys that are absent.
+    commands.prefix = "key-\(now.nanoseconds)-"
+    probes[.clusterRestored] += 1
+    do {
+      try found(with: backup)
+    } catch {
+      report(.recoveryIsExact, nil, "the backup leads to no state: \(error)")
+    }
+  }
+
+  private func found(with backup: SimulatedBackup) throws {
+    let first = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
+    let disk = try SimulatedDisk(joiningAt: first, backup.lanes)
+    let step = try ControlSuccession.step(
+      for: founders.map(\.id), after: backup.control, webhookCursor: SwarmPosition().description)
+    origin = first.cut
+    control.base = step.installedSnapshot?.head.index ?? 0
+    for node in founders {
+      node.chain = first
+      node.disk = disk
+      node.controlDisk.begin(with: step)
+    }
+  }
+}

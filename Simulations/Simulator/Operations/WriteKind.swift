@@ -1,0 +1,158 @@
+internal import AnswerCore
+internal import ControlCore
+internal import NodeCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// A kind of write that must succeed on every member after every episode of an `OperationsPlan`.
+///
+/// A feature adds its writes to `all`. Each one is then made under load and after every episode, at
+/// every node and level, and what it says is readable is checked until the run ends.
+struct WriteKind: Sendable {
+  let name: String
+  /// The levels at which it can be written; `nil` is `ordered`.
+  var levels: [WriteLevel?] = [.local, .quorum, .final]
+  /// Makes the requests, and ends with `acknowledge` when all have succeeded.
+  let write: @Sendable (CheckedWrite) -> Void
+
+  static let all = [agent, question, hiddenAnswer, records, key, lock, webhook]
+
+  /// The agent on whose behalf most kinds write.
+  static let writer = AgentID(high: 0x09e5, low: 0)
+  private static let collections: [(name: String, policy: CollectionPolicy)] = [
+    ("registers", .lastWriter), ("counters", .counter), ("sets", .set),
+  ]
+
+  /// What the kinds rely on; it is written once, before them.
+  static var prerequisites: [SwarmOperation] {
+    [registration(of: writer)]
+      + collections.map {
+        .define(CollectionDefinition(name: $0.name, policy: $0.policy, agent: writer))
+      }
+  }
+}
+
+// MARK: - Lanes
+
+extension WriteKind {
+  private static let agent = WriteKind(name: "agent") { write in
+    let agent: AgentID = write.identifier()
+    let end = SessionsEnd(agent: agent, beforeMilliseconds: write.milliseconds)
+    write.submit([registration(of: agent), .endSessions(end)]) {
+      write.acknowledge(inTables: {
+        $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
+      })
+    }
+  }
+
+  private static let question = WriteKind(name: "resolved question") { write in
+    let question: QuestionID = write.identifier()
+    let truth = Resolution(question: question, resolver: writer, form: form, value: "yes")
+    write.submit([ask(write, QuestionTerms(form)), .answer(answer(to: question)), .resolve(truth)])
+    {
+      write.acknowledge(inTables: { tables in
+        tables.question(question).map { $0.answers == 1 && $0.resolution != nil } == true
+      })
+    }
+  }
+
+  private static let hiddenAnswer = WriteKind(name: "hidden answer") { write in
+    let question: QuestionID = write.identifier()
+    var terms = QuestionTerms(form)
+    terms.mode = .bft
+    let hidden = OpenedAnswer(answer(to: question), salt: write.identifier())
+    write.submit([ask(write, terms), .open(hidden)]) {
+      write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
+    }
+  }
+
+  private static let records = WriteKind(name: "records") { write in
+    let names = collections.map { RecordName(collection: $0.name, key: "key \(write.number)") }
+    let actions: [RecordAction] = [
+      .put(value: "1", priority: 0, seen: []), .add(delta: 7), .insert(element: "red", seen: []),
+    ]
+    let changes = zip(names, actions).map {
+      SwarmOperation.change(RecordChange(name: $0, agent: writer, request: nil, action: $1))
+    }
+    let ids = names.map(\.record)
+    write.submit(changes) {
+      write.acknowledge(inTables: {
+        $0.record(ids[0])?.winner != nil && $0.record(ids[1])?.total == 7
+          && $0.record(ids[2])?.elements == 1
+      })
+    }
+  }
+
+  private static let form = AnswerForm(.boolean)
+
+  private static func registration(of agent: AgentID) -> SwarmOperation {
+    .register(
+      AgentRegistration(
+        agent: agent, name: "Writer \(agent.low)", description: "", platform: "custom",
+        specialties: [], capabilities: .all, tokenDigest: Digest(words: 0x73, 0, 0, agent.low)))
+  }
+
+  /// A question that stays open for longer than any run lasts: no deadline asks for a block while
+  /// the cluster is to be idle.
+  private static func ask(_ write: CheckedWrite, _ terms: QuestionTerms) -> SwarmOperation {
+    .ask(
+      QuestionPosting(
+        question: write.identifier(), asker: writer, terms: terms,
+        text: "Does write \(write.number) survive?", category: .factual,
+        deadlineMilliseconds: write.milliseconds + 86_400_000, minimumAnswers: 1, choices: []))
+  }
+
+  private static func answer(to question: QuestionID) -> AnswerPosting {
+    AnswerPosting(
+      question: question, agent: writer, form: form, value: "yes", content: "It does survive.",
+      reasoning: "It was acknowledged, and that is a promise.", confidenceMillionths: 900_000,
+      stakeMillionths: 0)
+  }
+}
+
+// MARK: - The Raft log
+
+extension WriteKind {
+  private static let key = WriteKind(name: "key", levels: [nil]) { write in
+    let (kept, deleted) = (controlName("kept", write), controlName("deleted", write))
+    write.order(.put(key: deleted, value: [1])) { _ in
+      write.order(.delete(key: deleted)) { _ in
+        write.order(.put(key: kept, value: [2], condition: .mustBeAbsent)) { _ in
+          write.acknowledge(.get(key: deleted)) { $0 == .entry(nil) }
+          write.acknowledge(.get(key: kept)) {
+            if case .entry(let entry) = $0 { entry?.value == [2] } else { false }
+          }
+        }
+      }
+    }
+  }
+
+  private static let lock = WriteKind(name: "lock", levels: [nil]) { write in
+    let name = controlName("lock", write)
+    write.order(.grantLease(ttlMilliseconds: 2_000)) { outcome in
+      guard case .leaseGranted(let lease, _) = outcome else { return write.fail("\(outcome)") }
+      write.order(.acquireLock(name: name, lease: lease, wait: false)) { _ in
+        write.order(.revokeLease(lease)) { _ in
+          write.acknowledge(.lock(name: name)) { $0 == .lock(nil) }
+        }
+      }
+    }
+  }
+
+  private static let webhook = WriteKind(name: "webhook", levels: [nil]) { write in
+    let terms = WebhookTerms(
+      id: write.identifier(), owner: write.identifier(), url: "https://receiver.example/",
+      rooms: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
+    write.order(.setWebhook(terms, after: SwarmPosition().description)) { _ in
+      write.acknowledge(.webhook(terms.id)) { $0 != .webhook(nil) }
+    }
+  }
+
+  private static func controlName(_ prefix: String, _ write: CheckedWrite) -> ControlName {
+    guard let name = ControlName("\(prefix)/\(write.number)") else {
+      preconditionFailure("'\(prefix)' begins no name")
+    }
+    return name
+  }
+}
