@@ -226,6 +226,7 @@ let simulations: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks",
       "OperationCore", "GossipCore", "NodeCore", "AnswerCore", "RaftCore", "ControlCore",
       "MembershipCore", "CoordinatorCore", "Histories", "BFTCore", "ExecutionCore", "FeedCore",
+      "MemoryCore",
     ],
     path: "Simulations/Simulator", swiftSettings: settings + optimized),
   .target(

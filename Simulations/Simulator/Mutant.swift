@@ -36,6 +36,16 @@ package enum Mutant: String, CaseIterable, Sendable {
   case overstateRules = "overstate-rules"
   /// Events are told before the disk has them.
   case tellBeforeDurable = "tell-before-durable"
+  /// Replicas confirm texts of memories before their store is synced.
+  case confirmUnsyncedTexts = "confirm-unsynced-texts"
+  /// Memory replication is not told what is forgotten.
+  case skipForgetting = "skip-forgetting"
+  /// Replicas answer every fetch with nothing.
+  case denyTexts = "deny-texts"
+  /// A node says `ready` as soon as it runs.
+  case readyAtOnce = "ready-at-once"
+  /// Nodes accept connections of founders only.
+  case refuseJoiners = "refuse-joiners"
   /// Local writes are reported when their batch is handed to the disk.
   case acknowledgeBeforeDurable = "acknowledge-before-durable"
 }

@@ -2,7 +2,7 @@
 package struct MutantHunt: Sendable, CustomStringConvertible {
   /// The bug.
   package let mutant: Mutant
-  /// The name of the scenario in which it shows.
+  /// The name of the scenario in which it shows, or `OperationsPlan.name`.
   package let scenario: String
   /// One of these seeds shows it.
   package let seeds: ClosedRange<UInt64>
@@ -21,12 +21,16 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
 
   package var description: String { mutant.rawValue }
 
-  /// The first run in which the bug breaks a rule; `nil` when no seed shows it.
-  package func run(_ scenario: Scenario) -> Verdict? {
+  /// The first run in which the bug breaks a rule; `nil` when no seed shows it. `load` finds a
+  /// scenario by its name.
+  package func run(_ load: (String) throws -> Scenario) rethrows -> Verdict? {
+    let file = scenario == OperationsPlan.name ? nil : try load(scenario)
     var options = Simulation.Options()
     options.mutant = mutant
     for seed in seeds {
-      let verdict = Simulation.run(scenario, seed: seed, options: options)
+      let verdict =
+        file.map { Simulation.run($0, seed: seed, options: options) }
+        ?? Simulation.run(OperationsPlan(seed: seed), options: options)
       if verdict.violation != nil { return verdict }
     }
     return nil
@@ -54,5 +58,10 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
     .init(.overstateRules, in: "finality-upgrade", by: [.rulesAreKnown]),
     .init(.tellBeforeDurable, in: "event-feed", seeds: 1...20, by: [.eventsComeOnce]),
     .init(.skipConfigurations, in: "member-replace", by: [.logMatching]),
+    .init(.confirmUnsyncedTexts, in: "memories", by: [.memoriesSurvive]),
+    .init(.skipForgetting, in: "memories", by: [.erasedStaysErased]),
+    .init(.denyTexts, in: "memories", by: [.replicasConverge]),
+    .init(.readyAtOnce, in: OperationsPlan.name, seeds: 1...20, by: [.writesSucceed]),
+    .init(.refuseJoiners, in: OperationsPlan.name, seeds: 1...20, by: [.proceduresComplete]),
   ]
 }

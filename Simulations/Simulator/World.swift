@@ -51,6 +51,8 @@ enum Action {
   case detection(node: Int, life: UInt64)
   /// A look at all control logs at once.
   case logs
+  /// Something happens to a node's memory replication.
+  case memories(node: Int, life: UInt64, SimulatedMemories.Action)
   /// A client writes.
   case write
   /// A client makes a write of any `WriteKind`.
@@ -140,6 +142,7 @@ final class World {
   var chainRandom: Xoshiro256
   var answerRandom: Xoshiro256
   var operationsRandom: Xoshiro256
+  var memoryRandom: Xoshiro256
 
   init(
     _ scenario: Scenario, seed ofNodes: UInt64, options: Simulation.Options,
@@ -169,6 +172,7 @@ final class World {
     chainRandom = Xoshiro256(seed: seed, purpose: "chains")
     answerRandom = Xoshiro256(seed: seed, purpose: "answers at rest")
     operationsRandom = Xoshiro256(seed: seed, purpose: "checked writes")
+    memoryRandom = Xoshiro256(seed: seed, purpose: "memories")
     isIdle = scenario.isOperated
     if options.measuresReach { reach = ReachBook() }
     if options.isDrawn { picture = RunPicture(scenario.name, nodeCount: scenario.nodeCount) }
@@ -247,7 +251,7 @@ final class World {
     for index in nodes.indices { startNode(index) }
     for pair in network.allPairs { planDial(pair, within: .milliseconds(20)) }
     if scenario.clients.count > 0 { queue.add(.write, at: now + .milliseconds(50)) }
-    if scenario.isOperated { queue.add(.writeAnyKind, at: now) }
+    if scenario.memoriesPerSecond > 0 { queue.add(.writeAnyKind, at: now) }
     if scenario.questions != nil { queue.add(.askPunctually, at: now + .seconds(1)) }
     planCommands()
     for client in followers.clients.indices {
@@ -276,6 +280,7 @@ final class World {
     // Those who wait hold on to the world.
     ledger.open = [:]
     orders.removeAll()
+    for node in nodes { node.memories = nil }
   }
 
   private func perform(_ action: Action) {
@@ -307,6 +312,7 @@ final class World {
     case .logs:
       checkLogMatching()
       queue.add(.logs, at: now + .seconds(1))
+    case .memories(let node, let life, let action): perform(action, node, life)
     case .write: writeSomething()
     case .writeAnyKind: writeAnyKind()
     case .askPunctually: askPunctually()

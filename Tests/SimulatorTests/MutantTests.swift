@@ -10,7 +10,7 @@ import Testing
     hunt: MutantHunt
   ) throws {
     let verdict = try #require(
-      hunt.run(try Shipped.scenario(hunt.scenario)), "\(hunt) was not noticed")
+      try hunt.run(Shipped.scenario), "\(hunt) was not noticed")
     let violation = try #require(verdict.violation)
     #expect(hunt.checkers.contains(violation.checker), "\(describe(verdict))")
   }

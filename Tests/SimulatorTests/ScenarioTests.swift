@@ -4,12 +4,9 @@ import Testing
 @Suite struct `Shipped scenarios` {
   /// One run of each case, shared by the tests: they take most of the time. They are tasks, so that
   /// a test that waits for one blocks no thread that could run another.
-  private static let runs: [Shipped.Case: Task<Verdict, Never>] = {
-    var runs: [Shipped.Case: Task<Verdict, Never>] = [:]
-    for entry in Shipped.runs {
-      guard let scenario = try? Shipped.scenario(entry.scenario) else { continue }
-      runs[entry] = Task { Simulation.run(scenario, seed: entry.seed) }
-    }
+  private static let runs: [Shipped.Case: Task<Verdict?, Never>] = {
+    var runs: [Shipped.Case: Task<Verdict?, Never>] = [:]
+    for entry in Shipped.runs { runs[entry] = Task { Shipped.run(entry) } }
     return runs
   }()
 
@@ -20,7 +17,7 @@ import Testing
   ]
 
   @Test func `every file and every seed that once failed is known here`() throws {
-    let names = try Shipped.names()
+    let names = try Shipped.names() + [OperationsPlan.name]
     #expect(names.count > 50 && Shipped.long.isSubset(of: names))
     let corpus = try Shipped.corpus()
     #expect(corpus.count >= 14 && corpus.allSatisfy { names.contains($0.scenario) })
@@ -32,9 +29,13 @@ import Testing
     entry: Shipped.Case
   ) async throws {
     // A scenario that does not parse is missing here.
-    let verdict = try await #require(Self.runs[entry]).value
+    let verdict = try #require(await Self.runs[entry]?.value)
     #expect(verdict.violation == nil, "\(describe(verdict)) (once: \(entry.reason))")
-    #expect(verdict.convergedAfter != nil)
+    if entry.scenario == OperationsPlan.name {
+      #expect(verdict.episodeCount == OperationsPlan.usualEpisodeCount)
+    } else {
+      #expect(verdict.convergedAfter != nil)
+    }
     // A run in which nothing happens proves nothing.
     let writes = verdict.writes
     #expect(writes.submitted == 0 || writes.local > 50 || writes.quorum > 50)
@@ -46,8 +47,7 @@ import Testing
     probe: Probe
   ) async throws {
     for run in Self.runs.values {
-      let verdict = await run.value
-      if verdict.probes[probe] > 0 { return }
+      if let verdict = await run.value, verdict.probes[probe] > 0 { return }
     }
     let place = try #require(Self.rare[probe], "\(probe.rawValue) never happened")
     let scenario = try Shipped.scenario(place.scenario)

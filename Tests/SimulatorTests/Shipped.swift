@@ -35,6 +35,14 @@ enum Shipped {
     return try Scenario(name: name, parsing: try String(contentsOf: file, encoding: .utf8))
   }
 
+  /// Runs a case; `nil` when its scenario cannot be read.
+  static func run(_ entry: Case) -> Verdict? {
+    guard entry.scenario != OperationsPlan.name else {
+      return Simulation.run(OperationsPlan(seed: entry.seed))
+    }
+    return (try? scenario(entry.scenario)).map { Simulation.run($0, seed: entry.seed) }
+  }
+
   /// A run, and what it once found.
   struct Case: Hashable, Sendable, CustomStringConvertible {
     let scenario: String
@@ -44,7 +52,7 @@ enum Shipped {
     var description: String { "\(scenario) \(seed)" }
   }
 
-  /// Every line of the corpus: a scenario, a seed, and behind `#` why it is kept.
+  /// Every line of the corpus: a scenario or `operations`, a seed, and behind `#` why it is kept.
   static func corpus() throws -> [Case] {
     let file = folder.appending(path: "Corpus/seeds.txt")
     let text = try String(contentsOf: file, encoding: .utf8)

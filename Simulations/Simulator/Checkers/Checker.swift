@@ -78,6 +78,13 @@ package enum Checker: String, CaseIterable, Sendable {
   case crashesAreDetected = "crashes-are-detected"
   /// Nobody alive is taken for down.
   case nobodyIsBuriedAlive = "nobody-is-buried-alive"
+  /// A memory acknowledged at `quorum` is synced, with its key, on a majority of its replicas, so it
+  /// survives any minority of them.
+  case memoriesSurvive = "memories-survive"
+  /// In the end every replica can read every acknowledged memory, and no other node stores it.
+  case replicasConverge = "replicas-converge"
+  /// What is forgotten is deleted on every node, and never stored again.
+  case erasedStaysErased = "erased-stays-erased"
   /// Every step of a documented procedure ends, and the node that it started becomes ready.
   case proceduresComplete = "procedures-complete"
   /// After a procedure every kind of write succeeds on every member, at every level.

@@ -66,6 +66,12 @@ package enum Probe: String, CaseIterable, Sendable {
   case joinedBySnapshot = "joined-by-snapshot"
   /// A new cluster began with the backup of another one.
   case clusterRestored = "cluster-restored"
+  /// A request between replicas of memories ended with its connection.
+  case replicaRequestFailed = "replica-request-failed"
+  /// A text came to a node that knew it to be forgotten.
+  case forgottenTextOffered = "forgotten-text-offered"
+  /// A writer reached no replica with the key of its space, and added another key.
+  case keyRenewed = "key-renewed"
   /// A node that joined again brought back what only it held.
   case bundlesRescued = "bundles-rescued"
   /// A node went on in a new lane, since its old one ended too far ahead of the time.

@@ -8,14 +8,15 @@ internal import Records
 extension World {
   func checkConvergence() {
     let difference = findDifference()
-    guard let difference else {
+    let unreadable = difference == nil ? findUnreadable() : nil
+    guard let found = difference ?? unreadable?.found else {
       convergedAt = now
       note { "all nodes hold the same" }
       return
     }
     let limit = Instant.origin + scenario.duration + scenario.convergence
     if now >= limit {
-      report(.convergence, difference.node, difference.text)
+      report(unreadable?.checker ?? .convergence, found.node, found.text)
     } else {
       queue.add(.check, at: min(limit, now + .milliseconds(10)))
     }
@@ -52,7 +53,19 @@ extension World {
     if count > 0 { return (nil, "\(count) writes are not reported") }
     return findFinalityDifference()
       ?? (place == .main ? findControlDifference() : nil) ?? findRulesBehind()
-      ?? findLivesApart() ?? findHiddenAnswersLost()
+      ?? findLivesApart() ?? findHiddenAnswersLost() ?? findMemoryDifference()
+  }
+
+  /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that it
+  /// breaks if that lasts.
+  func findUnreadable() -> (checker: Checker, found: (node: Int?, text: String))? {
+    for node in members {
+      guard let write = operations.acknowledged.first(where: { !$0.isReadable(node) }) else {
+        continue
+      }
+      return (write.checker, (node.index, "\(write.name) was acknowledged and does not show"))
+    }
+    return nil
   }
 
   private func rowsDigest(of node: SimulatedNode) -> Digest? {

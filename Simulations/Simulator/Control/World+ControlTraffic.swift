@@ -8,7 +8,7 @@ internal import Wire
 /// consensus stream keeps its order and tries again as long as the connection lives.
 extension World {
   /// How long a lost packet of a stream takes to be sent again, besides a round trip.
-  private static let retransmission = TimeSpan.milliseconds(25)
+  static let retransmission = TimeSpan.milliseconds(25)
   /// How often a host says that nobody listens, per pair.
   private static let hintPeriod = TimeSpan.milliseconds(100)
 

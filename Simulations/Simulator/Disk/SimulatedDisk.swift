@@ -336,7 +336,7 @@ extension SimulatedDisk {
 
 extension SimulatedDisk: RowSource {
   /// The newest rows of a table that have a value in a column of their key, if one is given.
-  private func newest(
+  func newest(
     of table: TableSchema, where condition: (column: Int, value: ColumnValue)? = nil
   ) -> [Row] {
     var places: [[ColumnValue]: Int] = [:]

@@ -30,7 +30,8 @@ extension World {
       acknowledgeAtOnce(batch, at: index)
     case .acceptUnsigned, .dropGaps, .loseControlSync, .forgetVote, .forgetTail, .preVoteBinds,
       .leaseReads, .commitUncounted, .commitOldTerms, .skipConfigurations, .doubleVote,
-      .voteBeforePersist, .pruneAbsent, .overstateRules, .tellBeforeDurable, nil:
+      .voteBeforePersist, .pruneAbsent, .overstateRules, .tellBeforeDurable, .confirmUnsyncedTexts,
+      .skipForgetting, .denyTexts, .readyAtOnce, .refuseJoiners, nil:
       break
     }
   }
@@ -56,6 +57,7 @@ extension World {
   func endCommit(_ index: Int, _ life: UInt64) {
     guard nodes[index].isAlive, nodes[index].life == life else { return }
     let bundles = nodes[index].disk.inFlight.flatMap(\.bundles)
+    takeFacts(nodes[index].disk.inFlight.lazy.flatMap(\.rows), at: index)
     let sequence = nodes[index].disk.finishGroup()
     reach?.note(bundles, of: nodes.count, at: now)
     reach?.countCommit()

@@ -164,12 +164,13 @@ extension World {
   private func startVoteCommit(_ index: Int) {
     guard nodes[index].chain?.startVotes() == true else { return }
     queue.add(
-      .voteCommitEnd(node: index, life: nodes[index].life), at: now + pickCommitLatency(index))
+      .voteCommitEnd(node: index, life: nodes[index].life),
+      at: now + pickCommitLatency(index, &chainRandom))
   }
 
-  /// How long a commit of votes or of executed blocks takes.
-  private func pickCommitLatency(_ index: Int) -> TimeSpan {
-    let latency = scenario.diskLatency.pick(&chainRandom)
+  /// How long a commit of votes, of executed blocks or of memories takes.
+  func pickCommitLatency(_ index: Int, _ random: inout Xoshiro256) -> TimeSpan {
+    let latency = scenario.diskLatency.pick(&random)
     guard nodes[index].slowUntil > now else { return latency }
     return TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
   }
@@ -186,7 +187,8 @@ extension World {
 
   private func planExecution(_ index: Int) {
     queue.add(
-      .executionEnd(node: index, life: nodes[index].life), at: now + pickCommitLatency(index))
+      .executionEnd(node: index, life: nodes[index].life),
+      at: now + pickCommitLatency(index, &chainRandom))
   }
 
   func endExecution(_ index: Int, _ life: UInt64) {

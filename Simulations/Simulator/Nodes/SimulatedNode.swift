@@ -2,6 +2,7 @@ internal import BFTCore
 internal import CoreKit
 internal import Crypto
 internal import MembershipCore
+internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import Records
@@ -23,6 +24,11 @@ final class SimulatedNode {
   var controlDisk: SimulatedControlDisk
   /// The votes and the executed ledger; `nil` in a swarm without finality.
   var chain: SimulatedChain?
+
+  /// The texts and keys of memories.
+  var memoryStore = VolatileReplicaStore()
+  /// What replicates them; `nil` while the process is not running, and without memories.
+  var memories: SimulatedMemories?
 
   /// The core; `nil` while the process is not running. Read it by `withMachine`: it is large.
   private var machine: NodeMachine?

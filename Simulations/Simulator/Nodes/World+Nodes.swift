@@ -1,6 +1,7 @@
 internal import CoreKit
 internal import GossipCore
 internal import OperationCore
+internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import RaftCore
@@ -57,6 +58,7 @@ extension World {
     if scenario.usesRelays { give(.routes(routes[index]), to: index) }
     tellCourses(index)
     announceSelf(index)
+    startMemories(index)
     plan(index)
     for pair in network.allPairs where pair.contains(index) {
       planDial(pair, within: .milliseconds(50))
@@ -133,6 +135,8 @@ extension World {
     resetDriver(of: index)
     if nodes[index].controlDisk.crash(&controlDiskRandom) { probes[.controlStepTorn] += 1 }
     nodes[index].chain?.crash(&chainRandom)
+    nodes[index].memories = nil
+    nodes[index].memoryStore.crash()
     cutOffWrites(at: index)
     cutOffCommands(at: index)
     planDetection(of: index)

@@ -88,10 +88,14 @@ final class CheckedWrite {
   }
 
   /// Ends the write as acknowledged; from now on `isReadable` must come to hold on every member.
-  func acknowledge(_ isReadable: @escaping (SimulatedNode) -> Bool) {
+  func acknowledge(
+    by checker: Checker = .nothingAcknowledgedIsLost,
+    _ isReadable: @escaping (SimulatedNode) -> Bool
+  ) {
     state = .acknowledged
     world.operations.acknowledged.append(
-      OperationsBook.Acknowledged(name: name, node: node, level: level, isReadable: isReadable))
+      OperationsBook.Acknowledged(
+        name: name, node: node, level: level, checker: checker, isReadable: isReadable))
   }
 
   /// The same for what shows in the live tables.

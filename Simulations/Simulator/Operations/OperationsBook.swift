@@ -1,6 +1,7 @@
+internal import Primitives
 internal import Records
 
-/// What a run of an `OperationsPlan` remembers of its clients' writes; it outlives a restore.
+/// What a run remembers of the writes of `WriteKind`; it outlives a restore.
 struct OperationsBook {
   /// A write that a client was told has succeeded.
   struct Acknowledged {
@@ -9,6 +10,8 @@ struct OperationsBook {
     var node: Int?
     /// Its level; `nil` for `ordered`.
     let level: WriteLevel?
+    /// The rule that is broken when it is not readable.
+    let checker: Checker
     /// Whether a client reads it at a running node.
     let isReadable: (SimulatedNode) -> Bool
   }
@@ -17,6 +20,8 @@ struct OperationsBook {
   var writeCount: UInt64 = 0
   /// Those that must be readable.
   var acknowledged: [Acknowledged] = []
+  /// The nodes that have ever synced a text of a memory with its key, by the text's digest.
+  var copies: [Digest: Set<NodeID>] = [:]
 
   /// Gives up what a node alone vouched for: `local` does not survive the loss of its disk.
   mutating func loseDisk(of node: Int) {

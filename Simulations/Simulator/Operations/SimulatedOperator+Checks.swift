@@ -33,12 +33,8 @@ extension SimulatedOperator {
   func checkReads() throws(Stopped) {
     try settle()
     world.checkPromises()
-    for node in world.members {
-      guard let lost = world.operations.acknowledged.first(where: { !$0.isReadable(node) }) else {
-        continue
-      }
-      world.report(
-        .nothingAcknowledgedIsLost, node.index, "\(lost.name) was acknowledged and is not readable")
+    try wait(world.findUnreadable()?.checker ?? .convergence, for: "acknowledged writes") {
+      world.findUnreadable()?.found
     }
     if world.violation != nil { throw Stopped() }
     for place in world.operations.acknowledged.indices {

@@ -2,6 +2,7 @@ internal import BFTCore
 internal import ControlCore
 internal import ExecutionCore
 internal import GossipCore
+internal import MemoryCore
 internal import NodeCore
 internal import OperationCore
 internal import Primitives
@@ -31,11 +32,15 @@ extension SimulatedOperator {
     case .changeValidators(let added, let removed): try changeValidators(added, removed, step)
     case .setRole(let node, let isVoter):
       try order(.setMember(world.nodes[node].id, role: isVoter ? .voter : .learner), step)
-    case .loseHost(let node): world.loseHost(of: node)
+    case .loseHost(let node):
+      world.loseHost(of: node)
+      lost.append(world.nodes[node].id)
     case .remove(let node):
+      try handOver(node, step)
       try order(.removeMember(world.nodes[node].id), step)
       try stop(node)
       world.loseHost(of: node)
+      lost.removeAll { $0 == world.nodes[node].id }
     case .transferLeadership:
       try waitForLeader()
       world.inflict(.transfer)
@@ -71,8 +76,19 @@ extension SimulatedOperator {
   func waitUntilReady(_ node: Int) throws(Stopped) {
     // No operator sees a node in the instant in which it starts.
     try pass(.milliseconds(1))
-    try wait(for: "'ready'") { world.obstacleToReadiness(of: node).map { (node, $0) } }
+    try wait(for: "'ready'") { world.obstacleToReadiness(of: node, lost: lost).map { (node, $0) } }
     world.note { "node \(node + 1) is ready" }
+  }
+
+  /// Has a member that runs give its memories to others, as `DELETE /v1/members` does first.
+  private func handOver(_ index: Int, _ step: OperationsPlan.Step) throws(Stopped) {
+    let node = world.nodes[index]
+    guard node.isPresent else { return }
+    try order(.setMember(node.id, role: .edge), step)
+    try wait(for: "the handover of memories") {
+      let status = node.memories?.core.status
+      return status?.isHandedOver == true ? nil : (index, status.map { "\($0)" } ?? "not running")
+    }
   }
 
   private func waitForLeader() throws(Stopped) {

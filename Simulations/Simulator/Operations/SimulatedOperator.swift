@@ -20,6 +20,8 @@ final class SimulatedOperator {
   /// The cluster; a restore replaces it.
   var world: World
   var roster: OperationsPlan.Roster
+  /// Members whose host is lost and that are not removed yet.
+  var lost: [NodeID] = []
   var random: Xoshiro256
   /// How many episodes have begun.
   private(set) var episodeCount = 0
@@ -112,13 +114,14 @@ final class SimulatedOperator {
   /// Lets the world run until `obstacle` finds none; one that outlasts the operator's patience
   /// breaks the checker's rule.
   func wait(
-    _ checker: Checker = .proceduresComplete, for goal: @autoclosure () -> String,
+    _ checker: @autoclosure () -> Checker = .proceduresComplete,
+    for goal: @autoclosure () -> String,
     _ obstacle: () -> (node: Int?, text: String)?
   ) throws(Stopped) {
     let limit = world.now + SimulatedOperator.patience
     while let found = obstacle() {
       if world.now >= limit {
-        world.report(checker, found.node, "waiting for \(goal()): \(found.text)")
+        world.report(checker(), found.node, "waiting for \(goal()): \(found.text)")
       }
       try pass(SimulatedOperator.pollPeriod)
     }
@@ -170,6 +173,7 @@ extension Scenario {
     epochLength = 10_000
     clients.writesPerSecond = 10
     clients.finalMillionths = 300_000
+    memoriesPerSecond = 8
     commands.count = 2
     commands.perSecond = 10
   }

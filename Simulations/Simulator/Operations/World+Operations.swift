@@ -1,27 +1,31 @@
 internal import BFTCore
 internal import ControlCore
 internal import ExecutionCore
-internal import GossipCore
+internal import MemoryCore
 internal import NodeCore
 internal import OperationCore
 internal import Primitives
-internal import RaftCore
 internal import Records
 
 /// What operators do to nodes, and what a node does by itself in a cluster whose members change.
 extension World {
-  /// The mean time between two checked writes under load.
-  private static let loadPeriodMilliseconds: UInt64 = 200
-
-  /// Starts a write of any kind at any running member, and plans the next one.
+  /// Starts a write and plans the next one: of any kind where an operator drives the run, and else
+  /// of memories.
   func writeAnyKind() {
-    let pause = operationsRandom.next(in: 0...2 * World.loadPeriodMilliseconds)
-    queue.add(.writeAnyKind, at: now + .milliseconds(pause))
+    guard !isHealing else { return }
+    let pause = operationsRandom.next(in: 0...2_000_000 / scenario.memoriesPerSecond)
+    queue.add(.writeAnyKind, at: now + .microseconds(pause))
+    let kinds = scenario.isOperated ? WriteKind.all : WriteKind.ofMemories
+    if !isIdle { startWrite(kinds[operationsRandom.next(below: kinds.count)]) }
+  }
+
+  /// Starts a write at any running member and any level.
+  func startWrite(_ kind: WriteKind) {
     let running = nodes.filter(\.isAlive)
-    guard !isIdle, !running.isEmpty else { return }
-    let kind = WriteKind.all[operationsRandom.next(below: WriteKind.all.count)]
+    let levels = kind.levels.filter { $0 != .final || scenario.epochLength != nil }
+    guard !running.isEmpty else { return }
     CheckedWrite(
-      kind, level: kind.levels[operationsRandom.next(below: kind.levels.count)],
+      kind, level: levels[operationsRandom.next(below: levels.count)],
       at: running[operationsRandom.next(below: running.count)].index, in: self)
   }
 
@@ -32,7 +36,8 @@ extension World {
     .announce(
       MemberAnnouncement(
         node: nodes[index].id, role: index < founders.count ? .voter : .learner,
-        transportAddress: "192.0.2.\(index + 1):4001", apiAddress: ""))
+        transportAddress: "192.0.2.\(index + 1):4001",
+        apiAddress: "http://192.0.2.\(index + 1):8001"))
   }
 
   /// Has a node that starts announce itself unless its tables show it, as `NodeHost` does.
@@ -47,6 +52,7 @@ extension World {
   /// Whether a node accepts a connection with another, as `PeerLinks` decides it.
   func admits(_ other: Int, at index: Int) -> Bool {
     guard scenario.isOperated else { return true }
+    if options.mutant == .refuseJoiners, other >= founders.count { return false }
     let id = nodes[other].id
     return nodes[index].withMachine { machine in
       !machine.control.isShutOut(id)
@@ -54,21 +60,18 @@ extension World {
     } == true
   }
 
-  /// Why `node health` does not say a bare `ready`; `nil` when it does.
-  func obstacleToReadiness(of index: Int) -> String? {
-    guard nodes[index].isAlive else { return "the node is not running" }
-    return nodes[index].withMachine { machine -> String? in
-      if machine.swarms[0].finality?.engine.isAmnesiac == true { return "votes-lost" }
-      if machine.control.leaderNode == nil { return "no-leader" }
-      let raft = machine.control.raft
-      if raft.configuration.member(raft.id) == nil || raft.configuration.isJoint
-        || raft.configuration.members(of: nodes[index].id).count > 1
-      {
-        return "raft"
-      }
-      if !machine.swarms[0].gossip.frontierAhead.entries.isEmpty { return "behind" }
-      return nil
-    } ?? nil
+  /// Why `node health` does not say a bare `ready`; `nil` when it does. Memories that only the nodes
+  /// in `lost` can have are not waited for: they count until those nodes are removed.
+  func obstacleToReadiness(of index: Int, lost: [NodeID]) -> String? {
+    guard let memories = nodes[index].memories else { return "the node is not running" }
+    if options.mutant == .readyAtOnce { return nil }
+    if nodes[index].withSwarm({ $0.finality?.engine.isRecovering }) == true {
+      return "it has not recovered its votes"
+    }
+    if let lag = memories.lag { return "it has not caught up: \(lag)" }
+    let status = memories.core.status
+    let isExcused = status.isChecked && !lost.isEmpty && status.absent.allSatisfy(lost.contains)
+    return status.isReady || isExcused ? nil : "\(status)"
   }
 
   // MARK: Disks
@@ -82,6 +85,7 @@ extension World {
     ledger.promises.removeAll { $0.level == .local && $0.operation.bundle.lane == node.lane }
     operations.loseDisk(of: index)
     node.disk = SimulatedDisk()
+    node.memoryStore = VolatileReplicaStore()
     node.rescued = []
     node.chain?.lose()
     loseControlDisk(of: index)

@@ -1,13 +1,16 @@
 internal import ControlCore
 internal import ExecutionCore
+internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// What a backup holds: all that is final at one node, and its control state.
+/// What a backup holds: all that is final at one node, its control state, and the texts and keys of
+/// all spaces.
 struct SimulatedBackup {
   let chain: SimulatedChain
   let control: [UInt8]
+  let memories: VolatileReplicaStore
   /// The node's lanes. The new cluster does not get them: they are for the checkers.
   let lanes: SimulatedDisk
 }
@@ -20,7 +23,16 @@ extension World {
       let control = nodes[index].withMachine({ $0.control.state.snapshotBytes })
     else { preconditionFailure("node \(index + 1) cannot make a backup") }
     operations.keepBackedUp(at: index)
-    return SimulatedBackup(chain: chain, control: control, lanes: nodes[index].disk)
+    var memories = VolatileReplicaStore()
+    for store in members.map(\.memoryStore) {
+      for space in store.spaces() {
+        memories.keep(store.secrets(of: space).map { ($0, space) })
+        memories.keep(store.memories(of: space, limit: .max).compactMap(store.text))
+      }
+    }
+    memories.sync()
+    return SimulatedBackup(
+      chain: chain, control: control, memories: memories, lanes: nodes[index].disk)
   }
 
   /// Loses all hosts at once.
@@ -57,6 +69,7 @@ extension World {
     for node in founders {
       node.chain = first
       node.disk = disk
+      node.memoryStore = backup.memories
       node.controlDisk.begin(with: step)
     }
   }

@@ -16,7 +16,7 @@ struct WriteKind: Sendable {
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
-  static let all = [agent, question, hiddenAnswer, records, key, lock, webhook]
+  static let all = [agent, question, hiddenAnswer, records, key, lock, webhook] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -62,8 +62,10 @@ extension WriteKind {
     var terms = QuestionTerms(form)
     terms.mode = .bft
     let hidden = OpenedAnswer(answer(to: question), salt: write.identifier())
-    write.submit([ask(write, terms), .open(hidden)]) {
-      write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
+    write.submit([ask(write, terms)]) {
+      write.submit([.open(hidden)]) {
+        write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
+      }
     }
   }
 

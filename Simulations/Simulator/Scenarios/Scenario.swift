@@ -148,6 +148,9 @@ package struct Scenario: Sendable {
   package var questions: (period: TimeSpan, deadline: TimeSpan, answers: AnswerManner)?
   /// Whether clients also ask questions that are soon over, and answer, resolve and register late.
   package var hasLateOperations = false
+  /// How many memories are written, forgotten or erased in a second; with none, nodes do not
+  /// replicate memories.
+  package var memoriesPerSecond: UInt64 = 0
   /// How many clients follow events, and change nodes now and then.
   package var followers = 0
   /// The clients of the control state.
@@ -185,6 +188,7 @@ package struct Scenario: Sendable {
     part.steps = steps.filter { $0.swarm == number }
     part.swarmCount = 1
     part.commands = Commands()
+    part.memoriesPerSecond = 0
     part.chaos = Chaos()
     part.orderedGap = nil
     part.leadersMax = nil

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import OperationCore
 internal import Primitives
 internal import Records
 
@@ -44,6 +45,7 @@ extension Scenario {
     case "commands": try readCommands(&reader)
     case "questions": try readQuestions(&reader)
     case "followers": followers = Int(try reader.number("the number of followers", 1...100))
+    case "memories": try readMemories(&reader)
     case "clock": try readClock(&reader)
     case "disk": try readDisk(&reader)
     case "relays": usesRelays = true
@@ -148,6 +150,14 @@ extension Scenario {
         "expected are 'converged within', 'commands within', 'detection within', "
           + "'at most N leaders' and 'no false downs', not '\(word)'")
     }
+  }
+
+  private mutating func readMemories(_ reader: inout WordReader) throws(ScenarioError) {
+    guard rules >= MemoryOperation.rules else {
+      throw reader.error("memories need 'rules \(MemoryOperation.rules)' or later before them")
+    }
+    try reader.expect("rate")
+    memoriesPerSecond = try reader.rate()
   }
 
   private mutating func readCommands(_ reader: inout WordReader) throws(ScenarioError) {

@@ -139,6 +139,9 @@ static const cscenarios_text scenarios[] = {
     {"member-replace", TEXT{
 #embed "scenarios/member-replace.txt" suffix(, 0)
     }},
+    {"memories", TEXT{
+#embed "scenarios/memories.txt" suffix(, 0)
+    }},
     {"minority-partition", TEXT{
 #embed "scenarios/minority-partition.txt" suffix(, 0)
     }},

@@ -43,7 +43,9 @@ extension NightlyCampaign {
     of hunt: MutantHunt, _ files: [ScenarioFile]
   ) -> Failure? {
     let place = files.first { $0.scenario.name == hunt.scenario }
-    let checker = place.flatMap { hunt.run($0.scenario)?.violation?.checker }
+    // A scenario that is missing is reported as a bug that is not found.
+    let verdict = try? hunt.run { try (place ?? ScenarioFile($0)).scenario }
+    let checker = verdict?.violation?.checker
     if let checker, hunt.checkers.contains(checker) { return nil }
     return Failure(
       finding: "\(hunt) is "

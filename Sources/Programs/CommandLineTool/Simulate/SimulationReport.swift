@@ -2,7 +2,6 @@ internal import Configuration
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
-internal import ScenarioKit
 internal import Simulator
 
 /// What came of the runs of one scenario.

@@ -1,5 +1,4 @@
 internal import ProgramKit
-internal import ScenarioKit
 internal import Simulator
 internal import Synchronization
 

@@ -1,4 +1,4 @@
-internal import ProgramKit
+internal import ScenarioKit
 internal import Simulator
 
 /// What `simulate` runs from each seed.

@@ -1,0 +1,76 @@
+internal import MemoryCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// How requests between replicas travel: each has a stream of its own, so they overtake each other,
+/// and is sent again as long as its connection lives.
+extension World {
+  private typealias Call = SimulatedMemories.Call
+
+  func send(_ request: ReplicaRequest, _ id: UInt64, to member: NodeID, from index: Int) {
+    guard let peer = nodes.firstIndex(where: { $0.id == member }),
+      network.link(index, peer).isAnnounced
+    else { return plan(.event(.response(id, nil)), for: index, at: now) }
+    audit.mix(request.body)
+    note { "node \(index + 1) sends request \(id) to node \(peer + 1): \(request.kind)" }
+    let connection = network.link(index, peer).connection
+    nodes[index].memories?.sent[id] = Call(
+      peer: peer, life: nodes[peer].life, connection: connection, id: id)
+    let call = Call(peer: index, life: nodes[index].life, connection: connection, id: id)
+    plan(.request(request, call), for: peer, at: network.arrival(index, peer, at: now))
+  }
+
+  func respond(_ body: [UInt8]?, to token: UInt64, from index: Int) {
+    guard let call = nodes[index].memories?.received.removeValue(forKey: token) else {
+      return report(.requestsAreAnsweredOnce, index, "a replica's request is answered again")
+    }
+    audit.mix(body ?? [])
+    let back = Call(peer: index, life: nodes[index].life, connection: call.connection, id: call.id)
+    queue.add(
+      .memories(node: call.peer, life: call.life, .response(body, back)),
+      at: network.arrival(index, call.peer, at: now))
+  }
+
+  func arrive(_ request: ReplicaRequest, _ call: SimulatedMemories.Call, at index: Int) {
+    guard getsThrough(.request(request, call), call, to: index),
+      let memories = nodes[index].memories
+    else { return }
+    let token = memories.makeNumber()
+    memories.received[token] = call
+    if options.mutant == .denyTexts, request.kind == .fetch {
+      return respond(Parcel().encoded, to: token, from: index)
+    }
+    checkIntake(of: request.kind == .keep ? request.body : nil, at: index) {
+      step(.request(token, request, from: nodes[call.peer].id), at: index)
+    }
+  }
+
+  func arrive(_ body: [UInt8]?, _ call: SimulatedMemories.Call, at index: Int) {
+    guard getsThrough(.response(body, call), call, to: index) else { return }
+    nodes[index].memories?.sent[call.id] = nil
+    note { "node \(index + 1) gets \(body?.count ?? 0) bytes for request \(call.id)" }
+    checkIntake(of: body, at: index) { step(.response(call.id, body), at: index) }
+  }
+
+  /// Whether a frame arrives now; one that the network loses is planned again.
+  private func getsThrough(_ frame: SimulatedMemories.Action, _ call: Call, to index: Int) -> Bool {
+    let link = network.link(index, call.peer)
+    guard link.connection == call.connection else { return false }
+    if link.isAnnounced, network.isOpen(call.peer, index), !network.isLost() { return true }
+    if network.link(call.peer, index).connection == call.connection {
+      plan(frame, for: index, at: network.arrival(call.peer, index, at: now + World.retransmission))
+    }
+    return false
+  }
+
+  /// Fails the requests whose connection has ended.
+  func failBrokenCalls(of index: Int) {
+    for (id, call) in nodes[index].memories?.sent.entries ?? []
+    where network.link(index, call.peer).connection != call.connection {
+      nodes[index].memories?.sent[id] = nil
+      probes[.replicaRequestFailed] += 1
+      step(.response(id, nil), at: index)
+    }
+  }
+}

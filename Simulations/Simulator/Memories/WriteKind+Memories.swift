@@ -1,0 +1,108 @@
+internal import Crypto
+internal import MemoryCore
+internal import NodeCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// Remembering, forgetting a memory, and erasing a space.
+extension WriteKind {
+  static let ofMemories = [memory, forgottenMemory, erasedSpace]
+
+  /// Spaces that all nodes write to: enough for every node to replicate some, and not all.
+  private static let sharedSpaceCount: UInt64 = 7
+
+  private static let memory = WriteKind(name: "memory") { write in
+    let space = sharedSpace(for: write)
+    write.remember(in: space) { card in
+      write.acknowledge(by: .replicasConverge) { node in
+        guard let core = node.memories?.core, core.directory.space(space) != nil,
+          !node.memoryStore.facts(about: MemoryReference(card.memory, in: space)).isEmpty
+        else { return false }
+        return core.isReplica(of: space)
+          ? node.memoryStore.canRead(card) : node.memoryStore.text(of: card.memory) == nil
+      }
+    }
+  }
+
+  private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
+    write.remember(in: sharedSpace(for: write)) { card in
+      let forgetting = Forgetting(agent: writer, space: card.space, memory: card.memory)
+      write.submit([.memory(.forget(forgetting))]) {
+        write.acknowledge(by: .erasedStaysErased) { $0.memoryStore.text(of: card.memory) == nil }
+      }
+    }
+  }
+
+  private static let erasedSpace = WriteKind(name: "erased space") { write in
+    let space: SpaceID = write.identifier()
+    write.remember(in: space) { _ in
+      // Another client writes to the space meanwhile, and is promised nothing.
+      write.world.startWrite(WriteKind(name: "late memory") { $0.remember(in: space) { _ in } })
+      write.submit([.memory(.forget(Forgetting(agent: writer, space: space, memory: nil)))]) {
+        write.acknowledge(by: .erasedStaysErased) { $0.memoryStore.holdsNothing(of: space) }
+      }
+    }
+  }
+
+  private static func sharedSpace(for write: CheckedWrite) -> SpaceID {
+    SpaceID(high: 0x5ace, low: write.number % sharedSpaceCount)
+  }
+}
+
+extension CheckedWrite {
+  /// Writes a memory as `AgentService` does: the text to its replicas, then the card into the lane.
+  fileprivate func remember(
+    in space: SpaceID, renewingKey: Bool = false, then next: @escaping (MemoryCard) -> Void
+  ) {
+    let home = world.nodes[node]
+    guard let memories = home.memories, !memories.core.directory.isForgotten(space) else {
+      return fail("the space is forgotten")
+    }
+    do {
+      let key = try memories.core.sealingKey(
+        of: space, renewing: renewingKey, store: &home.memoryStore,
+        newSeed: { Digest(words: 0x75, number, 0, world.memoryRandom.next()) })
+      let text = VolatileReplicaStore.text(
+        identifier(), in: space, to: key.publicKey, body: Array("Memory \(number)".utf8))
+      try replicate(text) { outcome in
+        switch outcome {
+        case .replicated: self.writeCard(of: text, key, then: next)
+        case .needsKey where !renewingKey:
+          self.world.probes[.keyRenewed] += 1
+          self.remember(in: space, renewingKey: true, then: next)
+        case .needsKey, .unavailable: self.fail("its replication ends with \(outcome)")
+        }
+      }
+    } catch {
+      world.report(.coreInvariants, node, "a write fails on a sound store: \(error)")
+    }
+  }
+
+  private func replicate(_ text: SealedText, done: @escaping (ReplicaOutcome) -> Void) throws {
+    let home = world.nodes[node]
+    guard let memories = home.memories else { return }
+    let parcel = try memories.core.stage(
+      [text], in: text.space, store: &home.memoryStore, into: &memories.held)
+    let id = memories.makeNumber()
+    memories.offered.append(text)
+    memories.writes[id] = done
+    let write = ReplicaWrite(
+      id: id, parcel: parcel, isQuorum: level != .local, deadline: world.now + CheckedWrite.timeout)
+    world.plan(.event(.write(write)), for: node, at: world.now)
+  }
+
+  private func writeCard(
+    of text: SealedText, _ key: SealingKey, then next: @escaping (MemoryCard) -> Void
+  ) {
+    world.checkReplicated(text, isQuorum: level != .local, at: node)
+    let card = MemoryCard(
+      agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,
+      digest: text.digest, byteCount: UInt32(text.bytes.count))
+    let announcement = world.nodes[node].memories?.core.announcement(
+      of: key, in: text.space, by: WriteKind.writer)
+    submit([announcement, .remember(card)].compactMap { $0.map(SwarmOperation.memory) }) {
+      next(card)
+    }
+  }
+}
