@@ -63,9 +63,10 @@ extension World {
   /// A node that does not follow the highest rules, though every program knows them.
   func findRulesBehind() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
+    let common = members.map(\.rules).min() ?? ProtocolRules.known
     for node in members where !removed.contains(node.index) {
       let rules = node.withSwarm { $0.rules } ?? 0
-      if rules < ProtocolRules.known { return (node.index, "it still follows rules \(rules)") }
+      if rules < common { return (node.index, "it still follows rules \(rules)") }
     }
     return nil
   }

@@ -91,7 +91,13 @@ extension World {
         members: members, ownLane: node.lane, rules: machine.swarms[0].rules,
         isCaughtUp: memories.watch.isCaughtUp, completeAsOf: memories.watch.completeAsOf)
     }
-    if let view, view != memories.core.view { step(.cluster(view), at: index) }
+    guard let view else { return }
+    // That instant advances with every look, and only the deletion of orphans waits for it.
+    var known = memories.core.view
+    if let old = known.completeAsOf, now.since(old) < .seconds(2) {
+      known.completeAsOf = view.completeAsOf
+    }
+    if view != known { step(.cluster(view), at: index) }
   }
 
   /// Gives the core one event. Its effects wait for the next sync of the store.

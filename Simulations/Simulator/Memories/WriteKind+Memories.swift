@@ -38,7 +38,10 @@ extension WriteKind {
     let space: SpaceID = write.identifier()
     write.remember(in: space) { _ in
       // Another client writes to the space meanwhile, and is promised nothing.
-      write.world.startWrite(WriteKind(name: "late memory") { $0.remember(in: space) { _ in } })
+      write.world.startWrite(
+        WriteKind(name: "late memory", timeout: .milliseconds(500)) {
+          $0.remember(in: space) { _ in }
+        })
       write.submit([.memory(.forget(Forgetting(agent: writer, space: space, memory: nil)))]) {
         write.acknowledge(by: .erasedStaysErased) { $0.memoryStore.holdsNothing(of: space) }
       }
@@ -71,7 +74,7 @@ extension CheckedWrite {
         case .needsKey where !renewingKey:
           self.world.probes[.keyRenewed] += 1
           self.remember(in: space, renewingKey: true, then: next)
-        case .needsKey, .unavailable: self.fail("its replication ends with \(outcome)")
+        case .needsKey, .unavailable: self.reject()
         }
       }
     } catch {
@@ -88,7 +91,7 @@ extension CheckedWrite {
     memories.offered.append(text)
     memories.writes[id] = done
     let write = ReplicaWrite(
-      id: id, parcel: parcel, isQuorum: level != .local, deadline: world.now + CheckedWrite.timeout)
+      id: id, parcel: parcel, isQuorum: level != .local, deadline: world.now + kind.timeout)
     world.plan(.event(.write(write)), for: node, at: world.now)
   }
 

@@ -18,9 +18,6 @@ final class CheckedWrite {
     case failed(String)
   }
 
-  /// How long a node may take for one request.
-  static let timeout = TimeSpan.seconds(20)
-
   unowned let world: World
   let kind: WriteKind
   /// The index of the node that takes the write.
@@ -67,10 +64,10 @@ final class CheckedWrite {
     for operation in operations {
       precondition(operation.validate() == nil, "\(kind.name) makes an invalid operation")
     }
-    world.submit(operations, level, within: CheckedWrite.timeout, to: node) { outcome in
+    world.submit(operations, level, within: kind.timeout, to: node) { outcome in
       switch outcome {
       case .reached: next()
-      case .overloaded: self.state = .rejected
+      case .overloaded: self.reject()
       case .undecided: self.fail("its timeout passed")
       }
     }
@@ -78,10 +75,10 @@ final class CheckedWrite {
 
   /// Sends a command to the Raft log, and goes on when it is applied.
   func order(_ operation: ControlOperation, then next: @escaping (ControlOutcome) -> Void) {
-    world.order(operation, within: CheckedWrite.timeout, at: node) { reply in
+    world.order(operation, within: kind.timeout, at: node) { reply in
       switch reply {
       case .result(let result) where !result.isRefused: next(result.outcome)
-      case .overloaded: self.state = .rejected
+      case .overloaded: self.reject()
       case .result, .answer, .unknown, .unavailable, .votersMissing: self.fail("\(reply)")
       }
     }
@@ -109,6 +106,9 @@ final class CheckedWrite {
       node.withMachine { isRight($0.control.state.answer(query).content) } == true
     }
   }
+
+  /// Ends the write with nothing written.
+  func reject() { state = .rejected }
 
   /// Ends the write without success.
   func fail(_ reason: String) { state = .failed(reason) }

@@ -80,10 +80,11 @@ extension SimulatedOperator {
     world.note { "node \(node + 1) is ready" }
   }
 
-  /// Has a member that runs give its memories to others, as `DELETE /v1/members` does first.
+  /// Has a member that runs give its memories to others, as `DELETE /v1/members` does first from
+  /// protocol version 7 on.
   private func handOver(_ index: Int, _ step: OperationsPlan.Step) throws(Stopped) {
     let node = world.nodes[index]
-    guard node.isPresent else { return }
+    guard node.isPresent, node.rules >= SpaceKey.rules else { return }
     try order(.setMember(node.id, role: .edge), step)
     try wait(for: "the handover of memories") {
       let status = node.memories?.core.status

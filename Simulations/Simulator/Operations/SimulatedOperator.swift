@@ -170,12 +170,16 @@ extension Scenario {
     isOperated = true
     // A young cluster has no snapshot, and an empty node replays all; a restored one must have one.
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
+    // Procedures must also work in a cluster that has not finished its upgrade.
+    if plan.seed.isMultiple(of: 7) {
+      (rules, outdated) = (MemoryOperation.rules, Array(0..<nodeCount))
+    }
     epochLength = 10_000
-    clients.writesPerSecond = 10
+    clients.writesPerSecond = 5
     clients.finalMillionths = 300_000
-    memoriesPerSecond = 8
+    memoriesPerSecond = 5
     commands.count = 2
-    commands.perSecond = 10
+    commands.perSecond = 5
   }
 }
 

@@ -13,6 +13,8 @@ struct WriteKind: Sendable {
   let name: String
   /// The levels at which it can be written; `nil` is `ordered`.
   var levels: [WriteLevel?] = [.local, .quorum, .final]
+  /// How long a node may take for one request.
+  var timeout = TimeSpan.seconds(20)
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
