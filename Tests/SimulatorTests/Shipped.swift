@@ -11,13 +11,19 @@ enum Shipped {
     "reconfig-storm-long", "split-2-3",
   ]
 
+  /// Plans of operations that, with those of the corpus, contain every procedure.
+  private static let operationSeeds: [UInt64] = [1, 3, 5]
+
   /// What is run here: every seed that once failed, and one of every other scenario.
   static let runs: [Case] = {
     guard let failed = try? corpus(), let all = try? names() else { return [] }
     let others = all.filter { name in
       !long.contains(name) && !failed.contains { $0.scenario == name }
     }
-    return failed + others.map { Case(scenario: $0, seed: 1, reason: "nothing") }
+    let plans = operationSeeds.map {
+      Case(scenario: OperationsPlan.name, seed: $0, reason: "nothing")
+    }
+    return failed + others.map { Case(scenario: $0, seed: 1, reason: "nothing") } + plans
   }()
 
   private static let folder = URL(filePath: #filePath)

@@ -78,8 +78,8 @@ package enum Checker: String, CaseIterable, Sendable {
   case crashesAreDetected = "crashes-are-detected"
   /// Nobody alive is taken for down.
   case nobodyIsBuriedAlive = "nobody-is-buried-alive"
-  /// A memory acknowledged at `quorum` is synced, with its key, on a majority of its replicas, so it
-  /// survives any minority of them.
+  /// A memory acknowledged at `quorum` is synced, with its key, on a majority of its replicas, so
+  /// it survives any minority of them.
   case memoriesSurvive = "memories-survive"
   /// In the end every replica can read every acknowledged memory, and no other node stores it.
   case replicasConverge = "replicas-converge"

@@ -56,8 +56,8 @@ extension World {
       ?? findLivesApart() ?? findHiddenAnswersLost() ?? findMemoryDifference()
   }
 
-  /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that it
-  /// breaks if that lasts.
+  /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that
+  /// it breaks if that lasts.
   func findUnreadable() -> (checker: Checker, found: (node: Int?, text: String))? {
     for node in members {
       guard let write = operations.acknowledged.first(where: { !$0.isReadable(node) }) else {

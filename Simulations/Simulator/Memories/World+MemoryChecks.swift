@@ -74,7 +74,8 @@ extension World {
 
   // MARK: Convergence
 
-  /// A node whose replication is not at rest, or that places spaces on other members than there are.
+  /// A node whose replication is not at rest, or that places spaces on other members than there
+  /// are.
   func findMemoryDifference() -> (node: Int?, text: String)? {
     let ids = members.map(\.id).sorted()
     for node in members {
@@ -96,9 +97,12 @@ extension SimulatedMemories {
 }
 
 extension VolatileReplicaStore {
-  /// Whether exactly this text is stored, and its key.
+  /// Whether exactly this text is stored, and its key. Until a card decides between two
+  /// ciphertexts of one memory, one of them is stored under its digest.
   func canDecrypt(_ wanted: SealedText) -> Bool {
-    text(of: wanted.memory) == wanted
+    [wanted.memory, MemoryID(truncating: wanted.digest)].contains {
+      text(of: $0)?.bytes == wanted.bytes
+    }
       && secrets(of: wanted.space).contains { wanted.isSealed(to: $0.publicKey) }
   }
 

@@ -5,8 +5,8 @@ internal import Records
 
 /// The operator who carries out an `OperationsPlan` on a simulated cluster.
 ///
-/// It is straight-line code that lets the world run while it waits. A broken rule ends every wait by
-/// throwing, and with it the run.
+/// It is straight-line code that lets the world run while it waits. A broken rule ends every wait
+/// by throwing, and with it the run.
 final class SimulatedOperator {
   /// The end of a run because a rule is broken; the world has the violation.
   struct Stopped: Error {}
@@ -127,8 +127,8 @@ final class SimulatedOperator {
     }
   }
 
-  /// Repeats a request through members in turn until one succeeds, as a client does. `send` is given
-  /// a node, and what to call with the reason of a failure or with `nil`.
+  /// Repeats a request through members in turn until one succeeds, as a client does. `send` is
+  /// given a node, and what to call with the reason of a failure or with `nil`.
   func insist(
     on goal: String, avoiding avoided: Int? = nil,
     _ send: (_ node: Int, _ done: @escaping (String?) -> Void) -> Void
@@ -160,8 +160,8 @@ final class SimulatedOperator {
 }
 
 extension Scenario {
-  /// The surroundings of the cluster that runs a plan's episodes behind the first `count`, up to the
-  /// next restore.
+  /// The surroundings of the cluster that runs a plan's episodes behind the first `count`, up to
+  /// the next restore.
   init(_ plan: OperationsPlan, after count: Int, founders: Int) {
     self.init(name: OperationsPlan.name)
     let episodes = plan.episodes.dropFirst(count).prefix { $0.procedure != .restore }

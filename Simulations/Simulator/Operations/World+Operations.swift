@@ -60,8 +60,8 @@ extension World {
     } == true
   }
 
-  /// Why `node health` does not say a bare `ready`; `nil` when it does. Memories that only the nodes
-  /// in `lost` can have are not waited for: they count until those nodes are removed.
+  /// Why `node health` does not say a bare `ready`; `nil` when it does. Memories that only the
+  /// nodes in `lost` can have are not waited for: they count until those nodes are removed.
   func obstacleToReadiness(of index: Int, lost: [NodeID]) -> String? {
     guard let memories = nodes[index].memories else { return "the node is not running" }
     if options.mutant == .readyAtOnce { return nil }

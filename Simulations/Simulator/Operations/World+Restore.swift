@@ -25,7 +25,7 @@ extension World {
     operations.keepBackedUp(at: index)
     var memories = VolatileReplicaStore()
     for store in members.map(\.memoryStore) {
-      for space in store.spaces() {
+      for space in nodes[index].memories?.core.directory.spaces ?? [] {
         memories.keep(store.secrets(of: space).map { ($0, space) })
         memories.keep(store.memories(of: space, limit: .max).compactMap(store.text))
       }

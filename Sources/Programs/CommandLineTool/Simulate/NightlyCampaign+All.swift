@@ -5,8 +5,8 @@ internal import Simulator
 internal import Synchronization
 
 extension NightlyCampaign {
-  /// Every campaign: the scenarios of whole clusters and plans of operations, those of agreement on blocks, planted bugs in
-  /// both, and what is tried without drawing.
+  /// Every campaign: the scenarios of whole clusters and plans of operations, those of agreement on
+  /// blocks, planted bugs in both, and what is tried without drawing.
   static func all(
     _ files: [ScenarioFile], seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
