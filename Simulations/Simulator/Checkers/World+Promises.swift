@@ -36,13 +36,25 @@ extension World {
       let holders = (nodes.map { ($0.id, $0.disk) } + lost).filter {
         $0.1.bundle(operation.bundle)?.digest == bundle.digest
       }
-      if !isQuorum(holders.map(\.0), of: index, since: record.submittedAt) {
+      let isDurable =
+        level == .final
+        ? isQuorumOfValidators(holders.map(\.0), at: index)
+        : isQuorum(holders.map(\.0), of: index, since: record.submittedAt)
+      if !isDurable {
         report(
           .acknowledgedIsDurable, index,
-          "\(place(operation.bundle)) is acknowledged as quorum and on \(holders.count) disks "
+          "\(place(operation.bundle)) is acknowledged as \(level.rawValue) and on \(holders.count) disks "
             + "of \(nodes.count)")
         return
       }
+    }
+  }
+
+  /// Whether some nodes are a quorum of the validators of an epoch that a node knows.
+  private func isQuorumOfValidators(_ holders: [NodeID], at index: Int) -> Bool {
+    (nodes[index].chain?.stored.epochs ?? []).contains { epoch in
+      let count = epoch.validators.count
+      return epoch.validators.members.count(where: holders.contains) >= count - (count - 1) / 3
     }
   }
 

@@ -199,6 +199,9 @@ static const cscenarios_text scenarios[] = {
     {"two-swarms", TEXT{
 #embed "scenarios/two-swarms.txt" suffix(, 0)
     }},
+    {"validators-without-voters", TEXT{
+#embed "scenarios/validators-without-voters.txt" suffix(, 0)
+    }},
     {"wiped-node", TEXT{
 #embed "scenarios/wiped-node.txt" suffix(, 0)
     }},

@@ -9,11 +9,19 @@ private struct LaneLevels {
   let quorum: UInt64
   let final: UInt64
 
-  /// The highest level that a bundle has.
-  func level(of number: UInt64) -> WriteLevel? {
-    if number <= final { return .final }
-    if number <= quorum { return .quorum }
-    return number <= local ? .local : nil
+  /// Whether a bundle has a level. Being final does not give it `quorum` (S2): the validators that
+  /// hold it may be a minority of the voters.
+  func has(_ level: WriteLevel, _ number: UInt64) -> Bool {
+    switch level {
+    case .local: number <= local
+    case .quorum: number <= quorum
+    case .final: number <= final
+    }
+  }
+
+  /// The highest level up to `limit` that a bundle has.
+  func level(of number: UInt64, upTo limit: WriteLevel) -> WriteLevel? {
+    WriteLevel.allCases.last { $0 <= limit && has($0, number) }
   }
 }
 
@@ -51,9 +59,7 @@ extension SwarmMachine {
     for index in waiters.indices {
       let position = waiters[index].position
       if known[position.lane] == nil { known[position.lane] = levels(of: position.lane) }
-      if let level = known[position.lane]?.level(of: position.number),
-        level >= waiters[index].level
-      {
+      if known[position.lane]?.has(waiters[index].level, position.number) == true {
         effects.notices.append(
           .write(
             waiters[index].identifier, .reached(waiters[index].level, waiters[index].operations)))
@@ -96,7 +102,8 @@ extension SwarmMachine {
     for index in waiters.indices {
       let waiter = waiters[index]
       if waiter.deadline <= now.instant {
-        let level = levels(of: waiter.position.lane).level(of: waiter.position.number)
+        let level = levels(of: waiter.position.lane).level(
+          of: waiter.position.number, upTo: waiter.level)
         effects.notices.append(
           .write(waiter.identifier, .undecided(reached: level, waiter.operations)))
       } else {
