@@ -63,7 +63,11 @@ extension World {
       guard let write = operations.acknowledged.first(where: { !$0.isReadable(node) }) else {
         continue
       }
-      return (write.checker, (node.index, "\(write.name) was acknowledged and does not show"))
+      let states = members.compactMap { member in
+        write.describe.map { "; node \(member.index + 1): \($0(member))" }
+      }
+      let text = "\(write.name) was acknowledged and does not show" + states.joined()
+      return (write.checker, (node.index, text))
     }
     return nil
   }

@@ -21,6 +21,8 @@ extension WriteKind {
         else { return false }
         return core.isReplica(of: space)
           ? node.memoryStore.canRead(card) : node.memoryStore.text(of: card.memory) == nil
+      } describe: {
+        $0.describe(card)
       }
     }
   }
@@ -50,6 +52,21 @@ extension WriteKind {
 
   private static func sharedSpace(for write: CheckedWrite) -> SpaceID {
     SpaceID(high: 0x5ace, low: write.number % sharedSpaceCount)
+  }
+}
+
+extension SimulatedNode {
+  /// What the node is to a memory, and what it stores of it.
+  fileprivate func describe(_ card: MemoryCard) -> String {
+    let hasCard = !memoryStore.facts(about: MemoryReference(card.memory, in: card.space)).isEmpty
+    let text = memoryStore.text(of: card.memory)
+    let content =
+      text == nil
+      ? "no text"
+      : text?.digest != card.digest
+        ? "another text" : memoryStore.canRead(card) ? "text and key" : "text without key"
+    return (memories?.core.isReplica(of: card.space) == true ? "replica" : "no replica")
+      + (hasCard ? "" : ", no card") + ", \(content)"
   }
 }
 

@@ -87,12 +87,14 @@ final class CheckedWrite {
   /// Ends the write as acknowledged; from now on `isReadable` must come to hold on every member.
   func acknowledge(
     by checker: Checker = .nothingAcknowledgedIsLost,
-    _ isReadable: @escaping (SimulatedNode) -> Bool
+    _ isReadable: @escaping (SimulatedNode) -> Bool,
+    describe: ((SimulatedNode) -> String)? = nil
   ) {
     state = .acknowledged
     world.operations.acknowledged.append(
       OperationsBook.Acknowledged(
-        name: name, node: node, level: level, checker: checker, isReadable: isReadable))
+        name: name, node: node, level: level, checker: checker, isReadable: isReadable,
+        describe: describe))
   }
 
   /// The same for what shows in the live tables.

@@ -14,6 +14,8 @@ struct OperationsBook {
     let checker: Checker
     /// Whether a client reads it at a running node.
     let isReadable: (SimulatedNode) -> Bool
+    /// What a node has of it, for the report of a failure.
+    let describe: ((SimulatedNode) -> String)?
   }
 
   /// How many checked writes were started.
