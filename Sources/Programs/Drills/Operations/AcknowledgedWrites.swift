@@ -44,7 +44,7 @@ struct AcknowledgedWrites: Sendable {
 
   /// Reads at one node until it meets all expectations or the time is over; the violations left.
   static func violations(
-    of expectations: [Expectation], at endpoint: String, milliseconds: Int,
+    of expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
     isCancelled: () -> Bool
   ) -> [String] {
     var patience = Patience(milliseconds: milliseconds)
@@ -55,10 +55,11 @@ struct AcknowledgedWrites: Sendable {
       var reader: (token: String, client: APIClient)?
       open = open.filter { expectation in
         guard !isCancelled() else { return false }
+        let token = expectation.token ?? member.operatorToken
         let client =
-          reader.flatMap { $0.token == expectation.token ? $0.client : nil }
-          ?? APIClient(endpoints: [endpoint], token: expectation.token)
-        reader = (expectation.token, client)
+          reader.flatMap { $0.token == token ? $0.client : nil }
+          ?? APIClient(endpoints: [member.endpoint], token: token)
+        reader = (token, client)
         guard let violation = expectation.violation(client) else { return false }
         violations.append(violation)
         return true

@@ -16,7 +16,8 @@ struct Expectation: Sendable {
   let level: WriteSession.Level
   /// The node that acknowledged the write, from 0.
   let node: Int
-  let token: String
+  /// The reader's token; `nil` for that of the operator, which differs from node to node.
+  let token: String?
   let path: String
   /// The body of a read that is a POST.
   let query: JSONValue?

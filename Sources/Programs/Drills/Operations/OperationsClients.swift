@@ -96,7 +96,7 @@ struct OperationsClients: Sendable {
         round.map { (index + $0) % members.count == place } ?? true
       }
       let violations = AcknowledgedWrites.violations(
-        of: earlier.map(\.element) + writes.recent, at: members[place].endpoint,
+        of: earlier.map(\.element) + writes.recent, at: members[place],
         milliseconds: Self.readMilliseconds, isCancelled: isCancelled)
       return violations.first.map {
         "\(violations.count) reads fail at node \(members[place].node + 1); the first: \($0)"

@@ -66,17 +66,18 @@ extension WriteKind {
   }
 
   private static func debate(_ session: WriteSession, seconds: Int) throws {
-    let (writer, partner) = (session.fixture.writer, session.fixture.partner)
+    // Without track records the two weigh the same, so that neither answer has the consensus.
+    let (writer, partner) = (try session.register(), try session.register())
     let terms: JSONValue = [
       "deadlineSeconds": .number(seconds), "minimumAnswers": .number(2), "rounds": .number(1),
     ]
     let path = "/v1/questions/\(try ask(session, terms))"
-    try session.send("POST", "\(path)/answers", ["value": "yes"])
+    try session.send("POST", "\(path)/answers", ["value": "yes"], as: writer.token)
     try session.send("POST", "\(path)/answers", ["value": "no"], as: partner.token)
     var patience = Patience(milliseconds: seconds * 1_000 + 30_000)
     while try session.client().get(path)["phase"]?.string == "OPEN", patience.pause() {}
     let critique: JSONValue = ["answerOf": .string(partner.id), "text": "That is not so at all."]
-    try session.send("POST", "\(path)/critiques", critique)
+    try session.send("POST", "\(path)/critiques", critique, as: writer.token)
     try session.send("POST", "\(path)/revisions", ["value": "yes"], as: partner.token)
     try session.send("POST", "\(path)/votes", ["answerOf": .string(writer.id)], as: partner.token)
     session.expect("\(path)/rounds") { body in
@@ -156,6 +157,8 @@ extension WriteKind {
     try session.send(
       "PUT", "/v1/settings/writesPerMinute", ["value": .number(1_000_000)],
       as: session.member.operatorToken)
-    session.expect("/v1/settings") { $0["settings"]?["writesPerMinute"]?.integer == 1_000_000 }
+    session.expectAsOperator("/v1/settings") {
+      $0["settings"]?["writesPerMinute"]?.integer == 1_000_000
+    }
   }
 }

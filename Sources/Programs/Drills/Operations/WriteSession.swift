@@ -59,12 +59,17 @@ struct WriteSession {
     _ path: String, query: JSONValue? = nil, as token: String? = nil,
     _ isRight: @escaping @Sendable (JSONValue) -> Bool = { _ in true }
   ) {
-    record(path, query, token, .body(isRight))
+    record(path, query, token ?? fixture.writer.token, .body(isRight))
   }
 
   /// Records that from now on a read must fail with a status.
   func expect(_ path: String, as token: String? = nil, status: Int) {
-    record(path, nil, token, .status(status))
+    record(path, nil, token ?? fixture.writer.token, .status(status))
+  }
+
+  /// Records that from now on a read by the operator must succeed, with a body that passes the test.
+  func expectAsOperator(_ path: String, _ isRight: @escaping @Sendable (JSONValue) -> Bool) {
+    record(path, nil, nil, .body(isRight))
   }
 
   private func record(
@@ -72,7 +77,7 @@ struct WriteSession {
   ) {
     let expectation = Expectation(
       write: "node \(member.node + 1) acknowledged \(kind) at \(level.rawValue)", level: level,
-      node: member.node, token: token ?? fixture.writer.token, path: path, query: query,
+      node: member.node, token: token, path: path, query: query,
       result: result)
     writes.update { $0.record(expectation, lossesAtStart: losses) }
   }
