@@ -87,6 +87,13 @@ import Testing
     #expect(rig.gossip.vouched(lane, by: rig.left.node) == 4)
   }
 
+  @Test func `the same voters count whichever snapshot a peer knows them by`() {
+    var rig = Rig.connected()
+    rig.gossip.setVoters(VotersMark(index: 5, content: 1))
+    rig.tell(rig.right.lane, 3, synced: 3, knowing: VotersMark(index: 200, content: 1))
+    #expect(rig.gossip.vouched(rig.right.lane, by: rig.left.node) == 3)
+  }
+
   @Test func `a node says of lanes by which word it knows who votes`() {
     var rig = Rig()
     let mark = VotersMark(index: 5, content: 1)

@@ -178,10 +178,11 @@ package struct Gossip: Sendable {
 
   /// How far `lane` survives a crash of the voter `node`, as far as it counts toward a quorum of
   /// the voters that this node knows: what was said by who knew of later voters, or of others,
-  /// says nothing about the majority that counts.
+  /// says nothing about the majority that counts. The same voters under a later index do count: a
+  /// node that starts from a snapshot of the Raft log knows them by the snapshot's index.
   package func vouched(_ lane: LaneID, by node: NodeID) -> UInt64 {
     if let voters, let peer = peerIndexes[node], let said = peers[peer].voters[lane],
-      said.index > voters.index || (said.index == voters.index && said != voters)
+      said.index >= voters.index, said.content != voters.content
     {
       return 0
     }
