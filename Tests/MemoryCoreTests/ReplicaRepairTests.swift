@@ -26,6 +26,21 @@ struct ReplicaRepairTests {
   }
 
   @Test(arguments: [false, true])
+  func `a text is fetched whose card came before its space`(restartsBetween: Bool) throws {
+    var cluster = try ReplicaCluster(3)
+    let write = try #require(try cluster.replicate(in: SpaceID(high: 7, low: 1), at: 0))
+    try cluster.run(.seconds(1))
+    cluster.restart(2, wiping: true)
+    cluster.append(.remember(write.card))
+    try cluster.run(.seconds(1))
+    if restartsBetween { cluster.restart(2, wiping: false) }
+    try cluster.run(.seconds(1))
+    cluster.append(try #require(write.announcement))
+    try cluster.run(.seconds(1))
+    #expect(cluster.readers(of: write.card) == [0, 1, 2])
+  }
+
+  @Test(arguments: [false, true])
   func `a text is lost only when every member has denied having it`(isSilent: Bool) throws {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()

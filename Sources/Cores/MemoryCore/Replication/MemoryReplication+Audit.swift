@@ -19,6 +19,9 @@ struct Audit: Sendable {
   var created: Set<SpaceID> = []
   /// Newly replicated spaces, whose earlier cards the scan has skipped.
   var acquired: [SpaceID] = []
+  /// Spaces of which the scan has skipped a card that came before their description. Operations
+  /// that waited for a protocol version are applied after later ones.
+  var undescribed: Set<SpaceID> = []
   /// The rest of the memories of one such space.
   var backlog: [MemoryReference] = []
   /// The last fact that was scanned; `nil` until the checkpoint is loaded.
@@ -87,7 +90,8 @@ extension MemoryReplication {
 
   private mutating func check(_ space: SpaceID, _ store: some ReplicaStore) throws {
     let isReplicated = replicates(space)
-    let isNew = audit.created.remove(space) != nil
+    let isNew = audit.created.remove(space) != nil && !audit.undescribed.contains(space)
+    if isKnown(space) { audit.undescribed.remove(space) }
     if audit.setReplicated(isReplicated, space) {
       if !isReplicated {
         repair.abandon(space)
@@ -99,6 +103,10 @@ extension MemoryReplication {
     let isEmpty =
       try store.secrets(of: space).isEmpty && store.memories(of: space, limit: 1).isEmpty
     if !isEmpty { noteSurplus(of: space) }
+  }
+
+  private func isKnown(_ space: SpaceID) -> Bool {
+    directory.space(space) != nil || directory.isForgotten(space)
   }
 
   // MARK: The checkpoint
@@ -113,10 +121,10 @@ extension MemoryReplication {
     audit.cursor = (fact.row, fact.mark)
   }
 
-  /// The checkpoint to record, if it has changed. While acquired spaces remain it matches no set.
+  /// The checkpoint to record, if it has changed. While skipped cards remain it matches no set.
   private mutating func nextCheckpoint() -> ScanCheckpoint? {
     guard let cursor = audit.cursor, cursor.row > 0 || audit.recorded != nil else { return nil }
-    let isWhole = audit.acquired.isEmpty && audit.backlog.isEmpty
+    let isWhole = audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
     let next = ScanCheckpoint(
       row: cursor.row, mark: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
     defer { audit.recorded = next }
@@ -136,6 +144,7 @@ extension MemoryReplication {
       switch operation {
       case .remember(let card):
         cleanup.orphans[card.memory] = nil
+        if !audit.replicated.contains(space), !isKnown(space) { audit.undescribed.insert(space) }
         if try isSettled(card, store, &findings) { continue }
       case .forget, .restore: break
       case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support: continue
