@@ -14,8 +14,8 @@ struct Audit: Sendable {
   private(set) var replicated: Set<SpaceID> = []
   /// The sum of their names, which identifies the set in a checkpoint.
   private(set) var replicatedSum = SpaceID(high: 0, low: 0)
-  /// Unchecked spaces that were first described after the scan began, so that it has skipped none of
-  /// their cards.
+  /// Unchecked spaces that were first described after the scan began, so that it has skipped none
+  /// of their cards.
   var created: Set<SpaceID> = []
   /// Newly replicated spaces, whose earlier cards the scan has skipped.
   var acquired: [SpaceID] = []
