@@ -157,11 +157,12 @@ struct SocketTests {
 
   // MARK: What no client of good will says
 
-  private static let nested = String(repeating: "[", count: 40) + String(repeating: "]", count: 40)
-
   @Test(arguments: [
     ("", 400), ("[]", 400), ("{", 400), (#"{"type":"auth","type":"auth"}"#, 400),
-    (#"{"type":"call","body":\#(SocketTests.nested)}"#, 400), ("{}", 422), (#"{"type":7}"#, 422),
+    (
+      #"{"id":[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]}"#,
+      400
+    ), ("{}", 422), (#"{"type":7}"#, 422),
     (#"{"type":"join"}"#, 422), (#"{"type":"join","room":"kitchen"}"#, 422),
     (#"{"type":"join","room":"question:1"}"#, 422),
     (#"{"type":"join","room":"questions","after":"x"}"#, 422),
