@@ -32,9 +32,13 @@ let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode"]
 func module(_ name: String, in rung: String, _ dependencies: [Target.Dependency]) -> Target {
   let isSimulated = rung == "Foundations" || rung == "Cores"
   let optimization = isSimulated ? optimized : waitingModules.contains(name) ? unoptimized : []
+  // The only module that tests import as `@testable`. With the flag always on, a release test run
+  // needs no testable imports, and shares its objects with `swift build`.
+  let testability: [SwiftSetting] =
+    name == "QUICTransport" ? [.unsafeFlags(["-enable-testing"])] : []
   return .target(
     name: name, dependencies: dependencies, path: "Sources/\(rung)/\(name)",
-    swiftSettings: settings + optimization)
+    swiftSettings: settings + optimization + testability)
 }
 
 /// Declares the tests of one module; those that compute much by themselves are optimized, too.
