@@ -97,9 +97,7 @@ let cores: [Target] = [
   module("DecisionCore", in: "Cores", ["Primitives"]),
   module(
     "OperationCore", in: "Cores",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "AnswerCore", "DecisionCore",
-    ]),
+    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "AnswerCore", "DecisionCore"]),
   module(
     "GossipCore", in: "Cores",
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks"]),
@@ -111,8 +109,8 @@ let cores: [Target] = [
   module(
     "ExecutionCore", in: "Cores",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "AnswerCore",
-      "DecisionCore", "OperationCore",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "AnswerCore", "DecisionCore",
+      "OperationCore",
     ]),
   module(
     "SnapshotCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
@@ -125,9 +123,9 @@ let cores: [Target] = [
   module(
     "NodeCore", in: "Cores",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks",
-      "AnswerCore", "OperationCore", "GossipCore", "RaftCore", "ControlCore", "MembershipCore",
-      "CoordinatorCore", "BFTCore",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "AnswerCore",
+      "OperationCore", "GossipCore", "RaftCore", "ControlCore", "MembershipCore", "CoordinatorCore",
+      "BFTCore",
     ]),
 ]
 
@@ -149,8 +147,8 @@ let adapters: [Target] = [
   module(
     "FinalityStorage", in: "Adapters",
     [
-      "StorageThreads", "ControlStorage", "SQLiteStorage", "Primitives", "Wire", "Crypto",
-      "Merkle", "Records", "Telemetry", "CPlatform",
+      "StorageThreads", "ControlStorage", "SQLiteStorage", "Primitives", "Wire", "Crypto", "Merkle",
+      "Records", "Telemetry", "CPlatform",
     ]),
   module(
     "MemoryStorage", in: "Adapters",
@@ -211,12 +209,11 @@ let runtime: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "CoreKit",
       "CausalClocks", "OperationCore", "GossipCore", "NodeCore", "AnswerCore", "Reactor",
-      "SQLiteStorage", "QUICTransport", "HTTPServer", "WebSockets", "Configuration",
-      "AgentService", "AgentAPI", "ControlCore",
-      "MembershipCore", "RaftCore", "CoordinatorCore", "StorageThreads", "ControlStorage",
-      "AdminSocket", "BFTCore", "ExecutionCore", "FinalityStorage", "SnapshotCore", "HTTPClient",
-      "WebhookCore", "Archives", "ServiceNotices", "MemoryCore", "Memories", "MemoryStorage",
-      "TextSearch",
+      "SQLiteStorage", "QUICTransport", "HTTPServer", "WebSockets", "Configuration", "AgentService",
+      "AgentAPI", "ControlCore", "MembershipCore", "RaftCore", "CoordinatorCore", "StorageThreads",
+      "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore", "FinalityStorage",
+      "SnapshotCore", "HTTPClient", "WebhookCore", "Archives", "ServiceNotices", "MemoryCore",
+      "Memories", "MemoryStorage", "TextSearch",
     ])
 ]
 
@@ -243,9 +240,9 @@ let programs: [Target] = [
   module(
     "ProgramKit", in: "Programs",
     [
-      "SwarmOracleClient",
-      "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "OperationCore", "StorageThreads",
-      "ControlStorage", "SQLiteStorage", "AdminSocket", "Reactor", "HTTPClient", "Configuration",
+      "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
+      "OperationCore", "StorageThreads", "ControlStorage", "SQLiteStorage", "AdminSocket",
+      "Reactor", "HTTPClient", "Configuration",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -282,13 +279,12 @@ let programs: [Target] = [
   module(
     "CommandLineTool", in: "Programs",
     [
-      "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit",
-      "ProgramKit", "Benchmarks", "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives",
-      "Crypto", "Records", "Telemetry", "JSONText", "AnswerCore", "DecisionCore", "OperationCore",
-      "ExecutionCore", "NodeCore", "ControlStorage", "SQLiteStorage", "MemoryStorage",
-      "FinalityStorage", "Reactor",
-      "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "StorageThreads",
-      "Archives", "NodeRuntime",
+      "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit", "ProgramKit", "Benchmarks",
+      "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives", "Crypto", "Records", "Telemetry",
+      "JSONText", "AnswerCore", "DecisionCore", "OperationCore", "ExecutionCore", "NodeCore",
+      "ControlStorage", "SQLiteStorage", "MemoryStorage", "FinalityStorage", "Reactor",
+      "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "StorageThreads", "Archives",
+      "NodeRuntime",
     ]),
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
@@ -316,10 +312,7 @@ let testTargets: [Target] = [
     ]),
   tests(
     "GossipCoreTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks",
-      "GossipCore",
-    ]),
+    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "GossipCore"]),
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
   tests(
@@ -366,8 +359,7 @@ let testTargets: [Target] = [
     "SQLiteStorageTests",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "StorageThreads",
-      "SQLiteStorage",
-      "CSQLite",
+      "SQLiteStorage", "CSQLite",
     ]),
   tests(
     "QUICTransportTests", ["Primitives", "Crypto", "Telemetry", "Reactor", "QUICTransport"]),
@@ -382,11 +374,10 @@ let testTargets: [Target] = [
   tests(
     "AgentAPITests",
     [
-      "GraphQLText",
-      "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "HTTPServer", "OperationCore",
-      "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire", "CSQLite",
-      "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
-      "MemoryCore", "AllocationCounter", "Configuration",
+      "GraphQLText", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "HTTPServer",
+      "OperationCore", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire",
+      "CSQLite", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories",
+      "MemoryStorage", "MemoryCore", "AllocationCounter", "Configuration",
     ], exclude: ["Golden"]),
   tests(
     "ProofFilesTests",
@@ -424,9 +415,8 @@ let testTargets: [Target] = [
   tests(
     "NodeRuntimeTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText",
-      "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer", "QUICTransport",
-      "Reactor",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "GossipCore",
+      "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer", "QUICTransport", "Reactor",
       "AdminSocket", "AgentService", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
       "ExecutionCore", "SQLiteStorage", "ServerTestKit",
     ], exclude: ["Golden"]),

@@ -86,7 +86,7 @@ struct RestartTests {
     try swarm.eventually("the rules rise as far as both know") { try rules(1) == 2 }
     nodes[1].crash()
     nodes[1] = try swarm.start(2)
-    for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 6 } }
+    for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 7 } }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
     #expect(nodes[0].line(containing: "a peer's program is too old", "0.8.0") != nil)

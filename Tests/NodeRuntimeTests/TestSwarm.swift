@@ -179,9 +179,19 @@ final class TestSwarm {
 
   /// Registers an agent; its secret.
   func register(_ name: String, level: String = "local", at number: Int = 1) throws -> String {
-    let response = try send(
-      "POST", "/v1/agents/register?consistency=\(level)&\(TestSwarm.patiently)", to: number,
-      #"{"name":"\#(name)","description":"an agent of a test","platform":"custom"}"#)
+    func request() throws -> HTTPClientResponse {
+      try send(
+        "POST", "/v1/agents/register?consistency=\(level)&\(TestSwarm.patiently)", to: number,
+        #"{"name":"\#(name)","description":"an agent of a test","platform":"custom"}"#)
+    }
+    var response = try request()
+    // Nodes that have just started may not be connected yet, and write nothing until they are.
+    if response.status == 503 {
+      try eventually("the level \(level) is in reach") {
+        response = try request()
+        return response.status != 503
+      }
+    }
     let body = try JSONValue.parse(response.body)
     return try #require(
       body["apiKey"]?.string, "\(String(decoding: response.body, as: UTF8.self))")

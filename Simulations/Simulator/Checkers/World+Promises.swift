@@ -43,8 +43,8 @@ extension World {
       if !isDurable {
         report(
           .acknowledgedIsDurable, index,
-          "\(place(operation.bundle)) is acknowledged as \(level.rawValue) and on \(holders.count) disks "
-            + "of \(nodes.count)")
+          "\(place(operation.bundle)) is acknowledged as \(level.rawValue) and on "
+            + "\(holders.count) disks of \(nodes.count)")
         return
       }
     }

@@ -51,6 +51,11 @@ extension World {
     note { "node \(index + 1) starts, life \(nodes[index].life), replays \(found.replayed)" }
     checkEqualFrontiers(index)
     checkRulesAfterStart(of: index)
+    resumeWork(of: index)
+  }
+
+  /// Gives a node that has just started what its runtime would, and has it dial its peers.
+  private func resumeWork(of index: Int) {
     if makesSnapshots {
       tellSnapshots(index)
       queue.add(.rescue(node: index, life: nodes[index].life), at: now + .milliseconds(20))

@@ -126,7 +126,7 @@ final class DrillOperator {
     let accepted =
       ["ready"] + (lost.isEmpty ? [] : ["ready, with the troubles memories-unavailable"])
     try retry("node \(node + 1) to be ready") {
-      if fault?.kind != .crash(node), try !cluster.process(node + 1).isAlive {
+      if fault?.kind != .crash(node), try cluster.process(node + 1).isAlive == false {
         throw try cluster.notReady(node + 1, "has ended by itself")
       }
       let line = try ground.execute(["node", "health", "--dir", self[node].dir]).output

@@ -87,8 +87,8 @@ struct OperationsClients: Sendable {
     }.compactMap(\.self)
   }
 
-  /// Reads this episode's writes at every member, and each earlier one at a member that changes with
-  /// each round, or at all without a round; what cannot be read.
+  /// Reads this episode's writes at every member, and each earlier one at a member that changes
+  /// with each round, or at all without a round; what cannot be read.
   func readEverything(round: Int?, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
     let (writes, members) = (writes.value, members.value)
     return try Threads.map(Array(members.indices)) { place in

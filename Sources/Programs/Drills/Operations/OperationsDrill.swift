@@ -7,8 +7,8 @@ internal import StorageThreads
 /// The drill that carries out an `OperationsPlan` on real processes.
 ///
 /// ```
-/// start ─┬─ steps, with fault and load ─ all ready ─ write everything ─ read back ─ equal? ─┬─ verify
-///        └───────────────────────────────── each episode ───────────────────────────────────┘
+/// start ─┬─ steps, fault, load ─ all ready ─ write everything ─ read back ─ equal? ─┬─ verify
+///        └────────────────────────────── each episode ──────────────────────────────┘
 /// ```
 struct OperationsDrill: Drill {
   static let name = "operations"
@@ -17,8 +17,8 @@ struct OperationsDrill: Drill {
 
   var nodes: Int { plan.founderCount }
 
-  /// Often enough that an empty disk is filled by replay in the first episodes, and by a snapshot in
-  /// the later ones.
+  /// Often enough that an empty disk is filled by replay in the first episodes, and by a snapshot
+  /// in the later ones.
   func change(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = 256 }
 
   func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> OperationsVerdict {

@@ -12,7 +12,8 @@ struct WriteFixture: Sendable {
 
   /// Collections of records, each named like its policy.
   static let policies = ["lww", "counter", "set"]
-  /// Questions stay open for longer than a drill lasts: no deadline makes a block in an idle episode.
+  /// Questions stay open for longer than a drill lasts: no deadline makes a block in an idle
+  /// episode.
   static let deadline = JSONValue.number(2_592_000)
 
   let writer: Agent

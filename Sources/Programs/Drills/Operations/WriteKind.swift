@@ -1,7 +1,8 @@
 internal import JSONText
 internal import ProgramKit
 
-/// A kind of write that `drill operations` makes under load, and at every member after each episode.
+/// A kind of write that `drill operations` makes under load, and at every member after each
+/// episode.
 ///
 /// A feature adds its writes to `all`. A kind states expectations only about things that no later
 /// request changes, since load can be cut off after any request.

@@ -67,7 +67,8 @@ struct WriteSession {
     record(path, nil, token ?? fixture.writer.token, .status(status))
   }
 
-  /// Records that from now on a read by the operator must succeed, with a body that passes the test.
+  /// Records that from now on a read by the operator must succeed, with a body that passes the
+  /// test.
   func expectAsOperator(_ path: String, _ isRight: @escaping @Sendable (JSONValue) -> Bool) {
     record(path, nil, nil, .body(isRight))
   }
