@@ -12,7 +12,7 @@ enum Shipped {
   ]
 
   /// Plans of operations that, with those of the corpus, contain every procedure.
-  private static let operationSeeds: [UInt64] = [7]
+  private static let operationSeeds: [UInt64] = [20, 21]
 
   /// What is run here: every seed that once failed, and one of every other scenario.
   static let runs: [Case] = {
