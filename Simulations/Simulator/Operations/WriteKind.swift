@@ -40,7 +40,8 @@ struct WriteKind: Sendable {
 extension WriteKind {
   private static let agent = WriteKind(name: "agent") { write in
     let agent: AgentID = write.identifier()
-    let end = SessionsEnd(agent: agent, beforeMilliseconds: write.milliseconds)
+    // In the past: a moment far ahead of the operation's stamp would be cut back.
+    let end = SessionsEnd(agent: agent, beforeMilliseconds: write.milliseconds - 60_000)
     write.submit([registration(of: agent), .endSessions(end)]) {
       write.acknowledge(inTables: {
         $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
