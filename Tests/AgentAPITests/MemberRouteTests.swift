@@ -74,6 +74,7 @@ struct MemberRouteTests {
   }
 
   @Test func `backup recipients are a list that is validated, and can be emptied`() {
+    door.node.control.rules = 7
     let path = "/v1/settings/backupRecipients"
     let secret = ArchiveSecret.make()
     let text = secret.recipient.text

@@ -4,7 +4,7 @@ import Synchronization
 /// The built program as a child process whose log is read line by line.
 ///
 /// Safe: `process` is only asked for what its documentation lets any thread ask, and everything
-/// that changes is inside `condition`'s lock.
+/// that changes is inside a lock.
 final class NodeChild: @unchecked Sendable {
   /// After this long without the awaited event a test has failed, in seconds.
   static let patience: TimeInterval = 40
@@ -13,6 +13,9 @@ final class NodeChild: @unchecked Sendable {
   private let condition = NSCondition()
   private var lines: [String] = []
   private var hasEnded = false
+  /// The exit status or the negated signal, once the kernel has reported it.
+  private let exitStatus = Mutex<Int32?>(nil)
+  private var status: Int32? { exitStatus.withLock { $0 } }
 
   /// The program beside the tests' own.
   static var program: String {
@@ -46,7 +49,7 @@ final class NodeChild: @unchecked Sendable {
   }
 
   deinit {
-    if process.isRunning { Glibc.kill(process.processIdentifier, SIGKILL) }
+    if isRunning { Glibc.kill(process.processIdentifier, SIGKILL) }
   }
 
   private func read(_ handle: FileHandle) {
@@ -85,7 +88,7 @@ final class NodeChild: @unchecked Sendable {
     return lines.joined(separator: "\n")
   }
 
-  var isRunning: Bool { process.isRunning }
+  var isRunning: Bool { status == nil && process.isRunning }
 
   /// Sends a signal.
   func send(_ signal: Int32) { Glibc.kill(process.processIdentifier, signal) }
@@ -93,6 +96,19 @@ final class NodeChild: @unchecked Sendable {
   /// Waits for the end and returns the exit status, or the negated signal.
   @discardableResult
   func waitForEnd() -> Int32 {
+    // Foundation reaps all children on one thread, which blocks on a node that has restarted itself
+    // for a repair until that node ends. So the kernel is asked first, without reaping.
+    var info = siginfo_t()
+    while status == nil {
+      if waitid(P_PID, id_t(process.processIdentifier), &info, WEXITED | WNOWAIT) == 0 {
+        let code = info._sifields._sigchld.si_status
+        let isExit = Int(info.si_code) == Int(CLD_EXITED)
+        exitStatus.withLock { $0 = isExit ? code : -code }
+      } else if errno != EINTR {
+        break
+      }
+    }
+    if let status { return status }
     process.waitUntilExit()
     return process.terminationReason == .exit
       ? process.terminationStatus : -process.terminationStatus

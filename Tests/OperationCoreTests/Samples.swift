@@ -131,8 +131,8 @@ enum Samples {
     .forget(Forgetting(agent: alice, space: space, memory: memory)),
     .forget(Forgetting(agent: alice, space: space, memory: nil)),
     .label(NodeLabels(["skills", "gpu"])), .erase(SpaceErasure(space: space)),
-    .addKey(SpaceKey(agent: bob, space: space, key: Digest(words: 1, 2, 3, 4))),
     .support(InsightSupport(agent: bob, space: space, memory: other, isSupporting: false)),
+    .addKey(SpaceKey(agent: bob, space: space, key: Digest(words: 1, 2, 3, 4))),
     .restore(MemoryRestoration(agent: bob, space: space, memory: other, copy: memory)),
   ]
 
