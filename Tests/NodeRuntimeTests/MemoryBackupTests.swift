@@ -33,14 +33,19 @@ struct MemoryBackupTests {
       return made.status == 201
     }
     let id = try #require(space["id"]?.string)
-    let written = try swarm.send(
-      "POST", "/v1/memories\(level)", token: token, #"{"text":"Ann likes tea.","space":"\#(id)"}"#)
-    #expect(written.status == 201)
     let shown = try JSONValue.parse(try swarm.send("GET", "/v1/spaces/\(id)", token: token).body)
     let holder = shown["holders"]?.array?.first?.string
     let index = swarm.genesis.voters.first { $0.node.key.hexadecimal == holder }
       .flatMap { voter in swarm.places.firstIndex { $0.api == voter.api } }
-    return (id, try #require(index, "\(shown)") + 1)
+    let replica = try #require(index, "\(shown)") + 1
+    // At the replica, so that no other node keeps a copy until it has handed it over.
+    try swarm.eventually("the replica takes the memory") {
+      try swarm.send(
+        "POST", "/v1/memories\(level)", to: replica, token: token, key: "tea",
+        #"{"text":"Ann likes tea.","space":"\#(id)"}"#
+      ).status < 300
+    }
+    return (id, replica)
   }
 
   @Test func `a space whose replica is down is listed, and added when that is back`() throws {
@@ -62,12 +67,16 @@ struct MemoryBackupTests {
     let maker = space.node % 4 + 1
     let directory = swarm.places[maker - 1].directory
     let archives = "\(directory)/archives"
-    try swarm.eventually("no copy is left at the node that took the write") {
-      _ = try swarm.ask("Is the memory handed over?", token: token, level: "final", at: maker)
-      nodes[space.node - 1].crash()
-      if try run("backup", "create", directory, "--full").status == 1 { return true }
-      nodes[space.node - 1] = try swarm.start(space.node)
-      return false
+    try swarm.eventually("the memory is final at the node that makes the backup") {
+      try swarm.send(
+        "POST", "/v1/questions?consistency=final", to: maker, token: token,
+        #"{"text":"Is the memory final here?"}"#
+      ).status == 201
+    }
+    nodes[space.node - 1].crash()
+    try swarm.eventually("a backup reaches the block with the memory") {
+      _ = try swarm.ask("Is there another block?", token: token, level: "final", at: maker)
+      return try run("backup", "create", directory, "--full").status == 1
     }
     let incomplete = try run("backup", "create", directory)
     #expect(incomplete.status == 1 && incomplete.text.contains("missing space \(space.id)"))
