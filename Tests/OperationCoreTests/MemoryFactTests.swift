@@ -53,7 +53,7 @@ struct MemoryFactTests {
     #expect(
       digests == [
         "e54ec6f9", "d402f957", "9103f251", "5e3fe03f", "8b43ff75", "49674322", "05476e3f",
-        "389c6b14", "a38283f6", "0f90e8a7", "5cde0f2a", "ba2662f4", "57271c0f",
+        "389c6b14", "a38283f6", "0f90e8a7", "5cde0f2a", "05a5182e", "57271c0f",
       ])
   }
 }
