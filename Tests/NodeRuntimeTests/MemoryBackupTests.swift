@@ -48,6 +48,16 @@ struct MemoryBackupTests {
     return (id, replica)
   }
 
+  /// Waits until a node has executed all that is final now.
+  private func waitForFinality(_ swarm: TestSwarm, _ token: String, at number: Int) throws {
+    try swarm.eventually("a later write is final there") {
+      try swarm.send(
+        "POST", "/v1/questions?consistency=final", to: number, token: token,
+        #"{"text":"Is the memory final here?"}"#
+      ).status == 201
+    }
+  }
+
   @Test func `a space whose replica is down is listed, and added when that is back`() throws {
     let swarm = try TestSwarm(voters: 4) { _ in
     } settings: {
@@ -67,12 +77,7 @@ struct MemoryBackupTests {
     let maker = space.node % 4 + 1
     let directory = swarm.places[maker - 1].directory
     let archives = "\(directory)/archives"
-    try swarm.eventually("the memory is final at the node that makes the backup") {
-      try swarm.send(
-        "POST", "/v1/questions?consistency=final", to: maker, token: token,
-        #"{"text":"Is the memory final here?"}"#
-      ).status == 201
-    }
+    try waitForFinality(swarm, token, at: maker)
     nodes[space.node - 1].crash()
     try swarm.eventually("a backup reaches the block with the memory") {
       _ = try swarm.ask("Is there another block?", token: token, level: "final", at: maker)
