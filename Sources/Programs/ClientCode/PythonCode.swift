@@ -55,6 +55,15 @@ struct PythonCode {
   }
 
   private mutating func writeInput(_ schema: ClientSchema) {
+    // A reserved word such as `from` can be a key only in the functional syntax.
+    if schema.members.contains(where: { $0.name.inSnakeCase == $0.name + "_" }) {
+      line("\n\n\(schema.name) = TypedDict(\"\(schema.name)\", {")
+      for member in schema.members {
+        let type = "\"\(PythonCode.input(member.type).replacing("\"", with: "'"))\""
+        line("    \"\(member.name)\": \(member.isRequired ? "Required[\(type)]" : type),")
+      }
+      return line("}, total=False)")
+    }
     line("\n\nclass \(schema.name)(TypedDict, total=False):")
     line("    \"\"\"Members keep the names that nodes know.\"\"\"\n")
     for member in schema.members {

@@ -243,23 +243,21 @@ class ImportedUse(TypedDict, total=False):
     tokensUsed: int
 
 
-class ImportedLink(TypedDict, total=False):
-    """Members keep the names that nodes know."""
+ImportedLink = TypedDict("ImportedLink", {
+    "from": Required["str"],
+    "to": Required["str"],
+    "relation": "str",
+    "claims": Required["Sequence[ImportedClaim]"],
+}, total=False)
 
-    from: Required[str]
-    to: Required[str]
-    relation: str
-    claims: Required[Sequence[ImportedClaim]]
 
-
-class ImportedObservation(TypedDict, total=False):
-    """Members keep the names that nodes know."""
-
-    id: Required[str]
-    from: Required[str]
-    to: Required[str]
-    with: Required[bool]
-    outcome: Required[float]
+ImportedObservation = TypedDict("ImportedObservation", {
+    "id": Required["str"],
+    "from": Required["str"],
+    "to": Required["str"],
+    "with": Required["bool"],
+    "outcome": Required["float"],
+}, total=False)
 
 
 class ImportedClaim(Model):
