@@ -2243,9 +2243,9 @@ export interface NodeResource {
 
 export interface MembersResource {
   /** Hands leadership over; asked of the leader itself. */
-  lead(options?: CallOptions & { node?: string; idempotencyKey?: string }): Promise<Transfer>;
+  lead(options?: CallOptions & { node?: string }): Promise<Transfer>;
   /** Makes a ticket with which a new node may join. */
-  invite(options?: CallOptions & { role?: "voter" | "learner"; validSeconds?: number; idempotencyKey?: string }): Promise<Ticket>;
+  invite(options?: CallOptions & { role?: "voter" | "learner"; validSeconds?: number }): Promise<Ticket>;
   /** Lists the members of the cluster. */
   list(options?: CallOptions): Promise<MemberList>;
   /** Says what a node is to be. */

@@ -782,8 +782,8 @@ const operations = {
     lanes: { method: "GET", path: "/v1/lanes" },
   },
   members: {
-    lead: { method: "POST", path: "/v1/control/transfer", body: ["node"], key: true },
-    invite: { method: "POST", path: "/v1/tickets", body: ["role", "validSeconds"], key: true },
+    lead: { method: "POST", path: "/v1/control/transfer", body: ["node"] },
+    invite: { method: "POST", path: "/v1/tickets", body: ["role", "validSeconds"] },
     list: { method: "GET", path: "/v1/members" },
     setRole: { method: "PUT", path: "/v1/members/{nodeId}/role", args: ["nodeId", "role"], body: ["role"], key: true },
     remove: { method: "DELETE", path: "/v1/members/{nodeId}", args: ["nodeId"], key: true },

@@ -68,6 +68,10 @@ enum ClientNames {
   /// Operations that may be repeated without a key, since nodes write nothing for them.
   static let writeNothing: Set<String> = ["createSession"]
 
+  /// Operations whose key only the same node knows again, so that clients must not retry them on
+  /// another one. They are sent without a key.
+  static let keyedPerNode: Set<String> = ["createTicket", "transferLeadership"]
+
   /// Where clients have an operation. One that has no name here yet goes by the first word of its
   /// path and of its own name, or all of that when the word is taken.
   static func place(

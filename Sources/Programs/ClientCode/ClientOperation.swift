@@ -89,8 +89,9 @@ struct ClientOperation: Sendable {
     path = ClientOperation.parameters(parameters, in: "path")
     let query = ClientOperation.parameters(parameters, in: "query")
     let header = ClientOperation.parameters(parameters, in: "header")
-    takesKey = header.contains { $0.name == "Idempotency-Key" }
     let id = operation["operationId"]?.string ?? ""
+    takesKey =
+      header.contains { $0.name == "Idempotency-Key" } && !ClientNames.keyedPerNode.contains(id)
     isRepeatable = takesKey || ClientNames.writeNothing.contains(id)
     let bodyName = operation["requestBody"]?["content"]?["application/json"]?["schema"]?["$ref"]?
       .string?.split(separator: "/").last

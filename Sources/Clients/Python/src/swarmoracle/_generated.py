@@ -4556,7 +4556,6 @@ class MembersResource(Resource):
         self,
         *,
         node: str | None = None,
-        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Transfer:
         """Hands leadership over; asked of the leader itself.
@@ -4568,7 +4567,6 @@ class MembersResource(Resource):
             "POST",
             "/v1/control/transfer",
             body=given({"node": node}),
-            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -4577,7 +4575,6 @@ class MembersResource(Resource):
         *,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
-        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Makes a ticket with which a new node may join.
@@ -4590,7 +4587,6 @@ class MembersResource(Resource):
             "POST",
             "/v1/tickets",
             body=given({"role": role, "validSeconds": valid_seconds}),
-            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -6868,7 +6864,6 @@ class AsyncMembersResource(AsyncResource):
         self,
         *,
         node: str | None = None,
-        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Transfer:
         """Hands leadership over; asked of the leader itself.
@@ -6880,7 +6875,6 @@ class AsyncMembersResource(AsyncResource):
             "POST",
             "/v1/control/transfer",
             body=given({"node": node}),
-            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -6889,7 +6883,6 @@ class AsyncMembersResource(AsyncResource):
         *,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
-        idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Makes a ticket with which a new node may join.
@@ -6902,7 +6895,6 @@ class AsyncMembersResource(AsyncResource):
             "POST",
             "/v1/tickets",
             body=given({"role": role, "validSeconds": valid_seconds}),
-            key=named(idempotency_key),
             timeout=timeout,
         )
 
