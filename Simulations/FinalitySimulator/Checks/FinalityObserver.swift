@@ -20,7 +20,7 @@ package struct FinalityObserver: Sendable {
   }
 
   struct Signed: Sendable {
-    /// How many journals the signer had lost when it first voted in the view.
+    /// The number of journals that the signer had lost when it first voted in the view.
     let lostJournals: Int
     var notarized: Digest?
     var finalized: Digest?
@@ -93,7 +93,7 @@ package struct FinalityObserver: Sendable {
   /// Takes note that a node's journal is gone; what its key has signed still binds it.
   mutating func lostJournal(of node: NodeID) { lostJournals[node, default: 0] += 1 }
 
-  /// Looks at a vote that a node let go of.
+  /// Checks a vote that a node has released.
   package mutating func saw(_ vote: Vote, from sender: NodeID) {
     let statement = vote.statement
     guard statement.chain == chain, let set = sets[statement.epoch],

@@ -13,7 +13,7 @@ struct DiskReplacement: Sendable {
   }
 
   let host: Int
-  /// How long after the previous recovery it begins.
+  /// The delay from the previous recovery to its start.
   var pause = TimeSpan.zero
   /// For how long before the wipe the node's messages reach Byzantine validators only, and theirs
   /// this node only: it votes in views of which no honest validator knows.

@@ -83,7 +83,7 @@ package enum Checker: String, CaseIterable, Sendable {
   case memoriesSurvive = "memories-survive"
   /// In the end every replica can read every acknowledged memory, and no other node stores it.
   case replicasConverge = "replicas-converge"
-  /// What is forgotten is deleted on every node, and never stored again.
+  /// Erased data is deleted on every node, and never stored again.
   case erasedStaysErased = "erased-stays-erased"
   /// Every step of a documented procedure ends, and the node that it started becomes ready.
   case proceduresComplete = "procedures-complete"

@@ -53,7 +53,7 @@ struct CommandClients {
   /// How long a lease lasts, in milliseconds.
   static let leaseMilliseconds: UInt32 = 1_500
 
-  /// What the names of all keys start with.
+  /// The prefix of all key names.
   var prefix = "key-"
   let scenario: Scenario.Commands
   var clients: [Client] = []

@@ -56,7 +56,7 @@ extension World {
     return configuration
   }
 
-  /// Where a node's agreement goes on; its door learns the epochs on its disk.
+  /// The state from which a node's BFT engine resumes; its verifier learns the stored epochs.
   func recoverFinality(_ index: Int) -> FinalityRecovery? {
     guard let stored = nodes[index].chain?.stored else { return nil }
     var epochs = EpochValidators(chain: chain)
@@ -168,7 +168,7 @@ extension World {
       at: now + pickCommitLatency(index, &chainRandom))
   }
 
-  /// How long a commit of votes, of executed blocks or of memories takes.
+  /// The latency of a commit of votes, executed blocks or memories.
   func pickCommitLatency(_ index: Int, _ random: inout Xoshiro256) -> TimeSpan {
     let latency = scenario.diskLatency.pick(&random)
     guard nodes[index].slowUntil > now else { return latency }

@@ -4,7 +4,7 @@ internal import OperationCore
 internal import Primitives
 internal import Records
 
-/// What a running node has for memories besides its store; a crash takes all of it.
+/// The volatile memory replication state of a running node; a crash loses all of it.
 ///
 /// A class as the holder, so that the core changes in place.
 final class SimulatedMemories {
@@ -36,7 +36,7 @@ final class SimulatedMemories {
 
   var core: MemoryReplication
   var watch = CatchUpWatch()
-  /// What the node lacked of lanes and Raft log when it last looked.
+  /// The node's lag in lanes and Raft log at the last check.
   var lag: CatchUpWatch.Lag? = .raftLog
   var timerAt: Instant?
 
@@ -53,7 +53,7 @@ final class SimulatedMemories {
   var writes: [UInt64: (ReplicaOutcome) -> Void] = [:]
   private var lastNumber: UInt64 = 0
 
-  /// What the node's durable facts say is forgotten, restated apart from the core.
+  /// The erasures in the node's durable facts, derived independently of the core.
   var forgottenMemories: Set<MemoryID> = []
   var forgottenSpaces: Set<SpaceID> = []
 

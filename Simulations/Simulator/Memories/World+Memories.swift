@@ -8,7 +8,7 @@ internal import OperationCore
 internal import Primitives
 internal import Records
 
-/// What drives a node's memory replication here, as `MemoryOffice` does in a process.
+/// The simulator's driver of memory replication, the counterpart of `MemoryOffice`.
 extension World {
   /// How often a node looks at the cluster.
   private static let lookPeriod = TimeSpan.milliseconds(100)
