@@ -59,6 +59,29 @@ struct HolderTests {
     }
   }
 
+  @Test func `a replica is behind while the text of a write that the asker has seen is due`() throws
+  {
+    let shelves = try (1...3).map { try Shelf($0, of: 3) }
+    var scribe = Scribe()
+    let kept = try scribe.remember(["red apples"], at: shelves[0])
+    try shelves[1].apply(scribe.facts)
+    let (replica, stamp) = (shelves[1].library, try #require(scribe.facts.last).stamp)
+    replica.now = stamp.time.milliseconds
+    let unaware = SpaceQuestion(
+      .own(of: Scribe.ann), .recall("apples", vector: []), atMilliseconds: 0)
+    var question = unaware
+    question.position.advance(stamp.lane, to: stamp.number)
+    #expect(try replica.answer(question).isBehind)
+    #expect(try replica.answer(unaware).isBehind == false)
+    // A text that is missing for long is left to the repair, and delays no reader.
+    replica.now += 1_000
+    #expect(try replica.answer(question).isBehind == false)
+    replica.now -= 1_000
+    try shelves[1].take(kept.parcel)
+    let answer = try replica.answer(question)
+    #expect(!answer.isBehind && answer.findings.count == 1)
+  }
+
   @Test func `five nodes of which one is lost answer as one that holds everything`() throws {
     let one = try Shelf()
     let shelves = try (1...5).map { try Shelf($0, of: 5) }

@@ -19,8 +19,11 @@ struct MessageTests {
     filtered.filter.tags = ["a", "b"]
     filtered.filter.rewardMillionths = -5
     filtered.filter.isSuccess = false
+    var positioned = filtered
+    positioned.position.advance(Shelf.lane(1), to: 300)
     return [
-      filtered, SpaceQuestion(space, .latest(before: 9, memory, count: 20), atMilliseconds: 1),
+      filtered, positioned,
+      SpaceQuestion(space, .latest(before: 9, memory, count: 20), atMilliseconds: 1),
       SpaceQuestion(space, .texts([memory, memory]), atMilliseconds: 1),
       SpaceQuestion(space, .lost(among: [memory]), atMilliseconds: 0),
     ]
@@ -42,6 +45,8 @@ struct MessageTests {
     (finding.words, finding.cosine, finding.text) = (9, -12, [1, 2, 3])
     answer.findings = [finding]
     (answer.searched, answer.missing, answer.omitted) = (1, 2, 3)
+    try check(answer)
+    answer.isBehind = true
     try check(answer)
     var parcel = Parcel()
     parcel.secrets = [Parcel.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]

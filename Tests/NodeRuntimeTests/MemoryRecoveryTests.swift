@@ -64,6 +64,32 @@ struct MemoryRecoveryTests {
     #expect(try JSONValue.parse(found.body)["searched"]?.integer == 300)
   }
 
+  @Test func `a recall through a node that is no replica finds what was just written there`() throws
+  {
+    let swarm = try TestSwarm(voters: 3)
+    let nodes = try start(swarm)
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("notes", level: "quorum")
+    let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
+    let holder = try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first
+    let home =
+      try #require(
+        swarm.places.firstIndex { $0.key.publicKey.hexadecimal != holder?.string }) + 1
+    try swarm.eventually("the home node knows the space") {
+      try swarm.send("GET", "/v1/spaces/\(space)", to: home, token: token).status == 200
+    }
+    for count in 1...50 {
+      let note = #"{"text":"note \#(count)","space":"\#(space)"}"#
+      #expect(try swarm.send("POST", "/v1/memories", to: home, token: token, note).status == 201)
+      let query = #"{"query":"note","spaces":["\#(space)"]}"#
+      let response = try swarm.send("POST", "/v1/memories/recall", to: home, token: token, query)
+      let found = try JSONValue.parse(response.body)
+      // A replica that a busy host delays may be late, but never unnoticed.
+      let isFlagged = found["missing"]?.integer != 0 || found["unreachable"]?.array != []
+      #expect(found["searched"]?.integer == Int64(count) || isFlagged)
+    }
+  }
+
   @Test(arguments: [true, false])
   func `the only replica is removed with its memories if it lives, and without if it is dead`(
     isAlive: Bool

@@ -48,8 +48,8 @@ struct IndexedTexts {
   // For lookup alone.
   private var entries: [MemoryID: Entry] = [:]
   private var listed = ChunkedMap<ListKey, Void>()
-  /// Memories whose texts are not here yet.
-  private(set) var missing: Set<MemoryID> = []
+  /// Memories whose texts are not here yet, with the stamps of their cards.
+  private(set) var missing: [MemoryID: OperationStamp] = [:]
   private var endingCount = 0
 
   var count: Int { entries.count }
@@ -69,10 +69,10 @@ struct IndexedTexts {
     index.insert(TextName(name), outline.words, vector: outline.vector.flatMap { TextVector($0) })
   }
 
-  mutating func miss(_ memory: MemoryID) { missing.insert(memory) }
+  mutating func miss(_ memory: MemorySummary) { missing[memory.card.memory] = memory.stamp }
 
   mutating func remove(_ memory: MemoryID) {
-    missing.remove(memory)
+    missing[memory] = nil
     guard let entry = entries.removeValue(forKey: memory) else { return }
     listed.removeValue(forKey: ListKey(milliseconds: entry.milliseconds, memory: memory))
     endingCount -= entry.expiresMilliseconds > 0 ? 1 : 0

@@ -82,6 +82,9 @@ extension Library {
     try withTexts(of: space) { texts in
       answer.searched = UInt32(texts.count)
       answer.missing = UInt32(texts.missing.count)
+      answer.isBehind = texts.missing.values.contains {
+        isRecent($0.time.milliseconds) && $0.number <= question.position[$0.lane]
+      }
       switch question.matter {
       case .recall(let words, let vector):
         (answer.findings, answer.omitted) = texts.recall(

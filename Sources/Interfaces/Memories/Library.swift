@@ -58,6 +58,8 @@ package final class Library {
   private static let openMax = 4_096
   /// How long a full space is taken for full, in milliseconds.
   private static let countPause: UInt64 = 10_000
+  /// How long the text or key of a write may follow its card, in milliseconds.
+  private static let transitMax: UInt64 = 1_000
 
   let facts: FactReader
   /// Texts and keys.
@@ -200,6 +202,9 @@ package final class Library {
   /// Whether nobody is to have the text of a memory any more.
   func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now) }
 
+  /// Whether texts and keys that were written at a time may still be in transit.
+  func isRecent(_ milliseconds: UInt64) -> Bool { now < milliseconds + Library.transitMax }
+
   /// The memories of a space without their texts.
   package func contents(of space: SpaceID) throws -> SpaceContents {
     try open(space)
@@ -237,20 +242,23 @@ package final class Library {
 
   private func makeIndex(of space: SpaceID) throws {
     let secrets = try store.secrets(of: space)
-    // Without a key another replica is asked, unless it is known that none has one either.
-    let areKeysLost = directory.space(space)?.keys.allSatisfy { replication.isLost($0, of: space) }
-    guard let contents = spaces[space]?.contents,
-      !secrets.isEmpty || contents.count == 0 || areKeysLost == true
-    else { throw LibraryFault.notHeld(space) }
+    guard let contents = spaces[space]?.contents else { throw LibraryFault.notHeld(space) }
+    // Without a key another replica is asked, unless none has one either or it is still in transit.
+    if secrets.isEmpty, contents.count > 0 {
+      guard let known = directory.space(space),
+        isRecent(known.createdMilliseconds)
+          || known.keys.allSatisfy({ replication.isLost($0, of: space) })
+      else { throw LibraryFault.notHeld(space) }
+    }
     spaces[space]?.secrets = secrets
     var texts = IndexedTexts()
     for memory in contents.memories {
       if let summary = contents.memory(memory), !isGone(summary), summary.replacement == nil {
-        texts.miss(memory)
+        texts.miss(summary)
       }
     }
     try store.forEachText(of: space) { text in
-      guard texts.missing.contains(text.memory), let summary = contents.memory(text.memory),
+      guard texts.missing[text.memory] != nil, let summary = contents.memory(text.memory),
         let words = Library.open(text, as: summary.card, by: secrets)
       else { return }
       texts.insert(summary, MemoryOutline(words, model: model))
@@ -280,7 +288,7 @@ package final class Library {
     guard let text = try store.text(of: memory),
       let words = Library.open(text, as: summary.card, by: entry.secrets)
     else {
-      entry.texts?.miss(memory)
+      entry.texts?.miss(summary)
       return
     }
     entry.texts?.insert(summary, MemoryOutline(words, model: model))

@@ -25,7 +25,7 @@ package struct MemoryFilter: Hashable, Sendable {
 }
 
 /// What can be asked of whoever holds a space.
-package struct SpaceQuestion: Hashable, Sendable {
+package struct SpaceQuestion: Equatable, Sendable {
   /// What is wanted.
   package enum Matter: Hashable, Sendable {
     /// What is nearest to some words, without texts. The numbers are what a model makes of them.
@@ -38,6 +38,9 @@ package struct SpaceQuestion: Hashable, Sendable {
     case lost(among: [MemoryID])
   }
 
+  /// The protocol version from which every member reads the position of a question.
+  package static let positionRules = SpaceKey.rules
+
   /// The space.
   package var space: SpaceID
   /// What is wanted.
@@ -46,6 +49,8 @@ package struct SpaceQuestion: Hashable, Sendable {
   package var filter = MemoryFilter()
   /// The time at which they must last, in milliseconds since 1970.
   package var atMilliseconds: UInt64
+  /// The writes that the answer must reflect.
+  package var position = SwarmPosition()
 
   /// Asks something of a space.
   package init(_ space: SpaceID, _ matter: Matter, atMilliseconds: UInt64) {
@@ -85,6 +90,8 @@ package struct SpaceAnswer: Hashable, Sendable {
   package var missing: UInt32 = 0
   /// How many were left out because a better one says nearly the same.
   package var omitted: UInt32 = 0
+  /// Whether a write that the question's position covers is still on its way to this replica.
+  package var isBehind = false
 
   /// Has found nothing.
   package init() {}
@@ -93,7 +100,7 @@ package struct SpaceAnswer: Hashable, Sendable {
   package func lacking(of question: SpaceQuestion) -> Int {
     switch question.matter {
     case .texts(let memories): max(0, memories.count - findings.count)
-    case .recall, .latest: Int(missing)
+    case .recall, .latest: max(Int(missing), isBehind ? 1 : 0)
     case .lost: 0
     }
   }
@@ -105,10 +112,16 @@ extension SpaceQuestion: WireCodable {
   /// The bytes of the longest question.
   package static var encodedBytesMax: Int { 1 << 16 }
   private static var wordBytesMax: Int { 1 << 13 }
+  /// Precedes the matter's tag in a question that has a position.
+  private static var positionTag: UInt8 { 5 }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(space)
     writer.write(atMilliseconds)
+    if !position.isOrigin {
+      writer.write(Self.positionTag)
+      writer.writeText(position.description)
+    }
     switch matter {
     case .recall(let words, let vector):
       writer.write(UInt8(1))
@@ -132,7 +145,14 @@ extension SpaceQuestion: WireCodable {
   ) throws(WireError) {
     space = try cursor.readIdentifier(span)
     atMilliseconds = try cursor.readUInt64(span)
-    switch try cursor.readUInt8(span) {
+    var tag = try cursor.readUInt8(span)
+    if tag == Self.positionTag {
+      let text = try cursor.readText(span, limit: Self.encodedBytesMax / 4)
+      guard let position = SwarmPosition(text), !position.isOrigin else { throw .unknownTag(tag) }
+      self.position = position
+      tag = try cursor.readUInt8(span)
+    }
+    switch tag {
     case 1:
       let words = try cursor.readText(span, limit: Self.wordBytesMax)
       let vector = try cursor.readBytes(span, limit: 384).map { Int8(bitPattern: $0) }
@@ -142,12 +162,12 @@ extension SpaceQuestion: WireCodable {
       let memory: MemoryID = try cursor.readIdentifier(span)
       let count = min(try cursor.readUInt16(span), UInt16(SpaceAnswer.findingsMax))
       matter = .latest(before: time, memory, count: count)
-    case let tag where tag == 3 || tag == 4:
+    case 3, 4:
       let count = try cursor.readCount(span, limit: 1_000, bytesEach: 16)
       var memories: [MemoryID] = []
       for _ in 0..<count { memories.append(try cursor.readIdentifier(span)) }
       matter = tag == 3 ? .texts(memories) : .lost(among: memories)
-    case let tag: throw .unknownTag(tag)
+    default: throw .unknownTag(tag)
     }
     filter = try MemoryFilter(from: span, at: &cursor)
   }
@@ -193,10 +213,12 @@ extension SpaceAnswer: WireCodable {
   static var findingsMax: Int { 1_000 }
   /// A time that no clock reaches, in milliseconds since 1970.
   private static var timeMax: UInt64 { 1 << 48 }
+  /// The bit of `missing` that carries `isBehind`. No space has so many memories.
+  private static var behindBit: UInt32 { 1 << 31 }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(searched)
-    writer.write(missing)
+    writer.write(isBehind ? missing | Self.behindBit : missing)
     writer.write(omitted)
     writer.writeVariable(UInt64(findings.count))
     for finding in findings {
@@ -212,7 +234,8 @@ extension SpaceAnswer: WireCodable {
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) {
     searched = try cursor.readUInt32(span)
-    missing = try cursor.readUInt32(span)
+    let flagged = try cursor.readUInt32(span)
+    (missing, isBehind) = (flagged & ~Self.behindBit, flagged & Self.behindBit != 0)
     omitted = try cursor.readUInt32(span)
     let count = try cursor.readCount(span, limit: Self.findingsMax, bytesEach: 33)
     for _ in 0..<count {

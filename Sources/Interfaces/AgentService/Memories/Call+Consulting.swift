@@ -1,3 +1,4 @@
+internal import FeedCore
 internal import Memories
 internal import MemoryCore
 internal import OperationCore
@@ -28,9 +29,11 @@ extension Call {
     }
   }
 
-  /// Has questions answered by whoever holds their spaces.
+  /// Has questions answered by whoever holds their spaces, and has what the client has seen.
   func ask(_ questions: [SpaceQuestion]) throws(APIProblem) -> Eventual<[SpaceAnswer?]> {
     let memories = try memoryBackend()
+    var questions = questions
+    for index in questions.indices { questions[index].position = position.limited(to: .lanes) }
     return .later { done in
       memories.ask(questions, until: deadline) { done(.success($0)) }
     }

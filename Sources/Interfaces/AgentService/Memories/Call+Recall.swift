@@ -151,7 +151,7 @@ extension Call {
       return RecallView(
         memories: shown, atMilliseconds: now, asOf: asOf,
         searched: found.reduce(0) { $0 + UInt64($1.searched) },
-        missing: found.reduce(0) { $0 + UInt64($1.missing) },
+        missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
         omitted: found.reduce(0) { $0 + UInt64($1.omitted) }, unreachable: unreachable)
     }
   }

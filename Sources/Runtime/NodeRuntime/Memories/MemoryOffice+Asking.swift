@@ -12,13 +12,20 @@ internal import Wire
 extension MemoryOffice {
   /// After so long the next holder is asked, too.
   private static let patience = TimeSpan.milliseconds(500)
-  /// Pauses before texts are asked for again: a write's text or card may still be on its way.
+  /// How long a replica waits for the position of a question.
+  private static let positionTimeout = TimeSpan.milliseconds(250)
+  /// Pauses before a question is asked again: a write's text or card may still be on its way.
   private static let retryPauses: [TimeSpan] = [.milliseconds(30), .milliseconds(250)]
 
   func ask(
     _ questions: [SpaceQuestion], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
+    // A write is visible to every later read at its home node, also without a position.
+    let lane = node.main.ask { $0.gossip.ownLane }
+    let written = node.main.durableHeads[lane]?.number ?? 0
+    var questions = questions
+    for index in questions.indices { questions[index].position.advance(lane, to: written) }
     ask(questions, pauses: MemoryOffice.retryPauses[...], until: deadline, completion: completion)
   }
 
@@ -27,11 +34,11 @@ extension MemoryOffice {
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
     askOnce(questions, until: deadline) { [weak self] answers in
-      let lacksTexts = zip(questions, answers).contains { question, answer in
-        guard case .texts = question.matter else { return false }
+      let isIncomplete = zip(questions, answers).contains { question, answer in
+        guard case .texts = question.matter else { return answer?.isBehind == true }
         return answer?.lacking(of: question) ?? 0 > 0
       }
-      guard lacksTexts, let self, let pause = pauses.first,
+      guard isIncomplete, let self, let pause = pauses.first,
         moment.instant + pause + MemoryOffice.patience < deadline
       else { return completion(answers) }
       loop.schedule(at: loop.now() + pause.nanoseconds) { [weak self] in
@@ -85,7 +92,9 @@ extension MemoryOffice {
     let rest = Array(holders.dropFirst())
     let patience = min(deadline, moment.instant + MemoryOffice.patience)
     counters.questionsForwarded += 1
-    inquire(.recall, question.encoded, of: holder, until: patience) { [weak self] result in
+    var sent = question
+    if node.main.rules < SpaceQuestion.positionRules { sent.position = SwarmPosition() }
+    inquire(.recall, sent.encoded, of: holder, until: patience) { [weak self] result in
       var best = best
       // What cannot be read is as good as no answer.
       if case .success(let bytes) = result, let answer = try? SpaceAnswer(decoding: bytes) {
@@ -137,11 +146,29 @@ extension MemoryOffice {
     return true
   }
 
-  /// Answers a member's question about a space.
+  /// Answers a member's question about a space, once this node has reached its position.
   func serveQuestion(_ body: [UInt8], _ id: RequestID) {
     node.links.beginAnswer(id)
+    // The member treats a cancelled request like any other that fails.
+    guard let question = try? SpaceQuestion(decoding: body) else {
+      node.links.cancelAnswer(id)
+      return
+    }
+    let swarm = node.main
+    if swarm.covers(question.position) { return answer(question, id, isBehind: false) }
+    swarm.wait(for: .position, until: moment.instant + MemoryOffice.positionTimeout) {
+      [unowned swarm] in
+      swarm.covers(question.position) ? () : nil
+    } completion: { [weak self] reached in
+      self?.answer(question, id, isBehind: reached == nil)
+    }
+  }
+
+  private func answer(_ question: SpaceQuestion, _ id: RequestID, isBehind: Bool) {
     consult { library in
-      try library.answer(SpaceQuestion(decoding: body)).encoded
+      var answer = try library.answer(question)
+      if isBehind { answer.isBehind = true }
+      return answer.encoded
     } completion: { [weak self] result in
       guard let self else { return }
       switch result {
