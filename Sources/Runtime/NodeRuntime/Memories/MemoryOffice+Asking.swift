@@ -1,7 +1,9 @@
 internal import AgentService
 internal import Configuration
 internal import CoreKit
+internal import GossipCore
 internal import Memories
+internal import NodeCore
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
