@@ -46,7 +46,8 @@ struct SimulatedDisk {
   private(set) var proofs: [EquivocationProof] = []
   /// Operations that the node keeps to itself.
   private(set) var withheld: [WithheldOperation] = []
-  private var rows: [Row] = []
+  /// By table.
+  private var rows: [UInt16: [Row]] = [:]
   private var rowPlaces: [RowKey: Int] = [:]
   private var applied = Frontier()
   private var rowSet: [UInt8] = []
@@ -197,18 +198,19 @@ struct SimulatedDisk {
       table: row.table, values: Array(row.values.prefix(keyColumnCount(of: row.table))))
     if row.isRemoval {
       guard let place = rowPlaces.removeValue(forKey: key) else { return }
-      let last = rows.removeLast()
-      guard place < rows.count else { return }
-      rows[place] = last
+      guard let last = rows[row.table]?.popLast(), place < rows[row.table]?.count ?? 0 else {
+        return
+      }
+      rows[row.table]?[place] = last
       rowPlaces[
         RowKey(
           table: last.table,
           values: Array(last.values.prefix(keyColumnCount(of: last.table))))] = place
     } else if let place = rowPlaces[key] {
-      rows[place] = row
+      rows[row.table]?[place] = row
     } else {
-      rowPlaces[key] = rows.count
-      rows.append(row)
+      rowPlaces[key] = rows[row.table]?.count ?? 0
+      rows[row.table, default: []].append(row)
     }
   }
 }
@@ -248,7 +250,7 @@ extension SimulatedDisk {
     let kept = lane.bundles.prefix(Int(place.number))
     lanes[place.lane] = SimulatedDisk.lane(of: kept)
     order.removeAll { $0.lane == place.lane && $0.number > place.number }
-    rows = []
+    rows = [:]
     rowPlaces = [:]
     applied = Frontier()
     rowSet = []
@@ -351,7 +353,7 @@ extension SimulatedDisk: RowSource {
       places[key] = place
       found[place] = row.isRemoval ? nil : row
     }
-    rows.forEach(take)
+    rows[table.number]?.forEach(take)
     for step in steps { step.rows.forEach(take) }
     return found.compactMap(\.self)
   }

@@ -28,10 +28,16 @@ extension WriteKind {
   }
 
   private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
-    write.remember(in: sharedSpace(for: write)) { card in
-      let forgetting = Forgetting(agent: writer, space: card.space, memory: card.memory)
-      write.submit([.memory(.forget(forgetting))]) {
-        write.acknowledge(by: .erasedStaysErased) { $0.memoryStore.text(of: card.memory) == nil }
+    let space = sharedSpace(for: write)
+    write.remember(in: space) { card in
+      guard write.number.isMultiple(of: 2) else { return write.forget([card.memory], in: space) }
+      // As after an import that stored its text again.
+      write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
+        let restoration = MemoryRestoration(
+          agent: writer, space: space, memory: card.memory, copy: copy.memory)
+        write.submit([.memory(.restore(restoration))]) {
+          write.forget([card.memory, copy.memory], in: space)
+        }
       }
     }
   }
@@ -71,9 +77,19 @@ extension SimulatedNode {
 }
 
 extension CheckedWrite {
+  fileprivate func forget(_ memories: [MemoryID], in space: SpaceID) {
+    let forgettings = memories.map { Forgetting(agent: WriteKind.writer, space: space, memory: $0) }
+    submit(forgettings.map { .memory(.forget($0)) }) {
+      self.acknowledge(by: .erasedStaysErased) { node in
+        memories.allSatisfy { node.memoryStore.text(of: $0) == nil }
+      }
+    }
+  }
+
   /// Writes a memory as `AgentService` does: the text to its replicas, then the card into the lane.
   fileprivate func remember(
-    in space: SpaceID, renewingKey: Bool = false, then next: @escaping (MemoryCard) -> Void
+    _ memory: MemoryID? = nil, in space: SpaceID, renewingKey: Bool = false,
+    then next: @escaping (MemoryCard) -> Void
   ) {
     let home = world.nodes[node]
     guard let memories = home.memories, !memories.core.directory.isForgotten(space) else {
@@ -84,13 +100,13 @@ extension CheckedWrite {
         of: space, renewing: renewingKey, store: &home.memoryStore,
         newSeed: { Digest(words: 0x75, number, 0, world.memoryRandom.next()) })
       let text = VolatileReplicaStore.text(
-        identifier(), in: space, to: key.publicKey, body: Array("Memory \(number)".utf8))
+        memory ?? identifier(), in: space, to: key.publicKey, body: Array("Memory \(number)".utf8))
       try replicate(text) { outcome in
         switch outcome {
         case .replicated: self.writeCard(of: text, key, then: next)
         case .needsKey where !renewingKey:
           self.world.probes[.keyRenewed] += 1
-          self.remember(in: space, renewingKey: true, then: next)
+          self.remember(memory, in: space, renewingKey: true, then: next)
         case .needsKey, .unavailable: self.reject()
         }
       }

@@ -18,7 +18,8 @@ struct WriteKind: Sendable {
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
-  static let all = [agent, question, hiddenAnswer, records, key, lock, webhook] + ofMemories
+  static let all =
+    [agent, question, hiddenAnswer, records, key, lock, webhook, setting] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -72,7 +73,7 @@ extension WriteKind {
     }
   }
 
-  private static let records = WriteKind(name: "records") { write in
+  private static let records = WriteKind(name: "keyed change of records") { write in
     let names = collections.map { RecordName(collection: $0.name, key: "key \(write.number)") }
     let actions: [RecordAction] = [
       .put(value: "1", priority: 0, seen: []), .add(delta: 7), .insert(element: "red", seen: []),
@@ -81,7 +82,14 @@ extension WriteKind {
       SwarmOperation.change(RecordChange(name: $0, agent: writer, request: nil, action: $1))
     }
     let ids = names.map(\.record)
-    write.submit(changes) {
+    let request = RequestRecord(
+      agent: writer, request: write.identifier(), fingerprint: write.identifier(),
+      operationCount: UInt32(changes.count), result: "")
+    write.submit(changes + [.request(request)]) {
+      write.acknowledge { node in
+        let name = ColumnValue.bytes(request.request.bytes)
+        return !node.disk.newest(of: LiveTables.requestRecordSchema, where: (0, name)).isEmpty
+      }
       write.acknowledge(inTables: {
         $0.record(ids[0])?.winner != nil && $0.record(ids[1])?.total == 7
           && $0.record(ids[2])?.elements == 1
@@ -151,6 +159,16 @@ extension WriteKind {
       rooms: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
     write.order(.setWebhook(terms, after: SwarmPosition().description)) { _ in
       write.acknowledge(.webhook(terms.id)) { $0 != .webhook(nil) }
+    }
+  }
+
+  /// Each write replaces the one before, so only the first recipient is the same ever after.
+  private static let setting = WriteKind(name: "backup recipients", levels: [nil]) { write in
+    let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
+    write.order(.setBackupRecipients(keys)) { _ in
+      write.acknowledge(.settings) {
+        if case .settings(let found) = $0 { found.backupRecipients.first == keys[0] } else { false }
+      }
     }
   }
 

@@ -71,6 +71,25 @@ extension WriteKind {
     _ = try remember(session.name, in: nil, session, as: agent.token)
   }
 
+  /// A memory with a use, exported from one agent's space and imported into another's, twice.
+  static let imported = WriteKind(name: "an export and its import") { session in
+    let (source, target) = (try session.register().token, try session.register().token)
+    let id = try remember(session.name, in: nil, session, as: source)
+    try session.send("POST", "/v1/memories/\(id)/uses", ["success": .bool(true)], as: source)
+    let page = try session.client(source).get("/v1/spaces/own/export")
+    // Under load, no replica may be reachable.
+    guard let line = page["memories"]?.array?.first else { return }
+    let memory = (line.object ?? []).filter { ["id", "text", "createdAt"].contains($0.key) }
+    let body: JSONValue = ["memories": [.object(memory)], "uses": line["useLog"] ?? []]
+    for _ in 1...2 { try session.send("POST", "/v1/spaces/own/import", body, as: target) }
+    let name = session.name
+    session.expect("/v1/memories", as: target) { body in
+      let memories = body["memories"]?.array ?? []
+      return memories.count == 1 && memories[0]["text"]?.string == name
+        && memories[0]["uses"]?.integer == 1
+    }
+  }
+
   private static func remember(
     _ text: String, in space: String?, _ session: WriteSession, as token: String? = nil
   ) throws -> String {

@@ -15,7 +15,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, question, hiddenAnswer, records, memory, memoryFacts, space, ownMemories, key,
+    debate, agent, question, hiddenAnswer, records, memory, memoryFacts, space, ownMemories,
+    imported, key,
     lock, webhook, setting,
   ]
 }
