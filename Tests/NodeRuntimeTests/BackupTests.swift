@@ -5,6 +5,7 @@ import Glibc
 import HTTPClient
 import JSONText
 import NodeRuntime
+import Records
 import Telemetry
 import Testing
 
@@ -93,6 +94,30 @@ struct BackupTests {
     let path = "\(swarm.places[0].directory)/\(NodeConfiguration.adminSocketName)"
     return try JSONValue.parse(
       Array(try AdminClient.call(path: path, line: line, timeoutMilliseconds: 40_000).utf8))
+  }
+
+  @Test(arguments: [false, true])
+  func `a change of keys alone makes an increment, and only one`(isEncrypted: Bool) throws {
+    let swarm = try TestSwarm(voters: 1)
+    let node = try swarm.start(1)
+    defer { node.crash() }
+    let token = try swarm.register("asker", level: "final")
+    var order = #"{"command":"backup","to":"\#(Self.archives(swarm))""#
+    let secret = isEncrypted ? ArchiveSecret.make() : nil
+    order += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
+    try swarm.eventually("the protocol version has risen, and nothing is new") {
+      try swarm.get("/v1/control", from: 1)["rules"]?["inForce"]?.integer
+        == Int64(ProtocolRules.known) && call(swarm, order)["file"]?.string == nil
+    }
+    func controlIndex() throws -> UInt64 {
+      let archives = try ArchiveSet([Self.archives(swarm)], secret: secret)
+      return try #require(try ArchiveCheck.check(archives, trust: swarm.genesis).controlIndex)
+    }
+    let before = try controlIndex()
+    #expect(try swarm.send("PUT", "/v1/kv/a", token: token, #"{"value":"1"}"#).status < 300)
+    #expect(try call(swarm, order)["full"]?.bool == false)
+    #expect(try controlIndex() > before)
+    try swarm.eventually("nothing is new") { try call(swarm, order)["file"]?.string == nil }
   }
 
   @Test func `a node makes archives by itself, and gives all to the program`() throws {

@@ -85,7 +85,7 @@ package struct ArchiveCatalog {
   package func mark(before place: Int) -> ArchiveMark? { before[place].map { marks[$0] } }
 
   /// The places of a full archive and of those that lead on from it to the greatest height. Of
-  /// several such rows it is the one whose full archive is the newest.
+  /// several such rows it is the one whose last archive is the newest, for its control state.
   package var best: [Int] {
     func row(_ last: Int) -> [Int] {
       var row = [last]
@@ -93,11 +93,10 @@ package struct ArchiveCatalog {
       return row.reversed()
     }
     guard let height = reached.map({ marks[$0].link.height }).max() else { return [] }
-    // An increment that only adds missing memories has the height of the archive before it.
+    // An increment without blocks has the height of the archive before it.
     let followed = Set(before.values)
     let ends = reached.filter { marks[$0].link.height == height }
     let lasts = ends.subtracting(followed)
-    let rows = (lasts.isEmpty ? ends : lasts).map(row)
-    return rows.max { ($0[0], -$0.count) < ($1[0], -$1.count) } ?? []
+    return (lasts.isEmpty ? ends : lasts).max().map(row) ?? []
   }
 }

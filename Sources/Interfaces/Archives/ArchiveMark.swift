@@ -1,4 +1,5 @@
 package import Configuration
+internal import ControlCore
 internal import Primitives
 
 /// An archive that is there, as much of it as can be known without reading all of it.
@@ -53,6 +54,19 @@ package struct ArchiveMark: Hashable, Sendable {
     guard let inventory, inventory.incompleteSpaces > 0 else { return MemoryGaps() }
     let end = try ArchiveMark.readEnds(of: try ArchiveInput(path), at: path).end
     return end.memories?.gaps ?? MemoryGaps()
+  }
+
+  /// Reads the revision of its control state; 0 if it has none, or only a secret can tell.
+  package func controlRevision() throws -> UInt64 {
+    if isSealed {
+      let end = try ArchiveMark.readEnds(of: try ArchiveInput(path), at: path).end
+      return end.memories?.controlRevision ?? 0
+    }
+    let reader = try ArchiveReader(path: path, secret: nil)
+    // A node writes it directly after the genesis.
+    _ = try reader.next()
+    guard case .control(let bytes)? = try reader.next() else { return 0 }
+    return try ControlState(snapshot: bytes, through: .max).revision
   }
 
   private static func readEnds(

@@ -37,10 +37,11 @@ package struct ArchiveSet {
           + "\(first.heading.title); name the files of one cluster")
     }
     let row = catalog.best.map { catalog.marks[$0] }
-    let height = row.last?.link.height ?? 0
+    let end = (row.last?.link.height ?? 0, row.last?.madeMilliseconds ?? 0)
     // What is newest is missed most.
     let lost = catalog.marks.indices.last {
-      !catalog.isReached($0) && (row.isEmpty || catalog.marks[$0].link.height > height)
+      let mark = catalog.marks[$0]
+      return !catalog.isReached($0) && (mark.link.height, mark.madeMilliseconds) > end
     }
     if let lost { throw ArchiveSet.gap(before: catalog.marks[lost], in: catalog, after: row.last) }
     marks = row

@@ -55,6 +55,8 @@ package struct MemoryTrailer: Hashable, Sendable {
   package private(set) var inventory: MemoryInventory
   /// The gaps.
   package private(set) var gaps = MemoryGaps()
+  /// The revision of the archive's control state, which the writer of the next one cannot decrypt.
+  package var controlRevision: UInt64 = 0
 
   /// Joins both.
   package init(_ inventory: MemoryInventory, _ gaps: MemoryGaps) {
@@ -69,6 +71,7 @@ extension MemoryTrailer: WireCodable {
   private static let unlistedBit: UInt8 = 2
 
   package func encode(into writer: inout WireWriter) {
+    writer.writeVariable(controlRevision)
     writer.writeVariable(UInt64(inventory.keyRecipients.count))
     for recipient in inventory.keyRecipients { writer.write(recipient.key) }
     for count in [inventory.texts, inventory.keys, inventory.lostTexts, inventory.lostKeys] {
@@ -88,6 +91,7 @@ extension MemoryTrailer: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    let revision = try cursor.readVariable(span, limit: .max)
     var recipients: [ArchiveRecipient] = []
     for _ in 0..<(try cursor.readCount(span, limit: BackupSettings.recipientsMax, bytesEach: 32)) {
       recipients.append(ArchiveRecipient(key: try cursor.readDigest(span)))
@@ -106,6 +110,7 @@ extension MemoryTrailer: WireCodable {
       gaps.spaces[space] = try Self.readGap(span, at: &cursor)
     }
     self.init(inventory, gaps)
+    controlRevision = revision
   }
 
   private static func readGap(

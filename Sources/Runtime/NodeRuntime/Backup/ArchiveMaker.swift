@@ -54,6 +54,15 @@ package struct ArchiveMaker {
     }
   }
 
+  /// The control state that goes into an archive.
+  package struct Control {
+    /// As `ControlState.snapshotBytes` writes it; `nil` when there is none.
+    let bytes: [UInt8]?
+    let revision: UInt64
+    /// Whether no archive has it yet.
+    let isNew: Bool
+  }
+
   /// Nobody wants the archive any more.
   struct GivenUp: Error {}
 
@@ -89,20 +98,22 @@ package struct ArchiveMaker {
   /// - Parameters:
   ///   - previous: the archive that it follows if it can; `nil` for a full one.
   ///   - known: the height that other archives have: without a higher one there is none to make.
-  ///   - control: the control state as `ControlState.snapshotBytes` writes it; `nil` when there is
-  ///     none.
-  /// - Returns: the archive; `nil` when nothing more is final and no gap could be filled.
+  ///   - control: the control state.
+  /// - Returns: the archive; `nil` when neither blocks nor the control state are new, and no gap
+  ///   could be filled.
   /// - Throws: `ArchiveLack` when the data has not what a full one needs; otherwise what the disk
   ///   says. No part of an archive is left.
   package func make(
-    after previous: ArchiveMark? = nil, beyond known: UInt64 = 0, control: [UInt8]?
+    after previous: ArchiveMark? = nil, beyond known: UInt64 = 0, control: Control
   ) throws -> ArchiveMark? {
     let source = try ArchiveSource(configuration)
     if let previous {
       do {
         let height = previous.link.height
         let end = try source.finalHeight(above: height) ?? height
-        guard end > height || previous.inventory?.incompleteSpaces ?? 0 > 0 else { return nil }
+        guard end > height || control.isNew || previous.inventory?.incompleteSpaces ?? 0 > 0 else {
+          return nil
+        }
         return try write(control, after: previous, through: end) { writer in
           try append(above: height, through: end, of: source, to: writer)
         }
@@ -115,7 +126,7 @@ package struct ArchiveMaker {
     var gap: ArchiveSource.Gap?
     for _ in 0..<ArchiveMaker.triesMax {
       do {
-        return try makeFull(control, beyond: known, of: source)
+        return try makeFull(control, beyond: control.isNew ? 0 : known, of: source)
       } catch let found as ArchiveSource.Gap {
         // Newer snapshots may have come meanwhile, and history before them gone.
         gap = found
@@ -129,7 +140,7 @@ package struct ArchiveMaker {
   // MARK: Full archives
 
   private func makeFull(
-    _ control: [UInt8]?, beyond known: UInt64, of source: ArchiveSource
+    _ control: Control, beyond known: UInt64, of source: ArchiveSource
   ) throws -> ArchiveMark? {
     let paths = SnapshotPaths(data: configuration.dataDirectory)
     for height in paths.heightsServed.reversed() {
@@ -209,7 +220,7 @@ package struct ArchiveMaker {
   // MARK: The file
 
   private func write(
-    _ control: [UInt8]?, after previous: ArchiveMark?, through end: UInt64,
+    _ control: Control, after previous: ArchiveMark?, through end: UInt64,
     _ body: (Append) throws -> Void
   ) throws -> ArchiveMark? {
     let heading = ArchiveHeading(
@@ -222,7 +233,7 @@ package struct ArchiveMaker {
     try checkRoom()
     let genesis = Files.resolve(configuration.settings.genesisFile, in: configuration.directory)
     try writer.append(.genesis(try Files.read(genesis)))
-    if let control { try writer.append(.control(control)) }
+    if let bytes = control.bytes { try writer.append(.control(bytes)) }
     let collector = target.memories.map {
       MemoryCollector(from: $0, at: madeMilliseconds, append: writer.append)
     }
@@ -231,9 +242,10 @@ package struct ArchiveMaker {
       try collector?.take(record)
     }
     let gaps = try previous?.gaps() ?? MemoryGaps()
-    let trailer = try collector?.finish(filling: gaps)
+    var trailer = try collector?.finish(filling: gaps)
+    trailer?.controlRevision = control.revision
     let isNews = trailer.map { $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps }
-    guard end != previous?.link.height || isNews == true else { return nil }
+    guard end != previous?.link.height || control.isNew || isNews == true else { return nil }
     return try writer.finish(trailer)
   }
 

@@ -1,3 +1,4 @@
+internal import AgentService
 internal import Archives
 internal import Configuration
 internal import ControlCore
@@ -40,6 +41,7 @@ final class BackupOffice {
   }
 
   private static let lookNanoseconds: UInt64 = 1_000_000_000
+  private static let finalityTimeout = TimeSpan.seconds(5)
 
   unowned let node: NodeHost
   private(set) var counters = Counters()
@@ -83,10 +85,23 @@ final class BackupOffice {
     }
   }
 
-  /// Makes an archive as soon as the one that is under way is done.
+  /// Makes an archive once what this node has now is final, and the one under way is done. Where
+  /// finality has stopped, it archives what is final.
   func make(_ order: BackupOrder, reply: @escaping (Result<Outcome, any Error>) -> Void) {
-    errands.append(Errand(order: order, reply: reply))
-    look()
+    let (swarm, heads) = (node.main, node.main.durableHeads.entries.map(\.value))
+    let isFinal = { [unowned swarm] in
+      heads.allSatisfy { swarm.machine.finality?.executed($0.lane) ?? .max >= $0.number }
+    }
+    let enqueue = { [weak self] in
+      self?.errands.append(Errand(order: order, reply: reply))
+      self?.look()
+    }
+    if isFinal() { return enqueue() }
+    swarm.wait(for: .level, until: node.moment.instant + BackupOffice.finalityTimeout) {
+      isFinal() ? () : nil
+    } completion: { _ in
+      enqueue()
+    }
   }
 
   /// Why an operator should look at the archives, if that is so.

@@ -92,9 +92,13 @@ package struct BackupRun: Sendable {
     let isComplete = chain?.last.inventory?.incompleteSpaces ?? 0 == 0
     let maker = ArchiveMaker(
       of: configuration, for: target, at: now, logger: logger, unless: isGivenUp)
+    // An archive that cannot be read does not have the state.
+    let archived = try? chain?.last.controlRevision()
+    let state = ArchiveMaker.Control(
+      bytes: try control(), revision: cluster.revision, isNew: cluster.revision > archived ?? 0)
     let made = try maker.make(
       after: wantsFull ? nil : plan.previous(in: shelf.marks, at: now),
-      beyond: wantsFull || !isComplete ? 0 : plan.height(of: shelf.marks), control: try control())
+      beyond: wantsFull || !isComplete ? 0 : plan.height(of: shelf.marks), control: state)
     if let made { shelf.add(made) }
     letGo()
     return try outcome(shelf, cluster, made: made, isTooYoung: false)
