@@ -167,6 +167,25 @@ struct ReplicaRepairTests {
     }
   }
 
+  @Test(arguments: [false, true])
+  func `a copy is erased when its memory was deleted at the same time`(restarts: Bool) throws {
+    var cluster = try ReplicaCluster(3)
+    let space = try cluster.makeSpace()
+    let (card, copy) = (try cluster.write(in: space, at: 0), try cluster.write(in: space, at: 0))
+    cluster.append(.forget(Forgetting(agent: card.agent, space: space, memory: card.memory)), by: 1)
+    cluster.append(
+      .restore(
+        MemoryRestoration(agent: card.agent, space: space, memory: card.memory, copy: copy.memory)))
+    try cluster.run(.milliseconds(10))
+    for index in cluster.nodes.indices where restarts { cluster.restart(index) }
+    try cluster.run(.seconds(12))
+    #expect(cluster.readers(of: copy).isEmpty)
+    let count = cluster.log.count
+    try cluster.run(.seconds(12))
+    #expect(cluster.log.count == count)
+    #expect(cluster.status(0).isReady && cluster.status(0).lostCount == 0)
+  }
+
   @Test func `a node that is no replica gets neither keys nor a denial`() throws {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()

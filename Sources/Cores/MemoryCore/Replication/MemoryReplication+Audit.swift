@@ -121,10 +121,13 @@ extension MemoryReplication {
     audit.cursor = (fact.row, fact.mark)
   }
 
-  /// The checkpoint to record, if it has changed. While skipped cards remain it matches no set.
+  /// The checkpoint to record, if it has changed. While skipped cards or stray copies remain it
+  /// matches no set.
   private mutating func nextCheckpoint() -> ScanCheckpoint? {
     guard let cursor = audit.cursor, cursor.row > 0 || audit.recorded != nil else { return nil }
-    let isWhole = audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
+    let isWhole =
+      audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
+      && cleanup.strayCopies.isEmpty
     let next = ScanCheckpoint(
       row: cursor.row, mark: isWhole ? cursor.mark + audit.replicatedSum.bytes : [])
     defer { audit.recorded = next }
@@ -146,7 +149,8 @@ extension MemoryReplication {
         cleanup.orphans[card.memory] = nil
         if !audit.replicated.contains(space), !isKnown(space) { audit.undescribed.insert(space) }
         if try isSettled(card, store, &findings) { continue }
-      case .forget, .restore: break
+      case .forget: cleanup.strayCopies[memory.memory] = nil
+      case .restore: break
       case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support: continue
       }
       if seen.insert(memory).inserted { try examine(memory, store, &findings) }
@@ -210,6 +214,7 @@ extension MemoryReplication {
       findings.changes.dropped.append(found.reference)
     }
     if isGone(lookup.summary) {
+      try noteStrayCopies(of: lookup.summary, store)
       repair.abandon(memory.memory)
       findings.gone.insert(memory)
       if !isNameTaken { findings.changes.dropped.append(memory) }

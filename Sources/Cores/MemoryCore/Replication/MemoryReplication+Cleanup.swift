@@ -10,6 +10,8 @@ struct Cleanup: Sendable {
   var forgotten: Set<SpaceID> = []
   /// Forgotten spaces that are erased from the store.
   var erased: Set<SpaceID> = []
+  /// The erasures still to be written for copies of forgotten memories, by copy.
+  var strayCopies: [MemoryID: Forgetting] = [:]
   /// When operations that have not been applied are submitted again.
   var announcementDue = Instant.origin
   /// Stored texts without a card, and when they last arrived.
@@ -64,11 +66,28 @@ extension MemoryReplication {
         operations.append(.erase(SpaceErasure(space: space)))
       }
     }
+    for copy in cleanup.strayCopies.keys.sorted() {
+      if let forgetting = cleanup.strayCopies[copy] { operations.append(.forget(forgetting)) }
+    }
     guard !operations.isEmpty, view.rules >= MemoryOperation.rules, view.ownLane != nil,
       cleanup.announcementDue <= now.instant
     else { return }
     cleanup.announcementDue = now.instant + MemoryReplication.announcementPause
     effects.operations += operations.prefix(MemoryReplication.announcementsMax)
+  }
+
+  /// Notes the copies of a forgotten memory that its deletion did not name, as when it was restored
+  /// at another node at the same time. Replicas and backups judge a copy by its own facts alone.
+  mutating func noteStrayCopies(of memory: MemorySummary, _ store: some ReplicaStore) throws {
+    let card = memory.card
+    guard memory.isForgotten, audit.replicated.contains(card.space) else { return }
+    for copy in memory.copies {
+      let isNamed = try store.facts(about: MemoryReference(copy, in: card.space)).contains {
+        if case .forget? = $0.operation { true } else { false }
+      }
+      if isNamed { continue }
+      cleanup.strayCopies[copy] = Forgetting(agent: card.agent, space: card.space, memory: copy)
+    }
   }
 
   mutating func suspectOrphan(_ text: MemoryReference) {
