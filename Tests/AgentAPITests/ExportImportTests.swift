@@ -137,6 +137,23 @@ struct ExportImportTests {
     #expect(scene.export().map { $0["text"] } == ["Ben is calm", "Ann likes tea"])
   }
 
+  @Test func `another author's lost memory that was replaced does not become current`() {
+    let bob = scene.bob.token
+    let old = scene.remember("Port 5432", #","space":"common""#)
+    let earlier = scene.export("common")
+    scene.remember("Port 6543", #","space":"common","replaces":["\#(old)"]"#)
+    let later = scene.export("common")
+    scene.loseTexts([old])
+    for _ in 0..<2 { scene.importing(earlier, into: "common", token: bob) }
+    #expect(scene.export("common").map { $0["text"] } == ["Port 6543"])
+    // Its successor, imported later, has it as its history.
+    scene.loseTexts(later.compactMap { $0["id"]?.string })
+    scene.importing(later, into: "common", token: bob)
+    let lines = scene.export("common")
+    #expect(lines.map { $0["text"] } == ["Port 6543"])
+    #expect(lines.first?["history"]?.array?.map { $0["text"] } == ["Port 5432"])
+  }
+
   @Test func `a gap in a history keeps older versions replaced`() throws {
     let old = scene.remember("First")
     let middle = scene.remember("Second", #","replaces":["\#(old)"]"#)

@@ -41,6 +41,8 @@ struct ImportPlan {
   /// The ids that get a card, and those that such a card replaces.
   private var added: Set<MemoryID> = []
   private var replaced: Set<MemoryID> = []
+  /// The new ids of memories that the space has replaced under an earlier id.
+  private var outdated: [(memory: MemoryID, form: MemoryForm)] = []
   /// The newest versions of memories that were looked up.
   private var newest: [MemoryID: MemoryID] = [:]
 
@@ -120,15 +122,26 @@ struct ImportPlan {
       return take(memory, as: live)
     }
     // I3: its successor is here and does not name a new id.
-    if let last = location.last, let head = contents.memory(newestVersion(of: last)),
-      head.card.memory != last, !head.isForgotten, location.live == nil || head.card.agent == agent
-    {
+    let head = location.last.flatMap { successor(of: $0) }
+    if let head, location.live == nil || head.card.agent == agent {
       counts.existing += 1
       return
     }
-    texts.append(try place(memory.content, at: location))
+    let placed = try place(memory.content, at: location)
+    texts.append(placed)
+    if head != nil { outdated.append((placed.memory, placed.form)) }
     counts.imported += 1
     if location.free != source { counts.renamed += 1 }
+  }
+
+  /// Keeps memories replaced whose successor is not imported with them (I3). Called after the last
+  /// memory; a successor in a later batch still gets them as its history.
+  mutating func retireOutdated() {
+    for (memory, form) in outdated where isCurrent(memory) {
+      addGap(Entropy.identifier(), form: form, replacing: [memory])
+      replaced.insert(memory)
+      growth -= 1
+    }
   }
 
   /// Plans what a memory that the space has still lacks.
@@ -166,11 +179,15 @@ struct ImportPlan {
     let older = try memory.replaced.compactMap { try target(of: $0) }
     guard older.contains(where: isCurrent) else { return }
     let placed = try place(memory, at: location)
+    addGap(placed.memory, form: placed.form, replacing: placed.replaced)
+  }
+
+  private mutating func addGap(_ id: MemoryID, form: MemoryForm, replacing older: [MemoryID]) {
     leading.append(
       .remember(
         MemoryCard(
-          agent: agent, space: space, memory: placed.memory, form: placed.form,
-          expiresMilliseconds: 1, replaced: placed.replaced, digest: .zero, byteCount: 1)))
+          agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1,
+          replaced: older, digest: .zero, byteCount: 1)))
   }
 
   /// Gives a new memory, and those that it replaces, their ids in the space.
@@ -198,6 +215,13 @@ struct ImportPlan {
   private func isCurrent(_ id: MemoryID) -> Bool {
     guard !replaced.contains(id), contents.replacement(of: id) == nil else { return false }
     return added.contains(id) || contents.memory(id)?.isForgotten == false
+  }
+
+  /// The newest version of a memory that was replaced, unless that version is forgotten.
+  private mutating func successor(of memory: MemoryID) -> MemorySummary? {
+    let id = newestVersion(of: memory)
+    guard id != memory, let head = contents.memory(id), !head.isForgotten else { return nil }
+    return head
   }
 
   private mutating func newestVersion(of memory: MemoryID) -> MemoryID {

@@ -50,6 +50,7 @@ extension Library {
     try require(.write, of: agent, in: space)
     var plan = try ImportPlan(into: space, of: self, by: agent, keepsIDs: batch.keepsIDs)
     for memory in batch.memories { try plan.add(memory) }
+    plan.retireOutdated()
     for (use, ordinal) in batch.uses { try plan.add(use, ordinal: ordinal) }
     for claims in batch.links { try plan.add(claims) }
     for observation in batch.observations { try plan.add(observation) }
