@@ -101,6 +101,18 @@ struct MemoryVerbTests {
     #expect(uses.count == 1_200 && uses.count { $0["success"] == .bool(true) } == 2)
   }
 
+  @Test func `a use that is newer than an export is not imported from its totals`() throws {
+    let source = try FakeServer { _ in
+      (200, #"{"memories":[{"id":"\#(Self.id)","text":"x","uses":1,"successes":1}]}"#)
+    }
+    defer { source.stop() }
+    let target = try node()
+    defer { target.stop() }
+    let file = try run("export", at: source).output
+    #expect(try run("import", Array(file.utf8), at: target).output == "imported  1\n")
+    #expect(try sent("uses", to: target).map(\.count) == [0])
+  }
+
   @Test func `a busy node gets the same request again`() throws {
     let count = Mutex(0)
     let server = try FakeServer { _ in

@@ -62,6 +62,12 @@ struct MemoryExport {
   }
 
   private mutating func endLine() {
+    // The totals can count uses that are on another line or newer than the export. An import makes
+    // uses of the totals of a line without this list, and would count those twice.
+    let names = line.map(\.key)
+    if names.contains("uses"), !names.contains("useLog") {
+      line.append(JSONMember(key: "useLog", value: .array([])))
+    }
     if !line.isEmpty { write(.object(line)) }
     (line, lineByteCount) = ([], 0)
   }
