@@ -163,6 +163,22 @@ struct MemoryRepairTests {
     #expect(directory.findings(file).isEmpty)
   }
 
+  @Test(arguments: MemoryFile.allCases, [false, true])
+  func `an interrupted repair is completed, and is no new damage`(
+    file: MemoryFile, isCreated: Bool
+  ) throws {
+    let directory = try StoreDirectory()
+    let texts = Sample.texts(0..<3)
+    try directory.fill(texts)
+    try directory.repair.setAside(file)
+    if isCreated { try FileSystem.replace(file.path(in: directory.path), with: []) }
+    #expect(try directory.repair.findingAtOpening(file) == nil)
+    #expect(try directory.repair.salvage(file).count == 1)
+    let store = try directory.open()
+    #expect(try store.holding(texts) == texts)
+    #expect(try store.secrets(of: texts[0].space).count == 1)
+  }
+
   @Test func `a marked database is reported until it is repaired`() throws {
     let directory = try StoreDirectory()
     try directory.fill(Sample.texts(0..<3))

@@ -54,7 +54,14 @@ package struct MemoryRepair: Sendable {
 
   /// The damage that keeps a database from being opened, if any; reads only header and schema.
   package func findingAtOpening(_ file: MemoryFile) throws -> String? {
-    guard FileSystem.byteCount(of: file.path(in: directory)) > 0 else { return findingOfLoss(file) }
+    let path = file.path(in: directory)
+    guard FileSystem.byteCount(of: path) > 0 else {
+      // A repair that a crash interrupted is no new damage: `salvage` completes it.
+      let isInterrupted =
+        !SetAsideFiles.paths(of: file, in: directory).isEmpty
+        && FileSystem.byteCount(of: path + "-wal") == 0
+      return isInterrupted ? nil : findingOfLoss(file)
+    }
     do throws(SQLiteError) {
       _ = try MemoryDatabase(file, in: directory, reserve: nil)
       return nil
