@@ -185,6 +185,40 @@ struct ExportImportTests {
     #expect(other.importing(lines, token: other.bob.token)["renamed"] == 4)
   }
 
+  @Test func `two imports of one source that only overlap do not keep the same ids`() throws {
+    _ = fill()
+    let (lines, other) = (scene.export(), try MemoryScene())
+    func body(_ lines: [JSONValue]) throws -> String {
+      let source = try #require(lines.first?["space"]?.string)
+      return #"{"source":"\#(source)","# + MemoryScene.body(lines).dropFirst()
+    }
+    other.door.node.fate = .overload(1)
+    #expect(other.send(.post, "/v1/spaces/own/import", try body(lines)).status == 503)
+    other.door.node.fate = .commit
+    other.loseTexts()
+    let calm = try body(lines.filter { $0["text"] == "Ben is calm" })
+    let reply = other.must(.post, "/v1/spaces/own/import", calm, token: other.bob.token)
+    #expect(reply["renamed"]?.integer == 1)
+  }
+
+  @Test func `an edited old version does not become current`() {
+    let old = scene.remember("Port 1")
+    scene.remember("Port 2", #","replaces":["\#(old)"]"#)
+    scene.importing([["id": .string(old), "text": "Port one"]])
+    #expect(scene.export().map { $0["text"] } == ["Port 2"])
+  }
+
+  @Test func `an earlier export does not bring back what a later one has replaced`() throws {
+    let old = scene.remember("First")
+    let earlier = scene.export()
+    let middle = scene.remember("Second", #","replaces":["\#(old)"]"#)
+    scene.remember("Third", #","replaces":["\#(middle)"]"#)
+    scene.must(.delete, "/v1/memories/\(middle)")
+    let other = try MemoryScene()
+    for lines in [scene.export(), earlier] { other.importing(lines) }
+    #expect(other.export().map { $0["text"] } == ["Third"])
+  }
+
   @Test func `the largest memory and the deepest value come back`() throws {
     func nested(_ depth: Int) -> String {
       String(repeating: "[", count: depth) + String(repeating: "]", count: depth)

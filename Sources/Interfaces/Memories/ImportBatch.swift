@@ -1,6 +1,6 @@
 package import OperationCore
-internal import Primitives
-internal import Records
+package import Primitives
+package import Records
 
 /// What one request imports, under the ids of the space that it was exported from.
 package struct ImportBatch: Sendable {
@@ -14,6 +14,8 @@ package struct ImportBatch: Sendable {
     package let isSupported: Bool
     /// Whether the target space has its card, and no node its text.
     package var isLost = false
+    /// Whether it is another text for a memory that the target space has replaced.
+    package var isOutdated = false
 
     /// Describes a memory to be imported.
     package init(_ content: NewMemory, isPlaceholder: Bool, isSupported: Bool) {
@@ -31,6 +33,8 @@ package struct ImportBatch: Sendable {
   package var links: [[MemoryLink]] = []
   /// The observations.
   package var observations: [MemoryObservation] = []
+  /// The space that it was exported from, if the client says so.
+  package var source: SpaceID?
   /// Whether source ids that are free are kept.
   package var keepsIDs = true
 

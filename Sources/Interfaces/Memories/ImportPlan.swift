@@ -129,7 +129,7 @@ struct ImportPlan {
     }
     let placed = try place(memory.content, at: location)
     texts.append(placed)
-    if head != nil { outdated.append((placed.memory, placed.form)) }
+    if head != nil || memory.isOutdated { outdated.append((placed.memory, placed.form)) }
     counts.imported += 1
     if location.free != source { counts.renamed += 1 }
   }
@@ -177,7 +177,9 @@ struct ImportPlan {
   /// Writes an expired card without a text, if older memories would be current without it (I3).
   private mutating func connect(_ memory: NewMemory, at location: Location) throws {
     let older = try memory.replaced.compactMap { try target(of: $0) }
-    guard older.contains(where: isCurrent) else { return }
+    // They may also come later, from an earlier export.
+    let isAbsent = location.last == nil && !memory.replaced.isEmpty
+    guard isAbsent || older.contains(where: isCurrent) else { return }
     let placed = try place(memory, at: location)
     addGap(placed.memory, form: placed.form, replacing: placed.replaced)
   }

@@ -97,6 +97,7 @@ extension Call {
             && MemoryWords.areSame(content.text, stored ?? first.text)
           guard !isSame, !isLastRound else { continue }
           batch.memories[index].content.memory = credentials.sourceID(of: content)
+          batch.memories[index].isOutdated = match?.replacement != nil
           isRenamed = true
         }
         return isRenamed ? try compare(batch, with: name, isLastRound: true) : .now((batch, survey))
@@ -104,13 +105,14 @@ extension Call {
     }
   }
 
-  /// Decides whether free ids are kept. Two nodes that import one file into different spaces at the
-  /// same time both find its ids free, so the Raft log awards them to one space.
+  /// Decides whether free ids are kept. Two nodes that import the same memories into different
+  /// spaces at the same time both find their ids free, so the Raft log awards all ids of a source
+  /// space to one target. Without a source, only equal requests exclude each other.
   private func claimIDs(
     of batch: ImportBatch, _ survey: ImportSurvey
   ) throws(APIProblem) -> Eventual<ImportBatch> {
     guard survey.hasFreeID else { return .now(batch) }
-    let ids = batch.memories.flatMap(\.content.memory.bytes)
+    let ids = batch.source?.bytes ?? batch.memories.flatMap(\.content.memory.bytes)
     let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + ids, .idempotency))
     // The log takes a name for one command only. This one changes nothing, since no webhook has the
     // id of a space, and differs between spaces.

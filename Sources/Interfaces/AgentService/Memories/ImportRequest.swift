@@ -14,6 +14,7 @@ struct ImportRequest: Request {
   var uses: [JSONValue] = []
   var links: [JSONValue] = []
   var observations: [JSONValue] = []
+  var source: SpaceID?
 
   static var title: String? { "MemoryImport" }
   static let fields: [Field<ImportRequest>] = [
@@ -29,6 +30,9 @@ struct ImportRequest: Request {
     Field(
       "observations", .objects(ImportedObservation.rule, count: 0...countMax), \.observations,
       "Observations about such memories."),
+    Field(
+      "source", .identifier, \.source,
+      "The space that they were exported from; it keeps simultaneous imports from sharing ids."),
   ]
 
   /// Checks every element. The agent and the space of what is returned are still to be set.
@@ -40,6 +44,7 @@ struct ImportRequest: Request {
         "must have 1 to \(Self.countMax) elements in all its lists together, not \(count)")
     }
     var batch = ImportBatch()
+    batch.source = source
     batch.memories = try read(memories, "memories", ImportedMemory.rule) {
       values, place throws(APIProblem) in
       try ImportedMemory(values).memory(at: place, by: credentials, as: agent)

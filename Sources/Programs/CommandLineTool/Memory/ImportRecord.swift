@@ -26,6 +26,9 @@ struct ImportRecord {
     _ memory: JSONValue, line: Int, into take: (ImportRecord) throws -> Void
   ) throws {
     guard memory.object != nil else { throw LineFault("it is not a JSON object") }
+    guard memory["memories"]?.array == nil else {
+      throw LineFault("this is a page of memories; make JSON Lines of it: jq -c '.memories[]'")
+    }
     let isWhole = memory["historyContinues"]?.bool != true
     for version in try items("history", of: memory) + (isWhole ? [memory] : []) {
       try take(ImportRecord(line: line, list: .memories, value: importable(version)))

@@ -1,5 +1,7 @@
 internal import JSONText
+internal import Primitives
 internal import ProgramKit
+internal import Records
 
 /// The import of a file of JSON Lines. It holds one line and one request at a time.
 ///
@@ -33,6 +35,8 @@ final class MemoryImport {
   private var totals = [Int64](repeating: 0, count: counted.count)
   private var batch: [ImportRecord] = []
   private var (byteCount, valueCount) = (0, 0)
+  /// The space that the memories of the batch were exported from.
+  private var source: SpaceID?
 
   /// Prepares an import by the endpoint at `path`.
   init(client: APIClient, path: String) {
@@ -67,7 +71,13 @@ final class MemoryImport {
         guard let text = try lines.next() else { return }
         number = lines.number
         guard text.contains(where: { $0 != 0x20 && $0 != 0x09 }) else { continue }
-        try ImportRecord.split(try parse(text, line: number), line: number) { record in
+        let memory = try parse(text, line: number)
+        // A line without a space of ours has no exported ids that another import could have.
+        if let space = memory["space"]?.string.flatMap({ SpaceID(text: $0) }), space != source {
+          try flush()
+          source = space
+        }
+        try ImportRecord.split(memory, line: number) { record in
           switch record.list {
           case .memories, .uses: try add(record)
           case .links, .observations: try deferred.append(record)
@@ -86,7 +96,10 @@ final class MemoryImport {
     } catch {
       var error = error
       error.line = line
-      throw LineFault("each line must be one JSON object: \(error)")
+      let isList = text.first { $0 > 0x20 } == UInt8(ascii: "[")
+      throw LineFault(
+        "each line must be one JSON object: \(error)"
+          + (isList ? "; make JSON Lines of a list with: jq -c '.[]'" : ""))
     }
   }
 
@@ -113,9 +126,10 @@ final class MemoryImport {
   /// Sends records. If the node refuses them for what they are or for their number, sends them in
   /// halves: that imports all before the one at fault, and finds its line.
   private func send(_ records: ArraySlice<ImportRecord>) throws {
-    let body = ImportRecord.List.allCases.map { list in
+    var body = ImportRecord.List.allCases.map { list in
       JSONMember(key: list.rawValue, value: .array(records.filter { $0.list == list }.map(\.value)))
     }
+    if let source { body.append(JSONMember(key: "source", value: .string(source.description))) }
     let key = APIClient.freshKey()
     do {
       let reply = try client.patiently(waitsForAllowance: records.count == 1) {

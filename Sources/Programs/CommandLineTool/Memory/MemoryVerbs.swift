@@ -17,6 +17,7 @@ enum MemoryVerbs {
       AgentVerbs.levelOption, space,
       .value("tag", "WORD", "a word to find it by; may be repeated"),
       .value("session", "NAME", "the conversation or run that it belongs to"),
+      .value("idempotency-key", "KEY", "a name for this write, so that a retry stores it once"),
     ], positionalMax: 1,
     examples: [
       Verb.Example(
@@ -35,7 +36,16 @@ enum MemoryVerbs {
     let tags = arguments.values("tag")
     if !tags.isEmpty { body.append(JSONMember(key: "tags", value: .strings(tags))) }
     let client = try APIOptions.authorized(arguments)
-    let kept = try client.post(AgentVerbs.path("/v1/memories", arguments), .object(body))
+    let key = arguments.value("idempotency-key") ?? APIClient.freshKey()
+    let kept: JSONValue
+    do {
+      kept = try client.post(AgentVerbs.path("/v1/memories", arguments), .object(body), key: key)
+    } catch {
+      if (error as? APIRefusal)?.status ?? 500 >= 500 {
+        console.error("to retry without storing it twice, add: --idempotency-key \(key)")
+      }
+      throw error
+    }
     return AgentVerbs.print(kept, ["id", "consistency.reached"], arguments, console)
   }
 
@@ -56,6 +66,11 @@ enum MemoryVerbs {
     ]
     let client = try APIOptions.authorized(arguments)
     let found = try client.post("/v1/memories/recall", body)
+    if found["unreachable"]?.array?.isEmpty == false {
+      console.error("no replica of the space responds, so nothing was searched")
+    } else if let missing = found["missing"]?.integer, missing > 0 {
+      console.error("\(missing) memories were not searched: their texts are in transit or lost")
+    }
     if arguments.wantsJSON {
       console.write(found)
       return ExitStatus.success
