@@ -30,13 +30,13 @@ extension WriteKind {
   private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2) else { return write.forget([card.memory], in: space) }
-      // As after an import that stored its text again.
+      guard write.number.isMultiple(of: 2) else { return write.forget(card) }
+      // As when an import stores its text again while another node deletes it.
       write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
         let restoration = MemoryRestoration(
           agent: writer, space: space, memory: card.memory, copy: copy.memory)
         write.submit([.memory(.restore(restoration))]) {
-          write.forget([card.memory, copy.memory], in: space)
+          write.forget(card, with: [copy.memory])
         }
       }
     }
@@ -77,11 +77,12 @@ extension SimulatedNode {
 }
 
 extension CheckedWrite {
-  fileprivate func forget(_ memories: [MemoryID], in space: SpaceID) {
-    let forgettings = memories.map { Forgetting(agent: WriteKind.writer, space: space, memory: $0) }
-    submit(forgettings.map { .memory(.forget($0)) }) {
+  /// Forgets a memory. Its copies must go too, although the operation does not name them.
+  fileprivate func forget(_ card: MemoryCard, with copies: [MemoryID] = []) {
+    let forgetting = Forgetting(agent: WriteKind.writer, space: card.space, memory: card.memory)
+    submit([.memory(.forget(forgetting))]) {
       self.acknowledge(by: .erasedStaysErased) { node in
-        memories.allSatisfy { node.memoryStore.text(of: $0) == nil }
+        ([card.memory] + copies).allSatisfy { node.memoryStore.text(of: $0) == nil }
       }
     }
   }
