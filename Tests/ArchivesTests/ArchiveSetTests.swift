@@ -37,6 +37,13 @@ struct ArchiveSetTests {
     #expect(try ArchiveSet([marks[1].path, marks[0].path]).height == 4)
   }
 
+  @Test func `the attribute files of macOS are not taken for archives`() throws {
+    let folder = try Folder()
+    let marks = try Self.write(try FixedChain(), in: folder)
+    try Files.create("\(folder.path)/._a-full.soar", [0, 5, 22, 7])
+    #expect(try ArchiveSet([folder.path]).marks == marks)
+  }
+
   @Test func `copies count once`() throws {
     let folder = try Folder()
     let marks = try Self.write(try FixedChain(), in: folder)

@@ -28,7 +28,8 @@ package struct ArchiveCatalog {
         marks.append(try ArchiveMark(path: path))
         continue
       }
-      for name in try Files.names(in: path) {
+      // macOS keeps the attributes of a copied file beside it, as `._NAME`.
+      for name in try Files.names(in: path) where !name.hasPrefix("._") {
         let file = Files.resolve(name, in: path)
         if name.hasSuffix(ArchiveForm.suffix + ArchiveForm.unfinishedSuffix) {
           unfinished.append(file)

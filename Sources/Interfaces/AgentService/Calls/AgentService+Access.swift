@@ -92,7 +92,10 @@ extension AgentService {
         throw APIProblem(
           .forbidden, "the capability operator is needed; an agent's token does not have it")
       }
-      throw APIProblem(.unauthenticated, "the token is not the operator's")
+      throw APIProblem(
+        .unauthenticated,
+        "the token is not the operator's; a node that joined later has an operator.token of its own"
+      )
     }
   }
 

@@ -79,7 +79,7 @@ enum BackupVerbs {
   ) { arguments, console in
     let paths = try BackupVerbs.paths(arguments)
     let trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
-    let secret = try arguments.value("secret").map { try ArchiveSecret(contentsOf: $0) }
+    let secret = try BackupVerbs.secret(arguments)
     do {
       let archives = try ArchiveSet(paths, secret: secret)
       let scratch = try TemporaryDirectory.make("swarmoracle-verify")
@@ -99,5 +99,15 @@ enum BackupVerbs {
   private static func paths(_ arguments: ArgumentList) throws -> [String] {
     _ = try arguments.argument(0, "an archive or a directory PATH")
     return arguments.positional
+  }
+
+  /// The secret in the file that `--secret` names.
+  static func secret(_ arguments: ArgumentList) throws -> ArchiveSecret? {
+    guard let path = arguments.value("secret") else { return nil }
+    // The error of a missing file would repeat the secret, and end up in logs.
+    guard !path.hasPrefix("sos1_") || Files.exists(path) else {
+      throw UsageError("--secret takes the file that holds the secret, not the secret itself")
+    }
+    return try ArchiveSecret(contentsOf: path)
   }
 }

@@ -17,6 +17,10 @@ enum RecoverVerb {
       A running node repairs its databases by itself; this is for a node that does not
       start, and for the control log.
 
+      --new-lane is for a cluster whose nodes are all restored from copies. It keeps the
+      copy's Raft log and votes, so a node whose peers ran on could undo acknowledged
+      writes: remove that node's data/ instead.
+
       With --sole-voter the node is given the only vote in the control log. That ends the
       standstill after a majority of the voters was lost for good, and may cost what they
       agreed on without this node; what it means is told before --apply does it.

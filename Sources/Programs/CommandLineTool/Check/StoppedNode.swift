@@ -24,6 +24,9 @@ struct StoppedNode {
 
   /// Findings that are shown of one part.
   private static let findingsMax = 10
+  private static let newLaneFinding =
+    "a new lane is asked for; if other members ran on after this copy was made, remove data/ "
+    + "instead: its old Raft log and votes could undo acknowledged writes"
 
   private let directory: String
   private let data: String
@@ -135,7 +138,7 @@ struct StoppedNode {
     } else if Files.exists(state.path) {
       log.findings = ["the lanes are gone, the rows are not"]
     }
-    if wantsNewLane { log.findings.append("a new lane is asked for") }
+    if wantsNewLane { log.findings.append(StoppedNode.newLaneFinding) }
     // Lanes that cannot be read, or an interrupted repair of them, come first; it makes the rows.
     if let marker = try? RepairBooks(directory: databases).marker() {
       let found = marker.damage.findings.map { "the node found: \($0)" }

@@ -26,7 +26,7 @@ struct ArchivedState {
       }
       return nil
     }
-    let secret = try arguments.value("secret").map { try ArchiveSecret(contentsOf: $0) }
+    let secret = try BackupVerbs.secret(arguments)
     archives = try ArchiveSet(paths, secret: secret)
     trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
   }

@@ -198,7 +198,8 @@ final class SwarmHost: NodePart {
     case .ownLaneAhead(let position):
       fail(
         "a peer holds bundle \(position.number) of this node's own lane, which this node has "
-          + "lost: run swarmoracle recover DIR --new-lane --apply, so that it goes on in a new lane"
+          + "lost: its data is an old copy, and so are its votes; remove the data directory, so "
+          + "that the node recovers from its peers"
       )
     }
   }
