@@ -16,7 +16,7 @@ struct HistoryTests {
     #expect(drill.line(containing: "waiting until nobody has what it misses") != nil)
   }
 
-  @Test(arguments: ["main/state.db", "finality/ledger/ledger.db"])
+  @Test(arguments: ["main/state.db", "main/log.db", "finality/ledger/ledger.db"])
   func `a node without its beginning mends damage with a snapshot of its own`(file: String) throws {
     let swarm = try TestSwarm(voters: 1) {
       $0.snapshotBlocks = 32
@@ -38,11 +38,7 @@ struct HistoryTests {
     asked.append(try swarm.ask("What does nobody else have?", token: token))
     node.send(SIGTERM)
     #expect(node.waitForEnd() == 0)
-    for suffix in ["", "-wal", "-shm"] {
-      // The last two are there after a crash only.
-      try? FileManager.default.removeItem(
-        atPath: "\(swarm.places[0].directory)/data/\(file)\(suffix)")
-    }
+    try damage("\(swarm.places[0].directory)/data/\(file)")
     // Nobody else is there to ask.
     let again = try swarm.start(1)
     defer { again.crash() }
@@ -54,5 +50,18 @@ struct HistoryTests {
       try asked.allSatisfy { try swarm.send("GET", "/v1/questions/\($0)").status == 200 }
     }
     _ = try swarm.ask("Does it go on?", token: token, level: "final")
+  }
+
+  /// Removes a database; of the lanes, which nothing can replace, only the header.
+  private func damage(_ path: String) throws {
+    if path.hasSuffix("log.db") {
+      let handle = try #require(FileHandle(forUpdatingAtPath: path))
+      try handle.write(contentsOf: Data(count: 16))
+      return try handle.close()
+    }
+    for suffix in ["", "-wal", "-shm"] {
+      // The last two are there after a crash only.
+      try? FileManager.default.removeItem(atPath: path + suffix)
+    }
   }
 }

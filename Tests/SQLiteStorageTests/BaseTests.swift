@@ -189,8 +189,8 @@ struct BaseTests {
   @Test func `what set-aside lanes hold beyond others waits, and nothing else`() throws {
     let (old, author, _) = try directory(base: 300, count: 320)
     let (new, _, _) = try directory(base: 310, count: 310)
-    #expect(LaneBases.exist(in: old.path + "/swarm"))
-    #expect(!LaneBases.exist(in: old.path))
+    #expect(LaneBases.exist(in: old.path + "/swarm") == true)
+    #expect(LaneBases.exist(in: old.path) == nil)
     let place = new.path + "/swarm"
     for _ in 0..<2 {
       #expect(try RescuedBundles.collect(from: old.path + "/swarm/log.db", into: place) == 10)

@@ -80,7 +80,7 @@ enum NodeRepair {
     let books = RepairBooks(directory: directory)
     guard let marker = try books.marker() else { return }
     try requireFewRepairs("\(marker.damage)", configuration)
-    if Rejoin.hasBases(configuration) {
+    if Rejoin.hasBases(data: configuration.dataDirectory) {
       // Neither rows nor lanes below a base can be made from what is held.
       try Rejoin.note(
         RejoinNeeded(

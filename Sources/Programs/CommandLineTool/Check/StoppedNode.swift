@@ -1,6 +1,7 @@
 internal import Configuration
 internal import ControlStorage
 internal import FinalityStorage
+internal import NodeRuntime
 internal import OperationCore
 internal import ProgramKit
 internal import Records
@@ -98,7 +99,7 @@ struct StoppedNode {
 
   /// Whether lanes are not held from their beginning: neither lanes nor rows can be made again from
   /// what is here.
-  private var needsSnapshot: Bool { LaneBases.exist(in: databases) }
+  private var needsSnapshot: Bool { Rejoin.hasBases(data: data) }
 
   // MARK: Lanes and rows
 

@@ -26,7 +26,7 @@ struct RejoinNeeded: Error, CustomStringConvertible {
 /// are proofs of forks, without which it could end with the wrong side of one again.
 ///
 /// The book is one small file, replaced as a whole; each step can be the last before a crash.
-enum Rejoin {
+package enum Rejoin {
   static let bookName = "rejoin"
   /// Times within an hour beyond which a node does not try again by itself.
   static let countMax = 3
@@ -115,10 +115,11 @@ enum Rejoin {
     try write(book, configuration)
   }
 
-  /// Whether lanes of a closed directory begin after a base, so that rows and ledger cannot be made
-  /// from them; false when that cannot be read.
-  static func hasBases(_ configuration: NodeConfiguration) -> Bool {
-    LaneBases.exist(in: NodeRepair.directory(configuration))
+  /// Whether the lanes of a closed data directory begin after a base, so that rows and ledger
+  /// cannot be made from them. If they cannot be read, any node with a snapshot may have some.
+  package static func hasBases(data: String) -> Bool {
+    let paths = SnapshotPaths(data: data)
+    return LaneBases.exist(in: paths.swarm.own) ?? !paths.heightsServed.isEmpty
   }
 
   // MARK: The book
