@@ -23,6 +23,14 @@ struct MemoryRouteTests {
     bob = door.register("Bob")
   }
 
+  @Test func `a full disk refuses a memory at once, and the others stay readable`() throws {
+    let id = try remember(#"{"text":"Before."}"#)
+    memories.isDiskFull = true
+    let refused = door.post("/v1/memories", token: ada.token, #"{"text":"After."}"#)
+    #expect(refused.status == 500 && refused.problem == "storage-failed")
+    #expect(door.get("/v1/memories/\(id)", token: ada.token).json["text"] == "Before.")
+  }
+
   private func remember(
     _ body: String, _ agent: Door.Agent? = nil, headers: [HTTPField] = []
   ) throws -> String {

@@ -1,3 +1,4 @@
+import AdminSocket
 import Configuration
 import Crypto
 import Foundation
@@ -88,6 +89,30 @@ struct MemoryRecoveryTests {
       let isFlagged = found["missing"]?.integer != 0 || found["unreachable"]?.array != []
       #expect(found["searched"]?.integer == Int64(count) || isFlagged)
     }
+  }
+
+  @Test func `a member that only one node cannot reach is not removed without its memories`() throws
+  {
+    let swarm = try TestSwarm(voters: 3)
+    let nodes = try start(swarm)
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("notes", level: "quorum")
+    let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
+    let holder = try #require(
+      try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first?.string)
+    let asked = try #require(swarm.places.firstIndex { $0.key.publicKey.hexadecimal != holder })
+    _ = try AdminClient.call(
+      path: "\(swarm.places[asked].directory)/\(NodeConfiguration.adminSocketName)",
+      line: #"{"command":"faults","faults":[{"peer":"\#(holder)","block":true}]}"#,
+      timeoutMilliseconds: 30_000)
+    try swarm.eventually("the connection is lost") {
+      try swarm.get("/v1/members", from: asked + 1)["members"]?.array?.contains {
+        $0["node"]?.string == holder && $0["reachable"]?.bool == false
+      } == true
+    }
+    let response = try swarm.send(
+      "DELETE", "/v1/members/\(holder)?timeout=500", to: asked + 1, token: swarm.token.text)
+    #expect(response.status == 503)
   }
 
   @Test(arguments: [true, false])

@@ -1,5 +1,5 @@
 package import OperationCore
-package import Primitives
+internal import Primitives
 package import Records
 
 /// What one request imports, under the ids of the space that it was exported from.

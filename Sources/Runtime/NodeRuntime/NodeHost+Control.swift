@@ -124,6 +124,7 @@ extension NodeHost {
           LogField("role", "\(role)"), LogField("term", "\(term)"),
         ])
     case .leader(let leader, let term):
+      ledSince = leader == nil ? nil : moment.instant
       let name = leader.flatMap { core.control.node(of: $0)?.key.short } ?? "none"
       logger.log(
         .info, "leader of the control log",

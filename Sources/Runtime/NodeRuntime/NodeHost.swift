@@ -53,6 +53,8 @@ final class NodeHost {
   private var watchTimer: TimerToken?
   /// Messages of members that break the rules of the control log.
   var controlBreaches: UInt64 = 0
+  /// Since when this node knows the present leader; `nil` while it knows none.
+  var ledSince: Instant?
 
   /// Tickets that are out.
   var guests = SortedMap<NodeID, Guest>()

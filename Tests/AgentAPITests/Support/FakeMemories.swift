@@ -21,6 +21,7 @@ final class FakeMemories: MemoryBackend {
   /// What members report of their handover, in turn; then that it is complete.
   var handovers: [HandoverState] = []
   var embeddingModel: String?
+  var isDiskFull = false
   /// What the model says of every text.
   var vector: [Int8] = []
   private(set) var handed: [Parcel] = []

@@ -53,7 +53,9 @@ extension Call {
         ? "the member is an edge now and is still handing over its memories"
         : "the member counts as alive but does not report whether it has handed over its memories"
       throw APIProblem(
-        .notReady, "\(state); repeat the request, or stop the member to go on without them",
+        .notReady,
+        "\(state); repeat the request, also at another node, or stop the member to go on without"
+          + " them",
         pauseSeconds: 1)
     }
     let pause: Eventual<Void> = .later { done in

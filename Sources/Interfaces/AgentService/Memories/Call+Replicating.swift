@@ -12,7 +12,12 @@ extension Call {
     renewing: Bool = false,
     _ stage: @escaping @Sendable (Library, Bool) throws -> (value: Value, parcel: Parcel)
   ) throws(APIProblem) -> Eventual<Value> {
-    try consult { try stage($0, renewing) }.then { staged throws(APIProblem) in
+    // The lane would refuse the cards, and waiting for room would hold up every read of memories.
+    if try memoryBackend().isDiskFull {
+      throw APIProblem(
+        .storageFailed, "nothing was written: the disk of this node is full; try another node")
+    }
+    return try consult { try stage($0, renewing) }.then { staged throws(APIProblem) in
       try replicate(staged.parcel).then { outcome throws(APIProblem) in
         switch outcome {
         case .replicated: return .now(staged.value)

@@ -40,6 +40,8 @@ package protocol MemoryBackend: AnyObject {
   func ask(
     _ questions: [SpaceQuestion], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void)
+  /// Whether the disk has no room for more texts.
+  var isDiskFull: Bool { get }
   /// Replicates a staged parcel, to a majority of the replicas if `isQuorum`.
   func replicate(
     _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,

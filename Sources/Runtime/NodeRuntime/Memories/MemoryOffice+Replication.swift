@@ -3,6 +3,7 @@ internal import Configuration
 internal import ControlCore
 internal import CoreKit
 internal import GossipCore
+internal import MembershipCore
 internal import Memories
 internal import MemoryCore
 internal import NodeCore
@@ -37,6 +38,8 @@ extension MemoryOffice {
   private static let viewLifetime = TimeSpan.milliseconds(50)
   /// The core gives up earlier; this only releases the wait.
   private static let requestTimeout = TimeSpan.seconds(15)
+  /// How long membership takes to correct its view after a partition has healed.
+  private static let settlingTime = TimeSpan.seconds(2)
 
   private struct Step: Sendable {
     let effects: ReplicationEffects
@@ -139,7 +142,9 @@ extension MemoryOffice {
       let deadline = moment.instant + MemoryOffice.requestTimeout
       inquire(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline) {
         // To the core all failures of a request are the same.
-        [weak self] result in self?.step(.response(id, try? result.get()))
+        [weak self] result in
+        let hasRoom = request.kind == .keep || self?.isDiskFull == false
+        self?.step(.response(id, hasRoom ? try? result.get() : nil))
       }
     }
     guard !step.effects.operations.isEmpty else { return }
@@ -150,6 +155,8 @@ extension MemoryOffice {
   }
 
   // MARK: Writes
+
+  var isDiskFull: Bool { node.isDiskFull }
 
   func replicate(
     _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,
@@ -175,6 +182,11 @@ extension MemoryOffice {
   /// Answers a member's request to keep or to fetch.
   func serve(_ kind: ReplicaRequest.Kind, _ body: [UInt8], _ id: RequestID, of member: NodeID) {
     node.links.beginAnswer(id)
+    // Texts would use up the reserve, and then block the library's thread and every read with it.
+    guard kind != .keep || !isDiskFull else {
+      node.links.cancelAnswer(id)
+      return
+    }
     step(.request(0, ReplicaRequest(kind, body: body), from: member)) { [self] effects in
       if let response = effects?.responses.first?.body {
         _ = node.links.finishAnswer(id, [response])
@@ -198,17 +210,26 @@ extension MemoryOffice {
       )
     } completion: { [weak self] result in
       guard let self else { return }
-      guard node.links.isInReach(member) else { return completion(.complete) }
+      if isDown(member) { return completion(.complete) }
       guard case .success(let found) = result else { return completion(.unknown) }
-      guard found.hasSpaces, canAsk else {
-        return completion(found.isSole ? .unsupported : .complete)
-      }
+      guard found.hasSpaces, canAsk || found.isSole else { return completion(.complete) }
+      guard node.links.isInReach(member) else { return completion(.unknown) }
+      guard canAsk else { return completion(.unsupported) }
       if member == configuration.node { return completion(isHandedOver ? .complete : .pending) }
       inquire(.handover, [], of: member, until: min(deadline, moment.instant + .seconds(1))) {
         guard case .success(let response) = $0 else { return completion(.unknown) }
         completion(response == [1] ? .complete : .pending)
       }
     }
+  }
+
+  /// Whether the cluster regards a member as gone. A node that is cut off, or has only just
+  /// reconnected, takes members for down that others still reach.
+  private func isDown(_ member: NodeID) -> Bool {
+    guard let since = node.ledSince, moment.instant >= since + MemoryOffice.settlingTime else {
+      return false
+    }
+    return !node.ask { $0.control.membership.present.contains(member) }
   }
 
   /// Whether this node is an edge and has nothing left that belongs on another.
