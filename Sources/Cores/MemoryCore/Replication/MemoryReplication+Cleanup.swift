@@ -85,7 +85,8 @@ extension MemoryReplication {
       let isNamed = try store.facts(about: MemoryReference(copy, in: card.space)).contains {
         if case .forget? = $0.operation { true } else { false }
       }
-      if isNamed { continue }
+      if isNamed || cleanup.strayCopies[copy] != nil { continue }
+      cleanup.announcementDue = .origin
       cleanup.strayCopies[copy] = Forgetting(agent: card.agent, space: card.space, memory: copy)
     }
   }

@@ -205,6 +205,7 @@ package struct MemoryReplication: Sendable {
     try expireRequests(&store, &effects)
     try eraseForgotten(&store, &effects)
     try continueAudit(&store, &effects)
+    if !cleanup.strayCopies.isEmpty { try eraseForgotten(&store, &effects) }
     guard audit.isComplete else { return }
     if isIdleDue { try compareMissingList(store) }
     beginRound()
