@@ -185,12 +185,13 @@ struct ExportImportTests {
     #expect(other.importing(lines, token: other.bob.token)["renamed"] == 4)
   }
 
-  @Test func `two imports of one source that only overlap do not keep the same ids`() throws {
+  @Test(arguments: [true, false])
+  func `two imports that only overlap do not keep the same ids`(namesSource: Bool) throws {
     _ = fill()
     let (lines, other) = (scene.export(), try MemoryScene())
     func body(_ lines: [JSONValue]) throws -> String {
       let source = try #require(lines.first?["space"]?.string)
-      return #"{"source":"\#(source)","# + MemoryScene.body(lines).dropFirst()
+      return (namesSource ? #"{"source":"\#(source)","# : "{") + MemoryScene.body(lines).dropFirst()
     }
     other.door.node.fate = .overload(1)
     #expect(other.send(.post, "/v1/spaces/own/import", try body(lines)).status == 503)
@@ -199,6 +200,19 @@ struct ExportImportTests {
     let calm = try body(lines.filter { $0["text"] == "Ben is calm" })
     let reply = other.must(.post, "/v1/spaces/own/import", calm, token: other.bob.token)
     #expect(reply["renamed"]?.integer == 1)
+  }
+
+  @Test func `imports of different sources keep their ids at the same time`() throws {
+    let other = try MemoryScene()
+    for token in [scene.ada.token, scene.bob.token] {
+      scene.must(.post, "/v1/memories", #"{"text":"Tea"}"#, token: token)
+      let lines = scene.export(token: token)
+      let source = try #require(lines.first?["space"]?.string)
+      let body = #"{"source":"\#(source)","# + MemoryScene.body(lines).dropFirst()
+      let target = token == scene.ada.token ? other.ada.token : other.bob.token
+      #expect(
+        other.must(.post, "/v1/spaces/own/import", body, token: target)["renamed"]?.integer == 0)
+    }
   }
 
   @Test func `an edited old version does not become current`() {

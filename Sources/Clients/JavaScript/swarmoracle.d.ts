@@ -2124,7 +2124,7 @@ export interface MemoriesResource {
   /** Returns a page of a space's memories with their history, uses, links and observations. */
   exportPage(spaceId: string, options?: CallOptions & { cursor?: string }): Promise<MemoryExport>;
   /** Adds what a space lacks of exported memories, uses, links and observations. */
-  importBatch(spaceId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; memories?: Array<ImportedMemory>; uses?: Array<ImportedUse>; links?: Array<ImportedLink>; observations?: Array<ImportedObservation>; idempotencyKey?: string }): Promise<MemoriesImported>;
+  importBatch(spaceId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; memories?: Array<ImportedMemory>; uses?: Array<ImportedUse>; links?: Array<ImportedLink>; observations?: Array<ImportedObservation>; source?: string; idempotencyKey?: string }): Promise<MemoriesImported>;
   /** Forgets all spaces of an agent and what they hold. */
   eraseAll(agentId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<SpacesNoted>;
 }

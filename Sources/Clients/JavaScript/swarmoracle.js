@@ -718,7 +718,7 @@ const operations = {
     link: { method: "PUT", path: "/v1/links", args: ["from", "to"], query: ["consistency"], body: ["from", "to", "relation", "uplift", "confidence", "why"], key: true },
     observe: { method: "POST", path: "/v1/links/observations", args: ["from", "to", "with", "outcome"], query: ["consistency"], body: ["from", "to", "with", "outcome"], key: true },
     exportPage: { method: "GET", path: "/v1/spaces/{spaceId}/export", args: ["spaceId"], query: ["cursor"] },
-    importBatch: { method: "POST", path: "/v1/spaces/{spaceId}/import", args: ["spaceId"], query: ["consistency"], body: ["memories", "uses", "links", "observations"], key: true },
+    importBatch: { method: "POST", path: "/v1/spaces/{spaceId}/import", args: ["spaceId"], query: ["consistency"], body: ["memories", "uses", "links", "observations", "source"], key: true },
     eraseAll: { method: "DELETE", path: "/v1/agents/{agentId}/memories", args: ["agentId"], query: ["consistency"], key: true },
   },
   spaces: {

@@ -106,26 +106,46 @@ extension Call {
   }
 
   /// Decides whether free ids are kept. Two nodes that import the same memories into different
-  /// spaces at the same time both find their ids free, so the Raft log awards all ids of a source
-  /// space to one target. Without a source, only equal requests exclude each other.
+  /// spaces at the same time both find their ids free, so the Raft log awards them to one space.
+  ///
+  /// The log cannot compare ids. So a request claims its exact list of them, and all ids of its
+  /// source space in this period and the next: requests that overlap in time share a period.
   private func claimIDs(
     of batch: ImportBatch, _ survey: ImportSurvey
   ) throws(APIProblem) -> Eventual<ImportBatch> {
     guard survey.hasFreeID else { return .now(batch) }
-    let ids = batch.source?.bytes ?? batch.memories.flatMap(\.content.memory.bytes)
-    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + ids, .idempotency))
+    let period = backend.wallMilliseconds / Call.claimPeriodMilliseconds
+    let claims =
+      [batch.memories.flatMap(\.content.memory.bytes)]
+      + [period, period + 1].map { (batch.source?.bytes ?? []) + Array("period \($0)".utf8) }
+    return try claim(claims[...], for: survey.space).map { isAwarded in
+      var batch = batch
+      batch.keepsIDs = isAwarded
+      return batch
+    }
+  }
+
+  /// As long as the longest timeout of a request.
+  private static var claimPeriodMilliseconds: UInt64 { 30_000 }
+
+  /// Claims names in turn, until another space has one.
+  private func claim(
+    _ claims: ArraySlice<[UInt8]>, for space: SpaceID
+  ) throws(APIProblem) -> Eventual<Bool> {
+    guard let first = claims.first else { return .now(true) }
+    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + first, .idempotency))
     // The log takes a name for one command only. This one changes nothing, since no webhook has the
     // id of a space, and differs between spaces.
-    let space = WebhookID(high: survey.space.high, low: survey.space.low)
-    let command = ControlOperation.deleteWebhook(space, by: AgentID(high: 0, low: 0))
+    let command = ControlOperation.deleteWebhook(
+      WebhookID(high: space.high, low: space.low), by: AgentID(high: 0, low: 0))
     return try Eventual.attempt { () throws(APIProblem) in
       try submit(command, named: name, until: deadline)
-    }.map { result throws(APIProblem) in
-      guard case .failure(let problem) = result else { return batch }
+    }.then { result throws(APIProblem) -> Eventual<Bool> in
+      guard case .failure(let problem) = result else {
+        return try claim(claims.dropFirst(), for: space)
+      }
       guard problem.kind == .idempotencyMismatch else { throw problem }
-      var batch = batch
-      batch.keepsIDs = false
-      return batch
+      return .now(false)
     }
   }
 

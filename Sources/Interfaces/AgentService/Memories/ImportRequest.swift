@@ -32,7 +32,7 @@ struct ImportRequest: Request {
       "Observations about such memories."),
     Field(
       "source", .identifier, \.source,
-      "The space that they were exported from; it keeps simultaneous imports from sharing ids."),
+      "The space that they were exported from; imports of different ones may both keep ids."),
   ]
 
   /// Checks every element. The agent and the space of what is returned are still to be set.

@@ -3616,6 +3616,7 @@ class MemoriesResource(Resource):
         uses: Sequence[ImportedUse] | None = None,
         links: Sequence[ImportedLink] | None = None,
         observations: Sequence[ImportedObservation] | None = None,
+        source: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesImported:
@@ -3627,13 +3628,14 @@ class MemoriesResource(Resource):
         uses: Uses of memories in this request or an earlier one.
         links: Links between such memories.
         observations: Observations about such memories.
+        source: The space that they were exported from; imports of different ones may both keep ids.
         """
         return self._client.call(
             MemoriesImported,
             "POST",
             f"/v1/spaces/{part(space_id)}/import",
             query=given({"consistency": consistency}),
-            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations}),
+            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations, "source": source}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5924,6 +5926,7 @@ class AsyncMemoriesResource(AsyncResource):
         uses: Sequence[ImportedUse] | None = None,
         links: Sequence[ImportedLink] | None = None,
         observations: Sequence[ImportedObservation] | None = None,
+        source: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesImported:
@@ -5935,13 +5938,14 @@ class AsyncMemoriesResource(AsyncResource):
         uses: Uses of memories in this request or an earlier one.
         links: Links between such memories.
         observations: Observations about such memories.
+        source: The space that they were exported from; imports of different ones may both keep ids.
         """
         return await self._client.call(
             MemoriesImported,
             "POST",
             f"/v1/spaces/{part(space_id)}/import",
             query=given({"consistency": consistency}),
-            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations}),
+            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations, "source": source}),
             key=named(idempotency_key),
             timeout=timeout,
         )
