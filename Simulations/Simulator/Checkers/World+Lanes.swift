@@ -51,7 +51,9 @@ extension World {
     let view = nodes[index].view
     let lane = view.lanes[header.lane] ?? AppliedView.Lane()
     var name: String { place(LanePosition(lane: header.lane, number: header.number)) }
-    if view.frozen.contains(header.lane) && header.lane != ownLane(of: index) {
+    if view.frozen.contains(header.lane) && header.lane != ownLane(of: index)
+      && header.number > view.deliveredAtFreezing[header.lane]
+    {
       // Only on the way to what is final, which the end of the run tells.
       finality.appliedInSpite.append((index, header.lane, header.number))
       if scenario.epochLength == nil {

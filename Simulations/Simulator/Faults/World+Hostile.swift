@@ -7,8 +7,13 @@ internal import Wire
 /// What liars and forgers do.
 extension World {
   /// A node's key signs two bundles for one place; half of the others see one, half the other, or
-  /// `only` one of them the second.
+  /// `only` one of them the second. Nothing happens if it cannot reach somebody with each.
   func equivocate(_ liar: Int, _ only: Int?) {
+    let offset = hostileRandom.next(below: 2)
+    let told = nodes.indices.filter { $0 != liar && canInject(from: liar, to: $0) }.map { other in
+      (node: other, version: only.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
+    }
+    guard Set(told.map(\.version)).count == 2 else { return }
     let head = nodes[liar].disk.lanes[lane(of: liar)]?.head
     liars[liar] = min(liars[liar] ?? .max, (head?.number ?? 0) + 1)
     for write in ledger.open.keys.sorted() where ledger.open[write]?.node == liar {
@@ -20,11 +25,11 @@ extension World {
     }
     for bundle in versions { ledger.signed.insert(bundle.digest) }
     note { "node \(liar + 1) signs two bundles \((head?.number ?? 0) + 1)" }
-    let offset = hostileRandom.next(below: 2)
-    for other in nodes.indices where other != liar {
-      let version = only.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2
-      inject(.push(versions[version].encoded), from: liar, to: other)
-    }
+    for (other, version) in told { inject(.push(versions[version].encoded), from: liar, to: other) }
+  }
+
+  private func canInject(from: Int, to: Int) -> Bool {
+    network.link(from, to).connection != 0 && nodes[to].isAlive
   }
 
   private func lane(of index: Int) -> LaneID {
@@ -64,8 +69,8 @@ extension World {
 
   /// Brings something to a node as if a peer had sent it now.
   private func inject(_ content: Message.Content, from: Int, to: Int) {
+    guard canInject(from: from, to: to) else { return }
     let connection = network.link(from, to).connection
-    guard connection != 0, nodes[to].isAlive else { return }
     queue.add(
       .arrival(
         Message(from: from, to: to, connection: connection, content: content, isLost: false)),

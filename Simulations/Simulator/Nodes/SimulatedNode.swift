@@ -208,6 +208,8 @@ struct AppliedView {
 
   var lanes = SortedMap<LaneID, Lane>()
   var frozen: Set<LaneID> = []
+  /// How far gossip had delivered each lane when it froze it: the tables may still be behind that.
+  var deliveredAtFreezing = Frontier()
 
   mutating func take(_ bundle: SignedBundle) {
     lanes[bundle.header.lane, default: Lane()].take(bundle)

@@ -326,7 +326,10 @@ extension World {
     case .laneForked(let proof):
       audit.mix(proof.lane.digest)
       probes[.equivocationProven] += 1
-      nodes[index].view.frozen.insert(proof.lane)
+      if nodes[index].view.frozen.insert(proof.lane).inserted {
+        let delivered = nodes[index].withSwarm { $0.gossip.frontier[proof.lane] }
+        nodes[index].view.deliveredAtFreezing[proof.lane] = delivered ?? 0
+      }
       note { "node \(index + 1) has proof that lane \(proof.lane.digest.short) forks" }
       checkBlame(proof, at: index)
     case .outOfReach(let lanes):
