@@ -30,7 +30,9 @@ extension WriteKind {
   private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2) else { return write.forget(card) }
+      guard write.number.isMultiple(of: 2), write.rules >= MemoryRestoration.rules else {
+        return write.forget(card)
+      }
       // As when an import stores its text again while another node deletes it.
       write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
         let restoration = MemoryRestoration(

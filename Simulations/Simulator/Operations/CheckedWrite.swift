@@ -16,6 +16,8 @@ final class CheckedWrite {
     /// The node said that it wrote nothing, so a client retries.
     case rejected
     case failed(String)
+    /// The protocol version in force does not have its kind.
+    case skipped
   }
 
   unowned let world: World
@@ -39,7 +41,7 @@ final class CheckedWrite {
     life = world.nodes[node].life
     world.operations.writeCount += 1
     number = world.operations.writeCount
-    kind.write(self)
+    if rules >= kind.rules { kind.write(self) } else { state = .skipped }
   }
 
   /// The write in words.
@@ -51,6 +53,9 @@ final class CheckedWrite {
   var isCutOff: Bool {
     state == .waiting && (!world.nodes[node].isAlive || world.nodes[node].life != life)
   }
+
+  /// The protocol version in force at the node.
+  var rules: UInt16 { world.nodes[node].withSwarm { $0.rules } ?? 0 }
 
   /// An identifier that no other write uses.
   func identifier<Kind>() -> Identifier<Kind> { Identifier(high: 0x09e5, low: number) }

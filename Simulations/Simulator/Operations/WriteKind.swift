@@ -15,6 +15,8 @@ struct WriteKind: Sendable {
   var levels: [WriteLevel?] = [.local, .quorum, .final]
   /// How long a node may take for one request.
   var timeout = TimeSpan.seconds(20)
+  /// The protocol version from which a node accepts it.
+  var rules: UInt16 = 0
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
@@ -85,10 +87,12 @@ extension WriteKind {
     let request = RequestRecord(
       agent: writer, request: write.identifier(), fingerprint: write.identifier(),
       operationCount: UInt32(changes.count), result: "")
-    write.submit(changes + [.request(request)]) {
+    let isRecorded = write.rules >= RequestRecord.rules
+    write.submit(changes + (isRecorded ? [.request(request)] : [])) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)
-        return !node.disk.newest(of: LiveTables.requestRecordSchema, where: (0, name)).isEmpty
+        return node.disk.newest(of: LiveTables.requestRecordSchema, where: (0, name)).count
+          == (isRecorded ? 1 : 0)
       }
       write.acknowledge(inTables: {
         $0.record(ids[0])?.winner != nil && $0.record(ids[1])?.total == 7
@@ -163,7 +167,9 @@ extension WriteKind {
   }
 
   /// Each write replaces the one before, so only the first recipient is the same ever after.
-  private static let setting = WriteKind(name: "backup recipients", levels: [nil]) { write in
+  private static let setting = WriteKind(
+    name: "backup recipients", levels: [nil], rules: ControlOperation.setBackupRecipients([]).rules
+  ) { write in
     let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
     write.order(.setBackupRecipients(keys)) { _ in
       write.acknowledge(.settings) {
