@@ -222,6 +222,7 @@ struct HolderTests {
     try scribe.remember(["green tea"], in: space, at: try Shelf())
     let restored = try Shelf()
     try restored.apply(scribe.facts)
+    restored.library.now = Scribe.longAfter
     // What earlier programs acknowledged in this state: a text for a key that nobody has.
     let unreadable = try scribe.remember(["black tea"], in: space, at: restored, from: 2)
     #expect(unreadable.parcel.needsConfirmation(isQuorum: false))

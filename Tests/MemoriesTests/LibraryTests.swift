@@ -112,6 +112,7 @@ struct LibraryTests {
     parcel.secrets = []
     try other.take(parcel)
     try other.apply(scribe.facts)
+    other.library.now = Scribe.longAfter
     let space = SpaceID.own(of: Scribe.ann)
     #expect(throws: LibraryFault.notHeld(space)) { try other.library.recall("tea", in: space) }
     parcel.secrets = keys

@@ -137,6 +137,8 @@ final class Shelf {
 struct Scribe {
   static let ann = AgentID(high: 1, low: 1)
   static let ben = AgentID(high: 1, low: 2)
+  /// A time at which nothing that was written is still in transit.
+  static let longAfter: UInt64 = 10_000
 
   private var time: UInt64 = 1_000
   private(set) var facts: [(operation: MemoryOperation, stamp: OperationStamp)] = []

@@ -144,7 +144,9 @@ struct MemoryRecoveryTests {
     for number in others {
       let new = try create(
         "/v1/memories", #"{"text":"new","space":"\#(space)"}"#, swarm, token, at: number)
-      #expect(try read("/v1/memories/\(new)", swarm, token, at: number)["text"]?.string == "new")
+      let written = try read("/v1/memories/\(new)", swarm, token, at: number)
+      #expect(
+        written["text"]?.string == "new", "\(String(decoding: written.compact, as: UTF8.self))")
       try swarm.eventually("the space reports what is lost") {
         try read("/v1/spaces/\(space)", swarm, token, at: number)["lost"]?.integer
           == (isAlive ? 0 : 1)

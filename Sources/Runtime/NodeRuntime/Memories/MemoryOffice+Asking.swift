@@ -92,7 +92,10 @@ extension MemoryOffice {
   ) {
     guard let holder = holders.first, moment.instant < deadline else { return completion(best) }
     let rest = Array(holders.dropFirst())
-    let patience = min(deadline, moment.instant + MemoryOffice.patience)
+    // Giving up on the last one that may answer would fail the request while it still has time.
+    let isLastHope =
+      best == nil && node.links.isInReach(holder) && !rest.contains(where: node.links.isInReach)
+    let patience = isLastHope ? deadline : min(deadline, moment.instant + MemoryOffice.patience)
     counters.questionsForwarded += 1
     var sent = question
     if node.main.rules < SpaceQuestion.positionRules { sent.position = SwarmPosition() }
