@@ -81,10 +81,12 @@ final class NodeChild: @unchecked Sendable {
     }
   }
 
-  /// Everything written so far.
+  /// Everything written so far; after the program's end, including what is still in the pipe.
   var log: String {
+    let deadline = Date(timeIntervalSinceNow: status == nil ? 0 : NodeChild.patience)
     condition.lock()
     defer { condition.unlock() }
+    while !hasEnded, condition.wait(until: deadline) {}
     return lines.joined(separator: "\n")
   }
 

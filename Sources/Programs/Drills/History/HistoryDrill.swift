@@ -73,18 +73,25 @@ struct HistoryDrill: Drill {
   ) throws {
     let own = looks[index - 1]
     let others = looks.indices.filter { $0 != index - 1 }.map { looks[$0] }
-    let known = Lane.all(at: own) ?? []
     try cluster.kill(index)
     let killed = MonotonicClock.milliseconds
     ground.console.error("node \(index) is gone; waiting until nobody has what it misses")
     func wait(_ what: String, until condition: () -> Bool) throws {
       try ground.signals.wait(for: what, milliseconds: patienceMilliseconds, until: condition)
     }
+    // Asked before the kill, the node could still receive more, and then need no snapshot. Now it
+    // cannot have more of a lane than its author.
+    var known: [String: Int64] = [:]
+    for other in others {
+      try wait("the lanes of the others") {
+        guard let lanes = Lane.all(at: other) else { return false }
+        for lane in lanes { known[lane.name] = max(known[lane.name] ?? 0, lane.number) }
+        return true
+      }
+    }
     try wait("the others to delete what node \(index) lacks") {
       others.allSatisfy { other in
-        (Lane.all(at: other) ?? []).contains { lane in
-          known.contains { $0.name == lane.name && $0.number < lane.base }
-        }
+        (Lane.all(at: other) ?? []).contains { known[$0.name] ?? .max < $0.base }
       }
     }
     verdict.awayMilliseconds = MonotonicClock.milliseconds - killed
