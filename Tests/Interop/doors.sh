@@ -41,8 +41,8 @@ step 'nothing is lost or told twice while clients change nodes and one is killed
   "$work/new/bin/python" Tests/Interop/follow_doors.py "$program" "$cluster" "$work/token"
 cat "$work/output"
 # Streams have no end.
-step 'the interface is as its description says' "$work/new/bin/schemathesis" \
-  --config-file Tests/Interop/schemathesis.toml run "$api/openapi-3.1.json" \
+step 'the interface is as its description says' env -C "$work" "$work/new/bin/schemathesis" \
+  --config-file "$PWD/Tests/Interop/schemathesis.toml" run "$api/openapi-3.1.json" \
   --header "Authorization: Bearer $(cat "$work/token")" \
   --exclude-path-regex '(events|stream|watch)$'
 grep 'generated' "$work/output"

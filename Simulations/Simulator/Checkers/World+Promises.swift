@@ -66,6 +66,8 @@ extension World {
     else { return false }
     guard scenario.rules >= 2 else { return true }
     let known = (main ?? self).control.configurations
+    // Once a joint configuration is committed, every later leader goes on to its new voters.
+    if known.last?.configuration.voters == seen.voters { return true }
     let first = known.lastIndex { $0.since <= start } ?? 0
     return known[first...].contains { isQuorum(holders, in: $0.configuration) }
   }

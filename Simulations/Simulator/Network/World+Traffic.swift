@@ -109,7 +109,7 @@ extension World {
     guard !message.isLost, network.isOpen(from, to), network.link(to, from).isAnnounced,
       let peer = nodes[to].peerIndexes[from]
     else {
-      resendGreeting(message)
+      retransmit(message)
       return
     }
     audit.mix(0xa0, UInt64(from), UInt64(to))
@@ -119,10 +119,16 @@ extension World {
     }
   }
 
-  /// A greeting is sent until it arrives: without it a connection is none.
-  private func resendGreeting(_ message: Message) {
-    guard case .greeting = message.content,
-      network.link(message.from, message.to).connection == message.connection
+  /// A greeting is sent until it arrives: without it a connection is none. So is a pull once all
+  /// is healed, as on a QUIC stream: a bound on convergence cannot hold for any number of timeouts.
+  private func retransmit(_ message: Message) {
+    let isReliable =
+      switch message.content {
+      case .greeting: true
+      case .pull, .answer: isHealing
+      case .control, .push: false
+      }
+    guard isReliable, network.link(message.from, message.to).connection == message.connection
     else { return }
     var again = message
     again.isLost = network.isLost()
