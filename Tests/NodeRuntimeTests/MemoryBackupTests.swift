@@ -94,7 +94,8 @@ struct MemoryBackupTests {
       last = try run("backup", "create", directory)
       return last.status == 0
     }
-    #expect(last.text.contains("increment") && last.text.contains("1 texts of memories"))
+    let isFilled = last.text.contains("increment") && last.text.contains("1 texts of memories")
+    #expect(isFilled, "\(last.text)")
     #expect(try swarm.metric("swarmoracle_backup_spaces_missing", of: maker) == 0)
     #expect(try run("backup", "verify", archives, "--secret", secret).status == 0)
 

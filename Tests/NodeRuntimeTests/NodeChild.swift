@@ -111,9 +111,11 @@ final class NodeChild: @unchecked Sendable {
       }
     }
     if let status { return status }
+    // Foundation was first. `log` waits for the rest of the output only once the status is set.
     process.waitUntilExit()
-    return process.terminationReason == .exit
-      ? process.terminationStatus : -process.terminationStatus
+    let code = process.terminationStatus * (process.terminationReason == .exit ? 1 : -1)
+    exitStatus.withLock { $0 = code }
+    return code
   }
 
   /// Kills it as a crash of the host would.
