@@ -98,6 +98,8 @@ import Wire
     #expect(rig.wait(until: 20_000).isEmpty)
     #expect(rig.gossip.lanesOutOfReach == [rig.left.lane])
     #expect(rig.gossip.counters.pullsRefused == 1)
+    #expect(rig.gossip.isDeleted(rig.left.lane, at: rig.left.node))
+    #expect(!rig.gossip.isDeleted(rig.left.lane, at: rig.right.node))
     rig.tell(rig.left.lane, 9, from: rig.rightPeer, at: Place.moment(20_001))
     #expect(rig.gossip.lanesOutOfReach.isEmpty)
     #expect(rig.wait(until: 20_100).map(\.peer) == [rig.rightPeer])

@@ -211,6 +211,12 @@ package struct Gossip: Sendable {
     lanes.indices.filter { isOutOfReach($0) }.map { lanes[$0].lane }
   }
 
+  /// Whether `node` has refused a pull because it deleted what comes next here of `lane`.
+  package func isDeleted(_ lane: LaneID, at node: NodeID) -> Bool {
+    guard let peer = peerIndexes[node], let index = laneIndexes[lane] else { return false }
+    return peers[peer].bases[lane] ?? 0 > lanes[index].number
+  }
+
   /// Bundles parked in all lanes.
   package var parkedCount: Int {
     lanes.reduce(0) { $0 + $1.parked.count }

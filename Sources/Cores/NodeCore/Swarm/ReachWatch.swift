@@ -7,8 +7,9 @@ internal import Records
 ///
 /// A node that has just come back meets peers one by one, and the first ones may have let go of
 /// what the next ones still have. So it must be so for several looks in a row, each with a majority
-/// of the voters connected. And what a peer says of a lane is its word alone: only what a final
-/// block names is known to exist.
+/// of the voters connected. One peer's claim about a lane proves nothing: a final block must name
+/// the missing bundles, or most voters must have deleted them. The second case covers peers that
+/// all joined by a snapshot, and so cannot serve the blocks either.
 struct ReachWatch: Sendable {
   /// Looks in a row that count.
   static let looksMax = 3
@@ -38,7 +39,9 @@ extension SwarmMachine {
   mutating func watchReach(at now: Moment, into effects: inout SwarmEffects) {
     guard let due = reach.due, due <= now.instant else { return }
     // A node that is cut off from most sees few who could have what it lacks.
-    let lanes = isMajorityConnected ? gossip.lanesOutOfReach.filter { isFinalBeyond($0) } : []
+    let lanes = (isMajorityConnected ? gossip.lanesOutOfReach : []).filter {
+      isFinalBeyond($0) || isDeletedByMajority($0)
+    }
     if reach.handleDeadline(isOutOfReach: !lanes.isEmpty, at: now) {
       effects.notices.append(.outOfReach(lanes))
     }
@@ -50,6 +53,14 @@ extension SwarmMachine {
     let held = gossip.head(of: lane)?.number ?? 0
     let wanted = finality.lacking.first { $0.lane == lane }?.number ?? 0
     return max(wanted, finality.executed(lane)) > held
+  }
+
+  /// Whether a majority of the other voters has deleted what this node lacks of a lane.
+  private func isDeletedByMajority(_ lane: LaneID) -> Bool {
+    cluster.voterSets.allSatisfy { voters in
+      let others = voters.filter { $0 != node }
+      return others.count { gossip.isDeleted(lane, at: $0) } > others.count / 2
+    }
   }
 
   /// Whether a majority of voters is connected, this node included.
