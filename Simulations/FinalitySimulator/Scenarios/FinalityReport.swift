@@ -24,7 +24,8 @@ package struct FinalityReport: Sendable {
       return Failure(
         finding: "\(row.name), \(row.validators) validators, seed \(seed): "
           + (row.firstViolation?.description ?? ""),
-        arguments: "\(row.name) --validators \(row.validators) --seeds \(seed)..\(seed)")
+        arguments: "\(FinalityRuns.argument(forScenario: row.name)) "
+          + "--validators \(row.validators) --seeds \(seed)..\(seed)")
     }
   }
 

@@ -7,7 +7,12 @@ package enum FinalityRuns {
 
   /// The names of all scenarios.
   package static var scenarios: [String] {
-    (FinalityScenario.all + FinalityScenario.long).map(\.name).filter { !campaigns.contains($0) }
+    (FinalityScenario.all + FinalityScenario.long).map { argument(forScenario: $0.name) }
+  }
+
+  /// The name under which `run` knows a scenario: some share theirs with a campaign.
+  package static func argument(forScenario name: String) -> String {
+    campaigns.contains(name) ? "\(name)-scenario" : name
   }
 
   /// Runs a campaign or a scenario; `nil` when there is none of that name, or it needs more
@@ -42,7 +47,8 @@ package enum FinalityRuns {
         again: "crash-points --validators \(validators)")
     // open set: names of scenarios
     default:
-      guard let scenario = FinalityScenario.named(name),
+      let all = FinalityScenario.all + FinalityScenario.long
+      guard let scenario = all.first(where: { argument(forScenario: $0.name) == name }),
         scenario.sizes.contains(where: { $0 <= validators })
       else { return nil }
       return FinalityReport([

@@ -58,7 +58,8 @@ extension NightlyCampaign {
     _ seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
     let scenarios = FinalityScenario.all.flatMap { scenario in
-      scenario.sizes.map { finality(scenario.name, validators: $0, seeds, threads: threads) }
+      let name = FinalityRuns.argument(forScenario: scenario.name)
+      return scenario.sizes.map { finality(name, validators: $0, seeds, threads: threads) }
     }
     return scenarios + [
       finality("matrix", validators: 10, seeds, threads: threads),

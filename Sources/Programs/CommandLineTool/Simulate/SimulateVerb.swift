@@ -22,8 +22,7 @@ enum SimulateVerb {
 
       `--nightly` runs what takes too long for the tests of every change: all scenarios
       and `operations` over many seeds, those of `simulate-finality` and its campaigns,
-      and a hunt for every bug that can be planted. It takes an hour and a half on two
-      processors.
+      and a hunt for every bug that can be planted. It takes hours on two cores.
       """,
     options: [
       .value("seed", "S", "run one seed"),
