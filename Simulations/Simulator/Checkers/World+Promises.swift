@@ -59,11 +59,18 @@ extension World {
   }
 
   /// Whether some nodes are a majority of those that vote: as a node sees it, and from rules 2 on
-  /// also as the log has had it at some moment since the write came.
+  /// also as the log has had it at some moment since the write came. The voters may have changed
+  /// between the acknowledgement and the end of its turn, where it is checked.
   private func isQuorum(_ holders: [NodeID], of index: Int, since start: Instant) -> Bool {
-    guard let seen = nodes[index].withMachine({ $0.control.raft.configuration }),
-      isQuorum(holders, in: seen)
-    else { return false }
+    let node = nodes[index]
+    let views = [node.withMachine { $0.control.raft.configuration }, node.configurationBeforeTurn]
+    return views.compactMap(\.self).contains { isQuorum(holders, seenAs: $0, since: start) }
+  }
+
+  private func isQuorum(
+    _ holders: [NodeID], seenAs seen: RaftConfiguration, since start: Instant
+  ) -> Bool {
+    guard isQuorum(holders, in: seen) else { return false }
     guard scenario.rules >= 2 else { return true }
     let known = (main ?? self).control.configurations
     // Once a joint configuration is committed, every later leader goes on to its new voters.

@@ -34,7 +34,7 @@ struct SimulatedDisk {
 
   /// Steps whose rows are not yet safe.
   private static let unsafeStepsMax = 48
-  /// Safe steps that are kept apart: only a start looks at rows.
+  /// Safe steps that are kept apart: most runs seldom read rows.
   private static let safeStepsMax = 1_024
 
   // Durable.
@@ -175,8 +175,8 @@ struct SimulatedDisk {
     if safeCount > SimulatedDisk.safeStepsMax { settleRows() }
   }
 
-  /// Puts the rows of safe steps in their places.
-  private mutating func settleRows() {
+  /// Puts the rows of safe steps in their places, so that reads scan few steps.
+  mutating func settleRows() {
     for step in steps.prefix(safeCount) {
       for row in step.rows { put(row) }
       for head in step.heads { applied.advance(head.lane, to: head.number) }
@@ -344,17 +344,21 @@ extension SimulatedDisk: RowSource {
     var places: [[ColumnValue]: Int] = [:]
     var found: [Row?] = []
     func take(_ row: Row) {
-      guard row.table == table.number,
-        condition.map({ row.values[$0.column] == $0.value }) ?? true
-      else { return }
       let key = Array(row.values.prefix(table.keyColumnCount))
       let place = places[key] ?? found.count
       if place == found.count { found.append(nil) }
       places[key] = place
       found[place] = row.isRemoval ? nil : row
     }
-    rows[table.number]?.forEach(take)
-    for step in steps { step.rows.forEach(take) }
+    // By index: most rows do not match, and are then not copied.
+    func scan(_ rows: [Row]) {
+      for index in rows.indices where rows[index].table == table.number {
+        if let condition, rows[index].values[condition.column] != condition.value { continue }
+        take(rows[index])
+      }
+    }
+    scan(rows[table.number] ?? [])
+    for index in steps.indices { scan(steps[index].rows) }
     return found.compactMap(\.self)
   }
 

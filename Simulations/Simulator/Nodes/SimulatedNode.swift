@@ -5,6 +5,7 @@ internal import MembershipCore
 internal import MemoryCore
 internal import NodeCore
 internal import Primitives
+internal import RaftCore
 internal import Records
 
 /// A node: its key, its disk, its clock and, while it runs, its core.
@@ -82,6 +83,8 @@ final class SimulatedNode {
 
   /// What the node has applied, restated from its batches.
   var view = AppliedView()
+  /// The Raft configuration with which the current turn began.
+  var configurationBeforeTurn: RaftConfiguration?
   /// Bundles that came by pulls in this life.
   var pulledBundles = 0
   /// Bundles that the core signed in this life.
@@ -121,7 +124,7 @@ final class SimulatedNode {
 
   /// Lends the core's part of the swarm to `body`.
   func withSwarm<Result>(_ body: (SwarmMachine) -> Result) -> Result? {
-    withMachine { body($0.swarms[Int(place.value)]) }
+    withMachine { $0.lend(place) { body($0) } }
   }
 
   init(

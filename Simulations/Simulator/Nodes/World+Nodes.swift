@@ -194,6 +194,9 @@ extension World {
     }
     nodes[index].isTurnPlanned = false
     guard timeMovesOn(index) else { return }
+    nodes[index].configurationBeforeTurn = nodes[index].withMachine {
+      $0.control.raft.configuration
+    }
     var events: [NodeEvent] = []
     swap(&events, &spareInbox)
     swap(&events, &nodes[index].inbox)
@@ -306,6 +309,7 @@ extension World {
 
   private func find(_ wanted: [AnswersWanted], at index: Int) {
     probes[.answersWoken] += 1
+    nodes[index].disk.settleRows()
     do {
       let found = try nodes[index].disk.find(wanted)
       let delay = TimeSpan.microseconds(answerRandom.next(in: 50...2_000))

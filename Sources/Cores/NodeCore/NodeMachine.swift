@@ -134,7 +134,14 @@ package struct NodeMachine: ProtocolCore {
 
   /// The first numbered invariant that does not hold; for the simulator, after every step.
   package var brokenInvariant: String? {
-    for swarm in swarms { if let broken = swarm.brokenInvariant { return broken } }
-    return control.brokenInvariant
+    // Mutating, so that the swarms are checked in place and not copied.
+    mutating get {
+      for place in swarms.indices {
+        if let broken = NodeMachine.lend(&swarms[place], to: { $0.brokenInvariant }) {
+          return broken
+        }
+      }
+      return control.brokenInvariant
+    }
   }
 }
