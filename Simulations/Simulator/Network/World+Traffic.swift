@@ -119,13 +119,14 @@ extension World {
     }
   }
 
-  /// A greeting is sent until it arrives: without it a connection is none. So is a pull once all
-  /// is healed, as on a QUIC stream: a bound on convergence cannot hold for any number of timeouts.
+  /// A greeting is sent until it arrives: without it a connection is none. So is a pull, as on a
+  /// QUIC stream, while a time bound is checked: none can hold for any number of timeouts.
   private func retransmit(_ message: Message) {
+    let checksDeadlines = scenario.questions.map { $0.answers != .hidden } ?? false
     let isReliable =
       switch message.content {
       case .greeting: true
-      case .pull, .answer: isHealing
+      case .pull, .answer: isHealing || checksDeadlines
       case .control, .push: false
       }
     guard isReliable, network.link(message.from, message.to).connection == message.connection
