@@ -68,6 +68,31 @@ struct JoinTests {
     try swarm.waitUntilEqual(apis)
   }
 
+  @Test func `a node without data finds its cluster when no founder runs`() throws {
+    let swarm = try TestSwarm(voters: 1)
+    let founder = try swarm.start(1)
+    defer { founder.crash() }
+    let first = try swarm.join("first", try swarm.ticket())
+    let wiped = try swarm.start(first.directory)
+    defer { wiped.crash() }
+    let second = try swarm.join("second", try swarm.ticket())
+    let survivor = try swarm.start(second.directory)
+    defer { survivor.crash() }
+    _ = try swarm.ask("Who is left of the founders?", token: try swarm.register("asker"))
+    try swarm.waitUntilEqual([swarm.api(1), first.api, second.api])
+    let key = try NodeKey(contentsOf: "\(second.directory)/\(NodeKey.fileName)").node.key
+    try swarm.eventually("the first node has recorded the second") {
+      try String(contentsOfFile: "\(first.directory)/peers", encoding: .utf8)
+        .contains(key.hexadecimal)
+    }
+    founder.crash()
+    wiped.crash()
+    try FileManager.default.removeItem(atPath: "\(first.directory)/data")
+    let again = try swarm.start(first.directory)
+    defer { again.crash() }
+    try swarm.waitUntilEqual([first.api, second.api])
+  }
+
   @Test func `a ticket lets one node in`() throws {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)

@@ -74,6 +74,8 @@ final class SimulatedNode {
   var isControlDamaged = false
   /// The highest rules that the program knows.
   var rules: UInt16
+  /// The members that the file beside its key names, by index.
+  var knownPeers: [Int] = []
   /// Whether the node only serves, and holds no control log.
   var isEdge = false
 

@@ -21,12 +21,15 @@ extension SimulatedOperator {
       world.startNode(node)
       try waitUntilReady(node)
     case .replaceDisk(let node):
+      world.notePeers(of: node)
       try stop(node)
       world.loseData(of: node)
       try startEmpty(node)
     case .join(let node, let asVoter):
       try write([world.announcement(of: node)], .local, "the admission of node \(node + 1)")
       if asVoter { try order(.setMember(world.nodes[node].id, role: .voter), step) }
+      // The newest member issues the ticket: of all it is the least likely to be a founder.
+      world.nodes[node].knownPeers = Array(roster.members.suffix(1))
       world.nodes[node].isPresent = true
       try startEmpty(node)
     case .changeValidators(let added, let removed): try changeValidators(added, removed, step)

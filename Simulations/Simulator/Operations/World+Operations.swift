@@ -54,10 +54,21 @@ extension World {
     guard scenario.isOperated else { return true }
     if options.mutant == .refuseJoiners, other >= founders.count { return false }
     let id = nodes[other].id
+    let isKnown = other < founders.count || nodes[index].knownPeers.contains(other)
     return nodes[index].withMachine { machine in
       !machine.control.isShutOut(id)
-        && (other < founders.count || machine.swarms[0].tables.isAnnounced(id))
+        && (isKnown || machine.swarms[0].tables.isAnnounced(id))
     } == true
+  }
+
+  /// Has a node record the members that it knows, as `KnownPeers` does.
+  func notePeers(of index: Int) {
+    let node = nodes[index]
+    node.knownPeers = nodes.indices.filter { other in
+      let id = nodes[other].id
+      return node.knownPeers.contains(other)
+        || node.withSwarm { $0.tables.isAnnounced(id) } == true
+    }
   }
 
   /// Why `node health` does not say a bare `ready`; `nil` when it does. Memories that only the
@@ -107,6 +118,7 @@ extension World {
     let peers = nodes.filter {
       $0.index != index && $0.pausedUntil <= now && network.isOpen(PairIndex(index, $0.index))
         && admits(index, at: $0.index)
+        && ($0.index < founders.count || nodes[index].knownPeers.contains($0.index))
     }
     guard let (source, snapshot) = newestSnapshot(among: peers) else { return false }
     note { "node \(index + 1) takes the snapshot of height \(snapshot.ledger.height)" }

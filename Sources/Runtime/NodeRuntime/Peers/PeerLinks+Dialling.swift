@@ -18,6 +18,7 @@ extension PeerLinks {
     for voter in configuration.genesis.voters {
       addresses[voter.node] = voter.transport.description
     }
+    for (member, address) in remembered.entries { addresses[member] = address }
     for member in node.main.machine.tables.members {
       addresses[member.node] = member.transportAddress
     }

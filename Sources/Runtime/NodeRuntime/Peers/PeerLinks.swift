@@ -25,6 +25,8 @@ final class PeerLinks: NodePart {
   var peers: [PeerRecord] = []
   /// All other members, and where they are dialled.
   var dialled = SortedMap<NodeID, String>()
+  /// The other members that this node knew when it started, whatever its tables have.
+  let remembered: SortedMap<NodeID, String>
   /// Members and their addresses as they were last written down.
   var peersNoted = SortedMap<NodeID, String>()
   /// Writes them down.
@@ -44,6 +46,7 @@ final class PeerLinks: NodePart {
 
   init(of node: NodeHost) {
     self.node = node
+    remembered = KnownPeers.read(node.configuration)
   }
 
   var transport: QUICTransport {
@@ -63,10 +66,11 @@ final class PeerLinks: NodePart {
 
   // MARK: Who is there
 
-  /// Whether a node is in the genesis document or was announced in a lane, and is not shut out.
+  /// Whether a node is a founder, remembered or announced in a lane, and is not shut out.
   func isMember(_ member: NodeID) -> Bool {
     guard !node.ask({ $0.control.isShutOut(member) }) else { return false }
     return configuration.genesis.voter(member) != nil || member == configuration.node
+      || remembered[member] != nil
       || node.main.ask { $0.tables.members }.contains { $0.node == member }
   }
 

@@ -3,8 +3,10 @@ internal import Primitives
 internal import Records
 internal import SQLiteStorage
 
-/// The members that a node has last known, itself included, with their addresses, in a file of
-/// their own: when its lanes are gone they are whom it can ask, whoever has founded the cluster.
+/// The members that a node knew last, itself included, with their addresses.
+///
+/// The file is beside the node's key and outlives the data directory: a node without data must find
+/// its cluster also when every founder has left it.
 enum KnownPeers {
   private static let fileName = "peers"
 
@@ -13,29 +15,37 @@ enum KnownPeers {
     _ addresses: SortedMap<NodeID, String>, _ configuration: NodeConfiguration
   ) throws(FileSystem.Failure) {
     let lines = addresses.entries.map { "\($0.key.key.hexadecimal) \($0.value)\n" }
-    try FileSystem.replace(path(configuration), with: Array(lines.joined().utf8))
+    try FileSystem.replace(
+      Files.resolve(fileName, in: configuration.directory), with: Array(lines.joined().utf8))
   }
 
-  /// The other members' keys and addresses; none when the file cannot be read.
-  static func read(_ configuration: NodeConfiguration) -> [([UInt8], String)] {
-    all(configuration).filter { $0.0 != configuration.node.key.bytes }
+  /// The other members in the file, if it can be read, and the one that admitted this node.
+  static func read(_ configuration: NodeConfiguration) -> SortedMap<NodeID, String> {
+    var addresses = all(configuration)
+    addresses[configuration.node] = nil
+    if let ticket = configuration.ticket, addresses[ticket.introducer] == nil {
+      addresses[ticket.introducer] = ticket.address.description
+    }
+    return addresses
   }
 
   /// Where this node was when the file was written.
   static func ownAddress(_ configuration: NodeConfiguration) -> String? {
-    all(configuration).first { $0.0 == configuration.node.key.bytes }?.1
+    all(configuration)[configuration.node]
   }
 
-  private static func all(_ configuration: NodeConfiguration) -> [([UInt8], String)] {
-    let bytes = FileSystem.contents(of: path(configuration)) ?? []
-    return String(decoding: bytes, as: UTF8.self).split(separator: "\n").compactMap { line in
+  private static func all(_ configuration: NodeConfiguration) -> SortedMap<NodeID, String> {
+    // Earlier releases have the file in the data directory.
+    let bytes =
+      FileSystem.contents(of: Files.resolve(fileName, in: configuration.directory))
+      ?? FileSystem.contents(of: Files.resolve(fileName, in: configuration.dataDirectory)) ?? []
+    var addresses = SortedMap<NodeID, String>()
+    for line in String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline) {
       let words = line.split(separator: " ")
-      guard words.count == 2, let key = Hexadecimal.bytes(String(words[0])) else { return nil }
-      return (key, String(words[1]))
+      guard words.count == 2, let raw = Hexadecimal.bytes(String(words[0])), let key = Digest(raw)
+      else { continue }
+      addresses[NodeID(key: key)] = String(words[1])
     }
-  }
-
-  private static func path(_ configuration: NodeConfiguration) -> String {
-    "\(configuration.dataDirectory)/\(fileName)"
+    return addresses
   }
 }

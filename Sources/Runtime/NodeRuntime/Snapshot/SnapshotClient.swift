@@ -11,8 +11,7 @@ internal import SnapshotCore
 internal import Telemetry
 internal import Wire
 
-/// Fetches a snapshot before a fresh node starts, from those whom the genesis names and from who
-/// let the node in.
+/// Fetches a snapshot before a fresh node starts, from the founders and the `KnownPeers`.
 ///
 /// It runs a transport and a loop of its own, with the node's key. When nobody has a snapshot the
 /// node starts with nothing, and everything comes by replay.
@@ -206,10 +205,7 @@ final class SnapshotClient: VisitingDelegate {
   private func dial(_ transport: QUICTransport) {
     var targets = configuration.genesis.voters.filter { $0.node != configuration.node }
       .map { ($0.node.key.bytes, $0.transport.description) }
-    targets += KnownPeers.read(configuration)
-    if let ticket = configuration.ticket {
-      targets.append((ticket.introducer.key.bytes, ticket.address.description))
-    }
+    targets += KnownPeers.read(configuration).entries.map { ($0.key.key.bytes, $0.value) }
     for (bytes, address) in targets where address != NetworkAddress.nowhere.description {
       guard let key = PeerKey(bytes), let target = SocketAddress(address),
         !connections.contains(where: { $0.key == key })
