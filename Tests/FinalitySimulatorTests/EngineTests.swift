@@ -52,6 +52,12 @@ typealias Kill = (
     #expect(row.isPassed, "\(FinalityRow.table([row]))")
   }
 
+  @Test func `a proof that rests on an old notarization halts the other chain too`() throws {
+    let scenario = try #require(FinalityScenario.named("two-chains"))
+    let row = Campaign.scenario(scenario, validators: 7, seeds: 26...26)
+    #expect(row.isPassed, "\(FinalityRow.table([row]))")
+  }
+
   @Test(arguments: kills)
   func `a planted bug is found by the rule that it breaks`(
     mutant: FinalityMutant, name: String, validators: Int, seed: UInt64, rule: FinalityRule

@@ -27,11 +27,12 @@ extension BFT {
     for message in breachMessages { broadcast(message, into: &effects) }
   }
 
-  /// The proof as peers are told it: each judges it by the chain that it has.
+  /// The proof as peers are told it: each judges it by the chain that it has. This node's last
+  /// finalization goes along, since of a view long past peers can judge only a finalization.
   var breachMessages: [FinalityMessage] {
-    (breach?.certificates ?? []).map {
-      $0.statement.kind.isOfView ? .certificate($0) : .ending($0)
-    }
+    guard var certificates = breach?.certificates else { return [] }
+    if let last = finalizedCertificate, !certificates.contains(last) { certificates.append(last) }
+    return certificates.map { $0.statement.kind.isOfView ? .certificate($0) : .ending($0) }
   }
 
   /// A certificate that is held, or that the final chain rests on, and that cannot be beside this
