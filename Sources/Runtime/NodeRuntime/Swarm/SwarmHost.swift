@@ -199,7 +199,8 @@ final class SwarmHost: NodePart {
       fail(
         "a peer holds bundle \(position.number) of this node's own lane, which this node has "
           + "lost: its data is an old copy, and so are its votes; remove the data directory, so "
-          + "that the node recovers from its peers"
+          + "that the node recovers from its peers; only if all nodes were restored from copies, "
+          + "run swarmoracle recover DIR --new-lane --apply instead"
       )
     }
   }
