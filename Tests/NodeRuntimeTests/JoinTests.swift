@@ -93,6 +93,37 @@ struct JoinTests {
     try swarm.waitUntilEqual([first.api, second.api])
   }
 
+  @Test(arguments: [true, false])
+  func `a removed member is not dialled or remembered until it is restored`(isAlive: Bool) throws {
+    let swarm = try TestSwarm(voters: 3)
+    let nodes = try (1...3).map { try swarm.start($0) }
+    defer { for node in nodes { node.crash() } }
+    let key = swarm.places[2].key.publicKey.hexadecimal
+    let wait = { (isKnown: Bool) in
+      try swarm.eventually("the third node is \(isKnown ? "known" : "forgotten")") {
+        try [1, 2].allSatisfy { number in
+          let peers = try swarm.get("/v1/status", from: number)["peers"]?.array
+          let path = "\(swarm.places[number - 1].directory)/peers"
+          let file = FileManager.default.contents(atPath: path)
+          return peers?.contains { $0["node"]?.string == key } == isKnown
+            && file.map { String(decoding: $0, as: UTF8.self).contains(key) } == isKnown
+        }
+      }
+    }
+    try wait(true)
+    if !isAlive { nodes[2].crash() }
+    try swarm.eventually("the member is removed") {
+      try swarm.send("DELETE", "/v1/members/\(key)", token: swarm.token.text).status == 200
+    }
+    try wait(false)
+    try swarm.eventually("the member is restored") {
+      let path = "/v1/members/\(key)/restore"
+      return try swarm.send("POST", path, token: swarm.token.text, #"{"role":"learner"}"#).status
+        == 200
+    }
+    try wait(true)
+  }
+
   @Test func `a ticket lets one node in`() throws {
     let swarm = try TestSwarm(voters: 1)
     let voter = try swarm.start(1)

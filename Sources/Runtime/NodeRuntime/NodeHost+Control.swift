@@ -101,6 +101,7 @@ extension NodeHost {
       main.feedWatch?.membersChanged(members, at: revision)
       // Readiness under the former members must not be reported once more.
       watch.lookedAt = nil
+      links.followMembers()
     case .member(let change):
       logger.log(
         .info, "a member changed",
@@ -138,8 +139,12 @@ extension NodeHost {
       logger.log(
         .debug, "this process was not scheduled",
         [LogField("milliseconds", "\(nanoseconds / 1_000_000)")])
-    case .configuration, .configurationCommitted, .leaderForgotten, .quorumLost,
-      .snapshotInstalled, .snapshotOffered, .transferAborted, .transferred:
+    case .configuration, .configurationCommitted:
+      // A removed member is dialled for as long as the Raft configuration has it.
+      links.followMembers()
+      fallthrough
+    case .leaderForgotten, .quorumLost, .snapshotInstalled, .snapshotOffered, .transferAborted,
+      .transferred:
       logger.log(.info, "news of the control log", [LogField("news", "\(notice)")])
     }
   }

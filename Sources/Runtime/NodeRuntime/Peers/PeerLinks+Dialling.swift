@@ -14,17 +14,14 @@ extension PeerLinks {
   /// Dials every member at its latest address, and nobody else.
   func followMembers() {
     guard isUp else { return }
-    var addresses = SortedMap<NodeID, String>()
-    for voter in configuration.genesis.voters {
-      addresses[voter.node] = voter.transport.description
-    }
-    for (member, address) in remembered.entries { addresses[member] = address }
-    for member in node.main.machine.tables.members {
-      addresses[member.node] = member.transportAddress
-    }
+    var addresses = memberAddresses
     addresses[configuration.node] = configuration.settings.transportAdvertise.description
     notePeers(addresses)
     addresses[configuration.node] = nil
+    for (member, _) in dialled.entries where addresses[member] == nil {
+      dialled[member] = nil
+      if let key = PeerKey(member.key.bytes) { transport.forget(key) }
+    }
     let families = transport.boundAddresses.map(\.family)
     // Half of the connections are for those who dial this node.
     let dialledMax = transport.configuration.connectionsMax / 2
@@ -48,6 +45,23 @@ extension PeerLinks {
       // needed only once the old one has led nowhere.
       transport.connect(to: target, expecting: key)
     }
+  }
+
+  /// The latest address of every member. A removed member counts while it is connected: the
+  /// control plane decides when that connection ends, and tells the member why.
+  private var memberAddresses: SortedMap<NodeID, String> {
+    var addresses = SortedMap<NodeID, String>()
+    for voter in configuration.genesis.voters {
+      addresses[voter.node] = voter.transport.description
+    }
+    for (member, address) in remembered.entries { addresses[member] = address }
+    for member in node.main.machine.tables.members {
+      addresses[member.node] = member.transportAddress
+    }
+    for (member, _) in addresses.entries where isShutOut(member) && !isConnected(member) {
+      addresses[member] = nil
+    }
+    return addresses
   }
 
   /// Writes down whom this node could ask if it lost what it holds, on a thread of its own, since

@@ -68,11 +68,14 @@ final class PeerLinks: NodePart {
 
   /// Whether a node is a founder, remembered or announced in a lane, and is not shut out.
   func isMember(_ member: NodeID) -> Bool {
-    guard !node.ask({ $0.control.isShutOut(member) }) else { return false }
+    guard !isShutOut(member) else { return false }
     return configuration.genesis.voter(member) != nil || member == configuration.node
       || remembered[member] != nil
       || node.main.ask { $0.tables.members }.contains { $0.node == member }
   }
+
+  /// Whether a node was removed and may not connect.
+  func isShutOut(_ member: NodeID) -> Bool { node.ask { $0.control.isShutOut(member) } }
 
   /// Whether anybody is connected.
   var hasPeers: Bool { peers.contains { $0.connection != nil } }
@@ -306,6 +309,7 @@ extension PeerLinks: QUICTransportDelegate {
     changedAt = moment.instant
     node.step(.disconnected(index))
     if case .keyInUse(let place) = reason { noteTwin(at: place, seenBy: member) }
+    if isShutOut(member) { followMembers() }
     seekMembers()
   }
 
