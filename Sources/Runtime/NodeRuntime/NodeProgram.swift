@@ -60,6 +60,8 @@ package enum NodeProgram {
         isTLS: configuration.apiCertificateFile != nil)
       if let ticket = configuration.ticket, !NodeStart.hasJoined(configuration) {
         try Joiner.join(configuration, ticket, logger)
+        // Before the mark, since no later start reads the ticket.
+        try KnownPeers.addIntroducer(of: ticket, configuration)
         try NodeStart.noteJoined(configuration)
       }
       try NodeRepair.carryOut(configuration, logger)

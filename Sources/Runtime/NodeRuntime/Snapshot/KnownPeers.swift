@@ -19,13 +19,19 @@ enum KnownPeers {
       Files.resolve(fileName, in: configuration.directory), with: Array(lines.joined().utf8))
   }
 
-  /// The other members in the file, if it can be read, and the one that admitted this node.
+  /// Adds the member that admitted this node, which may be the only one that it knows.
+  static func addIntroducer(
+    of ticket: Ticket, _ configuration: NodeConfiguration
+  ) throws(FileSystem.Failure) {
+    var addresses = all(configuration)
+    addresses[ticket.introducer] = ticket.address.description
+    try write(addresses, configuration)
+  }
+
+  /// The other members in the file, if it can be read.
   static func read(_ configuration: NodeConfiguration) -> SortedMap<NodeID, String> {
     var addresses = all(configuration)
     addresses[configuration.node] = nil
-    if let ticket = configuration.ticket, addresses[ticket.introducer] == nil {
-      addresses[ticket.introducer] = ticket.address.description
-    }
     return addresses
   }
 
