@@ -107,7 +107,8 @@ package enum Trouble: String, CaseIterable, Sendable {
       "no other member is in reach",
       """
       start the others or mend the network; if addresses have changed, list hosts of the cluster \
-      in transport.seeds of node.json, or start with --seeds HOST:PORT,HOST:PORT
+      in transport.seeds of node.json, or start with --seeds HOST:PORT,HOST:PORT; if the node has \
+      lost both its data and its peers file, stop it and copy that file from a member
       """, patience: 10),
     .networkDisturbed: Row(
       "the network of this node is disturbed by its operator",
