@@ -50,7 +50,9 @@ final class SimulatedMemories {
   var sent = SortedMap<UInt64, Call>()
   var received: [UInt64: Call] = [:]
   /// Writes that wait for replicas.
-  var writes: [UInt64: (ReplicaOutcome) -> Void] = [:]
+  var writes: [UInt64: (ReplicaOutcome, ReplicaView) -> Void] = [:]
+  /// The view in which each of the held outcomes was decided; it may change during the sync.
+  var heldViews: [ReplicaView] = []
   private var lastNumber: UInt64 = 0
 
   /// The erasures in the node's durable facts, derived independently of the core.

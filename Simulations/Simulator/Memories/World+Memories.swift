@@ -97,6 +97,9 @@ extension World {
     if let old = known.completeAsOf, now.since(old) < .seconds(2) {
       known.completeAsOf = view.completeAsOf
     }
+    if view.members.map(\.node) != known.members.map(\.node) {
+      note { "node \(index + 1) places memories on \(view.members.count) members" }
+    }
     if view != known { step(.cluster(view), at: index) }
   }
 
@@ -111,6 +114,8 @@ extension World {
     } catch {
       report(.coreInvariants, index, "memory replication fails on a sound store: \(error)")
     }
+    memories.heldViews += repeatElement(
+      memories.core.view, count: memories.held.outcomes.count - memories.heldViews.count)
     if !memories.isSyncing {
       memories.isSyncing = true
       plan(.synced, for: index, at: now + pickCommitLatency(index, &memoryRandom))
@@ -131,8 +136,8 @@ extension World {
 
   private func carryOutHeld(of index: Int) {
     guard let memories = nodes[index].memories else { return }
-    let effects = memories.held
-    memories.held = ReplicationEffects()
+    let (effects, views) = (memories.held, memories.heldViews)
+    (memories.held, memories.heldViews) = (ReplicationEffects(), [])
     for (id, member, request) in effects.requests { send(request, id, to: member, from: index) }
     for (token, body) in effects.responses { respond(body, to: token, from: index) }
     if !effects.operations.isEmpty {
@@ -140,12 +145,12 @@ extension World {
       submit(effects.operations.map { .memory($0) }, .local, within: .seconds(5), to: index) { _ in
       }
     }
-    for (write, outcome) in effects.outcomes {
+    for ((write, outcome), view) in zip(effects.outcomes, views) {
       note { "node \(index + 1) ends the replication of write \(write): \(outcome)" }
       guard let done = memories.writes.removeValue(forKey: write) else {
         return report(.writesAreReportedOnce, index, "a write of memories is reported again")
       }
-      done(outcome)
+      done(outcome, view)
     }
   }
 }

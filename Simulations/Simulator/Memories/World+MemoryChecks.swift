@@ -18,16 +18,16 @@ extension World {
     memories.offered = []
   }
 
-  /// Checks a text whose write is reported as replicated. A disk counts that had it and has lost it
-  /// or handed it over since: the writer could not know.
-  func checkReplicated(_ text: SealedText, isQuorum: Bool, at index: Int) {
-    guard let memories = nodes[index].memories, !isForgottenAnywhere(text.space) else { return }
+  /// Checks a text whose write is reported as replicated, by the view in which that was decided. A
+  /// disk counts that had it and has lost it or handed it over since: the writer could not know.
+  func checkReplicated(_ text: SealedText, isQuorum: Bool, in view: ReplicaView, at index: Int) {
+    guard !isForgottenAnywhere(text.space) else { return }
     let holders = nodes.filter { node in
       var disk = node.memoryStore
       disk.crash()
       return disk.canDecrypt(text) || operations.copies[text.digest]?.contains(node.id) == true
     }.map(\.id)
-    let members = memories.core.view.members.filter { !$0.isEdge }
+    let members = view.members.filter { !$0.isEdge }
     let replicas = Placement.holders(
       of: text.space, among: members.map { PlacedNode(node: $0.node, labels: []) })
     let count = replicas.count(where: holders.contains)

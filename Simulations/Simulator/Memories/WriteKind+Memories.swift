@@ -104,9 +104,11 @@ extension CheckedWrite {
         newSeed: { Digest(words: 0x75, number, 0, world.memoryRandom.next()) })
       let text = VolatileReplicaStore.text(
         memory ?? identifier(), in: space, to: key.publicKey, body: Array("Memory \(number)".utf8))
-      try replicate(text) { outcome in
+      try replicate(text) { outcome, view in
         switch outcome {
-        case .replicated: self.writeCard(of: text, key, then: next)
+        case .replicated:
+          self.world.checkReplicated(text, isQuorum: self.level != .local, in: view, at: self.node)
+          self.writeCard(of: text, key, then: next)
         case .needsKey where !renewingKey:
           self.world.probes[.keyRenewed] += 1
           self.remember(memory, in: space, renewingKey: true, then: next)
@@ -118,7 +120,9 @@ extension CheckedWrite {
     }
   }
 
-  private func replicate(_ text: SealedText, done: @escaping (ReplicaOutcome) -> Void) throws {
+  private func replicate(
+    _ text: SealedText, done: @escaping (ReplicaOutcome, ReplicaView) -> Void
+  ) throws {
     let home = world.nodes[node]
     guard let memories = home.memories else { return }
     let parcel = try memories.core.stage(
@@ -134,7 +138,6 @@ extension CheckedWrite {
   private func writeCard(
     of text: SealedText, _ key: SealingKey, then next: @escaping (MemoryCard) -> Void
   ) {
-    world.checkReplicated(text, isQuorum: level != .local, at: node)
     let card = MemoryCard(
       agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,
       digest: text.digest, byteCount: UInt32(text.bytes.count))
