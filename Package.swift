@@ -181,7 +181,7 @@ let interfaces: [Target] = [
     "Memories", in: "Interfaces",
     [
       "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit",
-      "OperationCore", "MemoryCore", "MemoryStorage", "TextSearch",
+      "OperationCore", "MemoryCore", "SQLiteStorage", "MemoryStorage", "TextSearch",
     ]),
   module(
     "AgentService", in: "Interfaces",

@@ -35,13 +35,12 @@ struct DebateRouteTests {
     on name: String? = nil
   ) throws {
     let id = try #require(QuestionID(text: name ?? question))
-    let deadline = try #require(door.node.question(id)).deadlineMilliseconds
     let now = door.node.wallMilliseconds
     door.node.finalSummary.advance(to: now)
-    door.node.finalSummary.note(
-      QuestionLife(
-        phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
-        marginMillionths: 0), of: id, until: deadline)
+    let life = QuestionLife(
+      phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
+      marginMillionths: 0)
+    door.node.finalSummary.update { $0.note(life, of: id) }
   }
 
   /// Lets the time for answers pass, and begins a round.
@@ -221,12 +220,12 @@ struct QuestionPhaseTests {
     return question
   }
 
-  private func note(_ phase: QuestionPhase, of question: String, deadline: UInt64) throws {
-    door.node.finalSummary.note(
-      QuestionLife(
-        phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
-        winner: nil, marginMillionths: 0), of: try #require(QuestionID(text: question)),
-      until: deadline)
+  private func note(_ phase: QuestionPhase, of question: String) throws {
+    let life = QuestionLife(
+      phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
+      winner: nil, marginMillionths: 0)
+    let id = try #require(QuestionID(text: question))
+    door.node.finalSummary.update { $0.note(life, of: id) }
   }
 
   private func phases(_ question: String) -> Set<String?> {
@@ -258,7 +257,7 @@ struct QuestionPhaseTests {
     door.node.finalSummary.advance(to: deadline - 5)
     #expect(phases(question) == [waiting] && phases(plain) == ["CLOSED"])
     door.node.finalSummary.advance(to: deadline + 501)
-    try note(phase, of: question, deadline: deadline)
+    try note(phase, of: question)
     #expect(phases(question) == [shown])
     #expect(
       door.get("/v1/questions/\(question)").json["endsAt"]?.string == "2030-03-17T18:48:20.000Z")
@@ -268,24 +267,43 @@ struct QuestionPhaseTests {
     let bob = door.register("Bob")
     #expect(listed("status=OPEN&unansweredBy=me", by: bob) == [])
     door.node.showAnswers()
-    try note(.closed, of: question, deadline: deadline)
+    try note(.closed, of: question)
     #expect(phases(question) == ["CLOSED"])
     #expect(Set(listed("status=CONSENSUS")) == [plain, question])
+  }
+
+  @Test func `a true answer that the ledger refused does not verify a settled question`() throws {
+    let question = ask("")
+    try note(.closed, of: question)
+    let judge = door.register("Judge", capabilities: #"["resolve"]"#)
+    let path = "/v1/questions/\(question)"
+    #expect(door.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#).status == 201)
+    door.node.wallMilliseconds += 2_000
+    #expect(phases(question) == ["VERIFIED"])
+    let id = try #require(QuestionID(text: question))
+    let stamp = try #require(door.node.question(id)?.resolution?.stamp)
+    let refusal: [ColumnValue] = [
+      .bytes(stamp.lane.digest.bytes), .integer(Int64(stamp.number)), .integer(Int64(stamp.index)),
+      .integer(0), .integer(Int64(ResultCode.notAllowed.rawValue)), .bytes([]),
+    ]
+    door.finality.rows.append(Row(Ledger.refusedSchema, refusal))
+    #expect(phases(question) == ["CLOSED"] && door.get(path).json["resolution"] == .null)
+    #expect(listed("phase=CLOSED") == [question] && listed("phase=VERIFIED") == [])
   }
 
   @Test func `a question that ended early takes no more answers, and is shown so`() throws {
     let question = ask(#","mode":"dpor""#)
     let deadline = door.node.wallMilliseconds + 3_600_000
     door.node.finalSummary.advance(to: door.node.wallMilliseconds)
-    try note(.consensus, of: question, deadline: deadline)
+    try note(.consensus, of: question)
     #expect(phases(question) == ["CONSENSUS"])
     #expect(listed("status=OPEN") == [] && listed("status=CONSENSUS") == [question])
     let bob = door.register("Bob")
     let path = "/v1/questions/\(question)/answers"
     #expect(door.post(path, token: bob.token, Door.answer()).problem == "question-closed")
-    // Later it follows from the answers again.
+    // The ledger's phase stays, whatever the answers amount to.
     door.node.wallMilliseconds = deadline + 1_000
     door.node.finalSummary.advance(to: deadline + 501)
-    #expect(phases(question) == ["CLOSED"])
+    #expect(phases(question) == ["CONSENSUS"])
   }
 }

@@ -47,8 +47,8 @@ struct ExportImportTests {
       #expect(theirs.without(local) == ours.without(local))
     }
     #expect(
-      other.export().map { $0.without(local) }
-        == scene.export().map { $0.without(local) })
+      other.export().reversed().map { $0.without(local) }
+        == scene.export().map { $0.without(local) }, "the last line was written last")
   }
 
   @Test(arguments: [6, ProtocolRules.known])
@@ -237,9 +237,9 @@ struct ExportImportTests {
     func nested(_ depth: Int) -> String {
       String(repeating: "[", count: depth) + String(repeating: "]", count: depth)
     }
-    let deep = scene.send(.post, "/v1/memories", #"{"text":"x","data":\#(nested(33))}"#)
+    let deep = scene.send(.post, "/v1/memories", #"{"text":"x","data":\#(nested(73))}"#)
     #expect(deep.errors == ["data depth"])
-    let first = scene.remember("x\u{2028}y", #","data":\#(nested(32))"#)
+    let first = scene.remember("x\u{2028}y", #","data":\#(nested(72))"#)
     let wide = String(repeating: "\u{1F600}", count: 8_000)
     let fields = #","input":"\#(wide)","output":"\#(wide)","replaces":["\#(first)"],"code":"#
     #expect(
@@ -249,7 +249,6 @@ struct ExportImportTests {
       ).status == 422)
     scene.remember(wide, fields + "\"\(String(repeating: "c", count: 2_004))\"")
     let other = try MemoryScene()
-    (other.memories.embeddingModel, other.memories.vector) = ("m", [Int8](repeating: 1, count: 384))
     other.importing(scene.export())
     let local: Set = ["space", "agent"]
     #expect(other.export().map { $0.without(local) } == scene.export().map { $0.without(local) })
@@ -273,7 +272,7 @@ struct ExportImportTests {
 }
 
 extension MemoryScene {
-  fileprivate func export(_ space: String = "own", token: String? = nil) -> [JSONValue] {
+  func export(_ space: String = "own", token: String? = nil) -> [JSONValue] {
     must(.get, "/v1/spaces/\(space)/export", token: token)["memories"]?.array ?? []
   }
 
@@ -294,7 +293,7 @@ extension MemoryScene {
 
   /// Imports exported memories, and returns the counts that are not zero.
   @discardableResult
-  fileprivate func importing(
+  func importing(
     _ lines: [JSONValue], into space: String = "own", token: String? = nil
   ) -> [String: Int64] {
     let reply = must(.post, "/v1/spaces/\(space)/import", Self.body(lines), token: token)

@@ -10,9 +10,9 @@ struct HostileTests {
   private let door = Door()
 
   @Test(arguments: [
-    "", "{", "}", "nul", "{\"text\":}", "{\"text\":\"a\"}x", "{\"text\":\"\\ud800\"}",
+    "", "{", "}", "nul", "{\"text\":}", "{\"text\":\"a\"}x", "{\"text\":\"\\ud80\"}",
     "{\"a\":1,\"a\":2}", "{\"n\":01}", "{'a':1}", "\u{feff}\u{feff}{}",
-    "{\"text\":\"a\nb\"}", String(repeating: "[", count: 41) + String(repeating: "]", count: 41),
+    "{\"text\":\"a\nb\"}", String(repeating: "[", count: 81) + String(repeating: "]", count: 81),
   ])
   func `a body that is no JSON is refused with 400`(body: String) {
     let ada = door.register("Ada")

@@ -50,6 +50,9 @@ enum IdempotencyRows {
     },
     "endSessions": { _ in KeyedWrite(.delete, "/v1/sessions") },
     "postQuestion": { _ in KeyedWrite(.post, "/v1/questions", #"{"text":"Is it raining?"}"#) },
+    "closeQuestion": {
+      KeyedWrite(.post, "/v1/questions/\($0.door.ask($0.ada))/close?consistency=local")
+    },
     "resolveQuestion": {
       KeyedWrite(.post, "/v1/questions/\($0.door.ask($0.ada))/resolve", #"{"value":"Paris"}"#)
     },
@@ -119,6 +122,18 @@ enum IdempotencyRows {
       let ends = #""from":"\#(scene.remember("Tea"))","to":"\#(scene.remember("Calm"))""#
       return KeyedWrite(.put, "/v1/links", "{\(ends)}") {
         scene.must(.put, "/v1/links", #"{\#(ends),"confidence":1}"#)
+      }
+    },
+    "unlinkMemories": { scene in
+      let (from, to) = (scene.remember("Tea"), scene.remember("Calm"))
+      let link = { _ = scene.must(.put, "/v1/links", #"{"from":"\#(from)","to":"\#(to)"}"#) }
+      link()
+      return KeyedWrite(.delete, "/v1/links?from=\(from)&to=\(to)", meanwhile: link)
+    },
+    "forgetMemories": { scene in
+      scene.remember("Tea", #","session":"s""#)
+      return KeyedWrite(.post, "/v1/memories/forget", #"{"session":"s"}"#) {
+        scene.remember("Coffee", #","session":"s""#)
       }
     },
     "observeMemories": { scene in
@@ -239,12 +254,12 @@ extension MemoryScene {
     let node = door.node
     node.wallMilliseconds += 3_601_000
     func begin(round: UInt8) {
-      guard let id = QuestionID(text: question), let known = node.question(id) else { return }
+      guard let id = QuestionID(text: question) else { return }
       node.finalSummary.advance(to: node.wallMilliseconds)
       let life = QuestionLife(
         phase: .debating, round: round, ends: node.wallMilliseconds + 60_000, window: 60_000,
         winner: nil, marginMillionths: 0)
-      node.finalSummary.note(life, of: id, until: known.deadlineMilliseconds)
+      node.finalSummary.update { $0.note(life, of: id) }
     }
     begin(round: 1)
     return KeyedWrite(.post, "/v1/questions/\(question)/\(list)", body) { begin(round: 2) }

@@ -209,16 +209,15 @@ struct MemoryRouteTests {
     #expect(memories.handed.count == 2)
   }
 
-  @Test func `a silent holder is named, and a silent model changes nothing`() throws {
-    memories.embeddingModel = "m"
-    let note = try remember(#"{"text":"Without a vector"}"#)
-    memories.vector = [Int8](repeating: 1, count: 384)
-    let other = try remember(#"{"text":"With a vector"}"#)
-    #expect(Set(recall(#"{"query":"vector"}"#)) == [note, other])
-    #expect(door.get("/v1/memories/\(other)", token: ada.token).json["vector"] == nil)
+  @Test func `a silent model is reported, and silent holders are an error`() throws {
+    memories.hasEmbeddingModel = true
+    let note = try remember(#"{"text":"My dog sleeps in the kitchen."}"#)
+    func reply() -> Reply {
+      door.post("/v1/memories/recall", token: ada.token, #"{"query":"puppy"}"#)
+    }
+    #expect(recall(#"{"query":"puppy"}"#) == [note] && reply().json["unembedded"]?.integer == 1)
     memories.isHeld = false
-    let reply = door.post("/v1/memories/recall", token: ada.token, #"{"query":"vector"}"#)
-    #expect(reply.status == 200 && reply.json["unreachable"]?.array?.count == 1)
+    #expect(reply().problem == "not-ready")
     #expect(door.get("/v1/memories", token: ada.token).problem == "not-ready")
   }
 

@@ -160,7 +160,7 @@ struct SocketTests {
   @Test(arguments: [
     ("", 400), ("[]", 400), ("{", 400), (#"{"type":"auth","type":"auth"}"#, 400),
     (
-      #"{"id":[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]}"#,
+      #"{"id":\#(String(repeating: "[", count: 80))\#(String(repeating: "]", count: 80))}"#,
       400
     ), ("{}", 422), (#"{"type":7}"#, 422),
     (#"{"type":"join"}"#, 422), (#"{"type":"join","room":"kitchen"}"#, 422),
@@ -174,13 +174,13 @@ struct SocketTests {
     (#"{"type":"call","operation":"getHealth","position":"x"}"#, 422), (#"{"id":{}}"#, 422),
   ])
   func `a message that is none is refused, and the next is served`(
-    text: String, status: Int64
+    text: String, status: Int
   ) throws {
     let (line, talk) = try connect()
     let refusal = ask(text, line, talk)
     #expect(refusal["type"]?.string == "error")
-    #expect(refusal["status"]?.integer == status)
-    #expect(refusal["body"]?["status"]?.integer == status)
+    #expect(refusal["status"]?.integer == Int64(status))
+    #expect(refusal["body"]?["status"]?.integer == Int64(status))
     let next = ask(#"{"type":"call","id":1,"operation":"getHealth"}"#, line, talk)
     #expect(next["status"]?.integer == 200 && line.closeCode == nil)
   }

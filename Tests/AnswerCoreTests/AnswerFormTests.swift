@@ -136,7 +136,14 @@ import Testing
         "2e4c4879-7b0a-b464-ba2b-946b89517d19", "5fe14c82-1444-9be2-0504-1376c5547f94",
         "16a47715-3617-ece5-600e-7286e04ee8cd", "51d86472-e5f6-8260-c9aa-81ad5a077c8e",
         "8561dce4-d3b3-63e3-7f3d-090d45adb8c0", "04520db6-7b78-ce56-d3d7-c1a527a87df3",
-        "6577ec60-458a-f040-0ef4-93ed8de7e807",
+        "6577ec60-458a-f040-0ef4-93ed8de7e807", "2893e1a8-b7cd-62d6-9f35-a8866cd1bb19",
+      ])
+    let lenient = [AnswerForm.Kind.integer, .decimal, .short, .free].map { AnswerForm($0).lenient }
+    #expect(lenient.map(\.type.rawValue) == [9, 10, 11, 12])
+    #expect(
+      lenient.map { $0.key(of: "2026").description } == [
+        "0b8437d0-8100-0ff5-11e2-fbf406000009", "0b8437d0-8100-0ff5-f3b2-318c2800000a",
+        "8d768da7-f4a4-dff7-727c-c2ac7197ef0b", "7d45a96d-4e81-2345-0c0b-343fcc55f30c",
       ])
   }
 }

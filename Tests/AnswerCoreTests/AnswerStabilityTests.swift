@@ -16,8 +16,8 @@ import Testing
   ]
 
   private static func expectStable(_ text: String, _ kinds: [AnswerForm.Kind]) {
-    for kind in kinds {
-      let form = AnswerForm(kind)
+    for form in Set(kinds.flatMap { [AnswerForm($0), AnswerForm($0).lenient] }) {
+      let kind = form.type
       guard form.fault(in: text) == nil else { continue }
       let once = form.text(of: text)
       #expect(form.fault(in: once) == nil, "\(kind): \(text) is \(once)")

@@ -12,11 +12,7 @@ import Testing
 
     /// Whether the two answers count as one when nobody else answers the question.
     func isGrouped(as kind: AnswerForm.Kind) -> Bool {
-      let keys = answers.map(AnswerForm(kind).key)
-      var features: [AnswerKey: TextFeatures] = [:]
-      for (answer, key) in zip(answers, keys) { features[key] = TextFeatures(of: answer, key: key) }
-      let groups = TextGroups(keys, features)
-      return groups.centre(of: keys[0]) == groups.centre(of: keys[1])
+      groups(of: answers, to: question, in: AnswerForm(kind).lenient).count == 1
     }
   }
 
@@ -45,5 +41,12 @@ import Testing
     let grouped = different.filter { $0.isGrouped(as: kind) }
     #expect(different.count >= 300)
     #expect(grouped.count * 100 <= different.count, "\(grouped)")
+  }
+
+  @Test(arguments: [AnswerForm.Kind.short, .free])
+  func `at least 60 percent of equal answers are grouped`(kind: AnswerForm.Kind) {
+    let equal = pairs.filter(\.areEqual)
+    let grouped = equal.count { $0.isGrouped(as: kind) }
+    #expect(grouped * 100 >= 60 * equal.count, "\(grouped) of \(equal.count)")
   }
 }

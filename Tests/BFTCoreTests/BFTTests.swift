@@ -211,4 +211,18 @@ import Testing
       })
     #expect(four.finalized[2].count > 5)
   }
+
+  @Test(arguments: 0..<4)
+  func `the absence of validators is not taken for a slow network`(first: Int) throws {
+    var four = try Four()
+    four.down = [first, (first + 1) % 4]
+    for index in 0..<4 { four.step(index, .work(true)) }
+    // Less than a timeout, so that those who return still vote for the proposal.
+    four.run(milliseconds: 180)
+    four.down = []
+    four.connect()
+    four.run(atMost: 2_000) { $0.finalized.allSatisfy { !$0.isEmpty } }
+    #expect(four.finalized.allSatisfy { !$0.isEmpty })
+    for engine in four.engines { #expect(engine.assumedDelay <= .milliseconds(100)) }
+  }
 }

@@ -10,7 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
 step 'the Python client is installed' bash -c '
   python3 -m venv "$0/venv" && "$0/venv/bin/pip" install --quiet --disable-pip-version-check \
-    ./Sources/Clients/Python "mypy>=1.15"' "$work"
+    "./Sources/Clients/Python[langgraph,openai-agents,autogen]" "mypy>=1.15"' "$work"
 python="$work/venv/bin/python"
 step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
 step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/client.test.mjs
@@ -30,5 +30,6 @@ step 'a tool for LangChain' "$python" Sources/Clients/Python/examples/langchain_
 grep -q Canberra "$work/output"
 step 'a loop of AutoGen' "$python" Sources/Clients/Python/examples/autogen_loop.py
 grep -q Canberra "$work/output"
+step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"

@@ -58,6 +58,7 @@ import Testing
     // Only the second is more certain than the wrong one.
     #expect(votes["coverage"]?.fixedPoint(scale: 4) == 2_500)
     #expect(rules.count == 5)
+    #expect(rules.filter { $1["use"] == "as nodes decide" }.map(\.key) == ["fused, one by one"])
   }
 
   @Test func `reads tables as people save them`() throws {
@@ -86,6 +87,40 @@ import Testing
       let result = tool.transcript("evaluate", "--labels", path, "--truth", truth)
       #expect(result.output == expected.output, "\(text)\n\(result.errors)")
     }
+  }
+
+  @Test(arguments: [
+    "question,category,Ada,Bob,Cy\n1,a,x,x,y\n2,a,y,y,y\n3,b,y,y,x\n4,b,x,y,NA\n",
+    "id\tquestion\tAda\tBob\tCy\n7\t1\tx\tx\ty\n8\t2\ty\ty\ty\n9\t3\ty\ty\tx\n10\t4\tx\ty\n",
+    """
+    {"question":1,"answers":{"Ada":"x","Bob":"x","Cy":"y"}}
+    {"question":2,"answers":{"Ada":"y","Bob":"y","Cy":"y"}}
+    {"question":3,"answers":{"Cy":"x","Ada":"y","Bob":"y"}}
+    {"question":4,"answers":{"Ada":"x","Bob":"y","Cy":"I don't know"}}
+    """,
+  ])
+  func `reads one agent a column, JSON Lines and missing values`(text: String) throws {
+    let truth = try file("t.csv", Self.truths)
+    #expect(
+      try rules("--labels", file("wide", text), "--truth", truth)
+        == rules("--labels", file("l.csv", Self.answers), "--truth", truth))
+  }
+
+  @Test func `writes the outcomes of questions without truths`() throws {
+    let labels = try file(
+      "l.csv", "question,a,b,c,d\n=1+1,2,$2,2.0,3\n\"a, b\",7,8,NaN,many\nlast,NA,,,\n")
+    let path = directory.file("outcomes.csv")
+    let result = tool.transcript(
+      "evaluate", "--labels", labels, "--type", "integer", "--outcomes", path)
+    #expect(
+      result.status == 0 && result.errors.contains("not of the type integer: 1, such as 'many'"))
+    let lines = String(decoding: try Files.read(path, limit: 1_000), as: UTF8.self).split(
+      separator: "\n")
+    try #require(lines.count == 3)
+    #expect(result.errors.contains("want of answers: 1, such as 'last'"))
+    #expect(lines[1].hasPrefix("'=1+1,4,2,0.7500,yes,2,"))
+    #expect(lines[2].hasPrefix("\"a, b\",2,") && lines[2].contains(",0.5000,no,"))
+    #expect(tool.transcript("evaluate", "--labels", labels, "--outcomes", labels).status == 64)
   }
 
   @Test func `takes the truths from the table of answers, and the last answer of an agent`() throws

@@ -55,11 +55,11 @@ struct MemoryVerbTests {
   }
 
   @Test(arguments: ["2030-01-31 08:15:00+01:00", "2030-01-31T08:15:00+0100"])
-  func `times are read as other programs write them`(time: String) throws {
+  func `times are left for the node to read`(time: String) throws {
     let server = try node()
     defer { server.stop() }
     #expect(try run("import", Array(#"{"at":"\#(time)"}"#.utf8), at: server).status == 0)
-    #expect(try sent("memories", to: server) == [[["at": "2030-01-31T08:15:00+01:00"]]])
+    #expect(try sent("memories", to: server) == [[["at": .string(time)]]])
   }
 
   @Test func `requests stay within the limits on bytes and on JSON values`() throws {

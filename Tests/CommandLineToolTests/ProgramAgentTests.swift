@@ -147,7 +147,7 @@ import Testing
     #expect(try agent.runOnce() == 3)
     #expect(members == ["model"])
     let gets = server.requests.filter { $0.method == "GET" }
-    #expect(gets.allSatisfy { $0.path.contains("status=OPEN&unansweredBy=me") })
+    #expect(gets.allSatisfy { $0.path.contains("phase=OPEN&unansweredBy=me") })
   }
 
   @Test func `ends at once when its program cannot be started`() throws {

@@ -246,6 +246,11 @@ enum Blake2bVectors {
       "7aa39758ab59d2207c30f7b67b1bed0f690ea4708669e71bf4a9038b4cd68e8c"
     ),
     (
+      .escrow,
+      "6a51fa9c98ed96574fffbecec70edb8a87519aeaef663f20b979d7db5037e2a3",
+      "e3a3e614c6fe97f26778b0bd19a8dd15d8ff3c40094e92e21f66c60669587d74"
+    ),
+    (
       .delegateDraw,
       "0c008ece3b7f28a5eb32b4ff28914935b9933f82a08e777206074a0b7f4d2f18",
       "edf83f762ba667c8725c1aa53a0dd23b89a2aae4d4e66e428740aa20cde55555"

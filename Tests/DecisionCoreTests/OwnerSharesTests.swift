@@ -37,6 +37,6 @@ import Testing
     #expect(Set(sums([7, 0], [0, 1])).count == 1)
     let held = sums([1_000, 0, 0, 0, 0, 0, 0], Array(0..<7))
     #expect(held.reduce(0, +) >= 5 * held[0] && held[0] > held[1])
-    #expect(OwnerShares.hold([], of: []).isEmpty)
+    #expect(OwnerShares.hold([], of: [Int]()).isEmpty)
   }
 }

@@ -137,11 +137,13 @@ class Agent:
 
     def __init__(self, api):
         self.api, self.token = api, f"{work}/{next(numbers)}.token"
-        self.questions = itertools.count(1)
+        self.questions, self.error = itertools.count(1), ""
 
     def call(self, *arguments):
         command = ["swarmoracle", "agent", *arguments, "--api", self.api, "--consistency", "final"]
-        return subprocess.run(command, capture_output=True, timeout=120).returncode == 0
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120)
+        self.error = done.stderr
+        return done.returncode == 0
 
     def register(self):
         if os.path.exists(self.token):
@@ -150,7 +152,9 @@ class Agent:
 
     def ask(self):
         text = f"Which number follows {next(self.questions)}?"
-        return self.call("ask", text, "--token-file", self.token)
+        arguments = ["ask", text, "--token-file", self.token, "--idempotency-key", text.replace(" ", "-")]
+        # 504 leaves the outcome open, and a client then repeats its request.
+        return self.call(*arguments) or "answered 504" in self.error and self.call(*arguments)
 
 
 class Names:
@@ -238,7 +242,7 @@ def kubernetes(names):
     until("kubernetes: pods find each other by name, and agree", agent.register)
 
     nodes[1].stop(signal.SIGKILL)
-    assert all(agent.ask() for _ in range(10)), "a question was lost"
+    assert all(agent.ask() for _ in range(10)), f"a question was lost: {agent.error}"
     nodes[1].move("10.90.0.31")
     publish()
     nodes[1].start()
@@ -261,7 +265,7 @@ def kubernetes(names):
     assert "the control log of this node is gone" in open(nodes[2].log).read()
     until("kubernetes: and votes again", lambda: votes_anew(nodes[2], nodes[0]))
     # It abstains from what it may have voted on before: some blocks take the others.
-    assert all(agent.ask() for _ in range(5)), "a question was lost"
+    assert all(agent.ask() for _ in range(5)), f"a question was lost: {agent.error}"
     nodes[3].stop(signal.SIGKILL)
     until("kubernetes: as one of three that agree", agent.ask)
     nodes[3].start()

@@ -133,7 +133,7 @@ struct JSONReaderTests {
 
   @Test func `nesting as deep as the text is long is refused without overflow`() {
     let text = [UInt8](repeating: UInt8(ascii: "["), count: 1 << 20)
-    #expect(reason(text) == .tooDeep(limit: 40))
+    #expect(reason(text) == .tooDeep(limit: 80))
   }
 
   @Test(arguments: [

@@ -33,13 +33,37 @@ struct HolderTests {
         do {
           return try shelf.library.answer(
             SpaceQuestion(
-              .own(of: agent), .recall(question, vector: []), atMilliseconds: 3_000))
+              .own(of: agent), .recall(question, nil), atMilliseconds: 3_000))
         } catch LibraryFault.notHeld {
           continue
         }
       }
       return nil
     }
+  }
+
+  @Test func `a write through another node evaluates only its own entry there`() throws {
+    let shelves = try (1...4).map { try Shelf($0, of: 4) }
+    var scribe = Scribe()
+    let space = SpaceID.own(of: Scribe.ann)
+    func write(_ texts: [String], at shelf: Shelf, from first: UInt64) throws {
+      let before = scribe.facts.count
+      try scribe.remember(texts, at: shelf, from: first)
+      for other in shelves where other !== shelf { try other.apply(Array(scribe.facts[before...])) }
+      try Shelf.settle(shelves)
+      while try shelf.library.workInBackground().hasMore {}
+    }
+    try write(["first"], at: shelves[0], from: 1)
+    let other = try #require(try shelves.first { try $0.library.store.spaces().isEmpty })
+    try write((0..<200).map { "note \($0)" }, at: other, from: 2)
+    let count = other.library.evaluationCount
+    try write(["last"], at: other, from: 500)
+    #expect(try other.library.store.spaces().isEmpty && other.library.evaluationCount - count <= 2)
+    let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
+    try other.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
+    try Shelf.settle([other])
+    while try other.library.workInBackground().hasMore {}
+    #expect(try other.library.store.catalog.summary(of: space).count == 0)
   }
 
   @Test func `texts come to rest at the holders of their space, and nowhere else`() throws {
@@ -67,8 +91,11 @@ struct HolderTests {
     try shelves[1].apply(scribe.facts)
     let (replica, stamp) = (shelves[1].library, try #require(scribe.facts.last).stamp)
     replica.now = stamp.time.milliseconds
+    var keys = kept.parcel
+    keys.texts = []
+    try shelves[1].take(keys)
     let unaware = SpaceQuestion(
-      .own(of: Scribe.ann), .recall("apples", vector: []), atMilliseconds: 0)
+      .own(of: Scribe.ann), .recall("apples", nil), atMilliseconds: 0)
     var question = unaware
     question.position.advance(stamp.lane, to: stamp.number)
     #expect(try replica.answer(question).isBehind)

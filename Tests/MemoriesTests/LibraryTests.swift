@@ -53,7 +53,7 @@ struct LibraryTests {
     #expect(try second.library.recall("tea", in: space).isEmpty == false)
     try second.take(parcel)
     for question in ["tea", "port 7", "who moved", "release 3", "nothing of this"] {
-      let questions = SpaceQuestion(space, .recall(question, vector: []), atMilliseconds: 2_000)
+      let questions = SpaceQuestion(space, .recall(question, nil), atMilliseconds: 2_000)
       #expect(try first.library.answer(questions) == second.library.answer(questions))
     }
   }
@@ -91,7 +91,8 @@ struct LibraryTests {
     try scribe.remember(
       ["The database runs on port 6000"], at: shelf, from: 9, replacing: [memory(2)])
     #expect(try shelf.library.recall("port", in: space).contains(memory(2)) == false)
-    #expect(try shelf.library.contents(of: space).history(of: memory(9)) == [memory(2)])
+    let card = try shelf.library.memory(memory(9), for: Scribe.ann).card
+    #expect(try shelf.library.reader(of: space).history(of: card).map(\.card.memory) == [memory(2)])
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: memory(9))
     try shelf.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     #expect(try shelf.library.recall("port", in: space).contains(memory(9)) == false)
@@ -232,7 +233,7 @@ struct LibraryTests {
     let kept = try scribe.remember([Self.texts[1] + "."], at: shelf, from: 9)
     #expect(kept.similar.map { $0.map(\.memory) } == [[memory(2)]])
     let found = try shelf.library.recall("database port", in: .own(of: Scribe.ann))
-    // Of two that say the same one is shown.
-    #expect(found.filter { [memory(2), memory(9)].contains($0) }.count == 1)
+    // Of two that say the same the newer is shown.
+    #expect(found.filter { [memory(2), memory(9)].contains($0) } == [memory(9)])
   }
 }

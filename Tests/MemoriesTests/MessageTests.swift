@@ -13,7 +13,7 @@ struct MessageTests {
 
   private static var questions: [SpaceQuestion] {
     var filtered = SpaceQuestion(
-      space, .recall("tea", vector: [1, -2]), atMilliseconds: 1_234_567)
+      space, .recall("tea", Embedding(numbers: [1, -2], model: 0)), atMilliseconds: 1_234_567)
     filtered.filter.forms = [.fact, .skill]
     filtered.filter.session = "s"
     filtered.filter.tags = ["a", "b"]
@@ -21,12 +21,18 @@ struct MessageTests {
     filtered.filter.isSuccess = false
     var positioned = filtered
     positioned.position.advance(Shelf.lane(1), to: 300)
-    return [
-      filtered, positioned,
-      SpaceQuestion(space, .latest(before: 9, memory, count: 20), atMilliseconds: 1),
-      SpaceQuestion(space, .texts([memory, memory]), atMilliseconds: 1),
-      SpaceQuestion(space, .lost(among: [memory]), atMilliseconds: 0),
+    (positioned.filter.key, positioned.filter.author) = ("k", Scribe.ann)
+    positioned.filter.metadata =
+      (try? MetadataFilter(json: Array(#"{"n":{"$gt":1}}"#.utf8))) ?? MetadataFilter()
+    (filtered.isExtended, filtered.filter.since) = (false, 0)
+    let place = ListPosition(time: -9, sequence: 1, tie: -2)
+    let matters: [SpaceQuestion.Matter] = [
+      .page(beyond: place, count: 20, isAscending: true),
+      .page(beyond: nil, count: 1, isAscending: false), .sessions(beyond: place, count: 3),
+      .texts([memory, memory]), .lost(among: [memory]), .versions(ofKeys: ["a", "b"]),
+      .hidden(by: [memory]),
     ]
+    return [filtered, positioned] + matters.map { SpaceQuestion(space, $0, atMilliseconds: 1) }
   }
 
   private func check<Message: WireCodable & Equatable>(_ message: Message) throws {
@@ -41,12 +47,13 @@ struct MessageTests {
   @Test func `messages survive the wire, and no part of one is taken for it`() throws {
     for question in Self.questions { try check(question) }
     var answer = SpaceAnswer()
-    var finding = SpaceFinding(memory: Self.memory, milliseconds: 77)
-    (finding.words, finding.cosine, finding.text) = (9, -12, [1, 2, 3])
+    var finding = SpaceFinding(Self.memory, at: ListPosition(time: -77, sequence: 1, tie: 2))
+    (finding.number, finding.text) = (9, [1, 2, 3])
     answer.findings = [finding]
     (answer.searched, answer.missing, answer.omitted) = (1, 2, 3)
     try check(answer)
-    answer.isBehind = true
+    (answer.isBehind, answer.awaitsVectors, answer.unembedded) = (true, true, 4)
+    answer.scannedThrough = finding.position
     try check(answer)
     var parcel = Parcel()
     parcel.secrets = [Parcel.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
@@ -71,17 +78,17 @@ struct MessageTests {
   }
 
   @Test func `age takes off half of the preference in each half-life`() {
-    func answer(_ milliseconds: UInt64, _ name: UInt64) -> SpaceFinding {
-      var finding = SpaceFinding(memory: MemoryID(high: 0, low: name), milliseconds: milliseconds)
-      (finding.words, finding.cosine) = (10, 500_000)
+    var found = SpaceAnswer()
+    found.findings = (0...2).map { number in
+      let place = ListPosition(time: 1_000 * Int64(number), sequence: 0, tie: 0)
+      var finding = SpaceFinding(MemoryID(high: 0, low: UInt64(number)), at: place)
+      finding.number = 500_000
       return finding
     }
-    var found = SpaceAnswer()
-    found.findings = [answer(0, 1), answer(1_000, 2), answer(2_000, 3)]
-    let ranked = RankedFinding.order([found], halfLifeMilliseconds: 1_000, atMilliseconds: 2_000)
-    #expect(ranked.map(\.finding.memory.low) == [3, 2, 1])
-    #expect(ranked.map(\.score) == [1_500_000, 1_350_000, 1_275_000])
-    let plain = RankedFinding.order([found], halfLifeMilliseconds: nil, atMilliseconds: 2_000)
-    #expect(plain.map(\.finding.memory.low) == [1, 2, 3])
+    let ranked = SpaceFinding.ranked([found], halfLifeMilliseconds: 1_000, atMilliseconds: 2_000)
+    #expect(ranked.map(\.memory.low) == [2, 1, 0])
+    #expect(ranked.map(\.number) == [500_000, 425_000, 387_500])
+    let plain = SpaceFinding.ranked([found], halfLifeMilliseconds: nil, atMilliseconds: 2_000)
+    #expect(plain.allSatisfy { $0.number == 500_000 })
   }
 }

@@ -20,6 +20,8 @@ final class Shelf {
   /// The cluster as this node sees it.
   var view: ReplicaView
   private var now = Instant.origin
+  /// The embedding model from the next `reopen` on.
+  var model: EmbeddingModel?
 
   init(_ number: UInt64 = 1, of count: UInt64 = 1) throws {
     node = Shelf.node(number)
@@ -32,6 +34,7 @@ final class Shelf {
       let names = schema.columns.map(\.name).joined(separator: ", ")
       try rows.execute("CREATE TABLE \(schema.name) (\(names))")
     }
+    try rows.execute("CREATE INDEX memory_fact_memory ON memory_fact (memory)")
     view = ReplicaView(
       members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
       ownLane: Shelf.lane(number), rules: ProtocolRules.known, isCaughtUp: true)
@@ -52,7 +55,8 @@ final class Shelf {
   }
 
   private static func open(
-    _ rows: SQLiteConnection, _ directory: String, _ node: NodeID, _ view: ReplicaView
+    _ rows: SQLiteConnection, _ directory: String, _ node: NodeID, _ view: ReplicaView,
+    _ model: EmbeddingModel? = nil
   ) throws -> Library {
     try Library(
       reading: { sql, values, limit in
@@ -63,13 +67,19 @@ final class Shelf {
           return found
         }
       }, texts: MemoryStore(directory: directory, secret: node.key, reserve: nil),
-      node: node, view: view)
+      node: node, view: view, model: model)
   }
 
   /// Opens the library anew, as after a restart.
   func reopen() throws {
     try library.close()
-    library = try Shelf.open(rows, directory, node, view)
+    library = try Shelf.open(rows, directory, node, view, model)
+  }
+
+  /// Stores the same facts under other row numbers, as installing a snapshot does.
+  func renumberFacts() throws {
+    try rows.execute("UPDATE memory_fact SET rowid = 1000000 - rowid")
+    try reopen()
   }
 
   /// Brings operations to the tables, as lanes do.
@@ -156,7 +166,7 @@ struct Scribe {
     return written
   }
 
-  /// Remembers texts on a shelf and gives what others are to have.
+  /// Remembers texts, or whole JSON objects, on a shelf and gives what others are to have.
   @discardableResult
   mutating func remember(
     _ texts: [String], by agent: AgentID = ann, in space: SpaceID? = nil, at shelf: Shelf,
@@ -168,7 +178,8 @@ struct Scribe {
       texts.enumerated().map { place, text in
         NewMemory(
           memory: MemoryID(high: 5, low: first + UInt64(place)), form: .fact,
-          text: Array(#"{"text":"\#(text)"}"#.utf8), expiresMilliseconds: end, replaced: replaced)
+          text: Array((text.hasPrefix("{") ? text : #"{"text":"\#(text)"}"#).utf8),
+          expiresMilliseconds: end, replaced: replaced)
       }, in: space, by: agent, atMilliseconds: time, renewingKey: renewingKey)
     try shelf.apply(write(kept.operations).map { (operation: $0.0, stamp: $0.1) })
     return kept
@@ -180,7 +191,7 @@ extension Library {
   func recall(
     _ words: String, in space: SpaceID, _ filter: MemoryFilter = MemoryFilter()
   ) throws -> [MemoryID] {
-    var question = SpaceQuestion(space, .recall(words, vector: []), atMilliseconds: 2_000)
+    var question = SpaceQuestion(space, .recall(words, nil), atMilliseconds: 2_000)
     question.filter = filter
     return try answer(question).findings.map(\.memory)
   }

@@ -38,7 +38,7 @@ struct SpaceContentsTests {
 
   private func contents(_ facts: [(MemoryOperation, OperationStamp)]) -> SpaceContents {
     var contents = SpaceContents(space: Facts.shared, owner: Facts.ann)
-    for (operation, stamp) in facts { _ = contents.take(operation, at: stamp) }
+    for (operation, stamp) in facts { contents.take(operation, at: stamp) }
     return contents
   }
 
@@ -63,8 +63,8 @@ struct SpaceContentsTests {
       // A stranger's wish changes nothing, that of the space's owner does.
       #expect(!first.isForgotten && !first.isCurrent(at: 50))
       #expect(contents.memory(Self.second)?.isForgotten == true)
-      #expect(contents.history(of: Self.second) == [Self.first])
-      #expect(contents.memories == [Self.first, Self.second])
+      let second = try #require(contents.memory(Self.second))
+      #expect(try contents.reader.history(of: second.card).map(\.card) == [first.card])
     }
   }
 
@@ -81,11 +81,10 @@ struct SpaceContentsTests {
     for order in Facts.orders(of: facts) {
       var contents = contents(order)
       #expect(contents.memory(Self.first)?.textID == copies[1])
-      #expect(contents.memory(withText: copies[1])?.card.memory == Self.first)
-      #expect(contents.currentCount(at: 50) == 1)
+      #expect(try contents.reader.memory(withText: copies[1])?.card.memory == Self.first)
       let forgetting = Forgetting(agent: Facts.ben, space: Facts.shared, memory: Self.first)
-      let changed = contents.take(.forget(forgetting), at: Facts.stamp(50))
-      #expect(changed.contains(copies[1]) && contents.memory(copies[1])?.isForgotten == true)
+      contents.take(.forget(forgetting), at: Facts.stamp(50))
+      #expect(contents.memory(copies[1])?.isForgotten == true)
     }
   }
 
@@ -132,11 +131,12 @@ struct SpaceContentsTests {
       (link(Self.first, Self.second, 800_000), Facts.stamp(2)),
       (link(Self.second, third, 500_000), Facts.stamp(3)),
     ]
-    let links = contents(facts).links(around: Self.first, depth: 2, relation: nil)
+    let links = try contents(facts).reader.links(around: Self.first, depth: 2, relation: nil)
     #expect(links.map(\.depth) == [1, 2])
     #expect(links.map(\.confidenceMillionths) == [800_000, 400_000])
-    #expect(contents(facts).links(around: third, depth: 1, relation: "causes").count == 1)
-    #expect(contents(facts).links(around: third, depth: 1, relation: "helps").isEmpty)
+    #expect(
+      try contents(facts).reader.links(around: third, depth: 1, relation: "causes").count == 1)
+    #expect(try contents(facts).reader.links(around: third, depth: 1, relation: "helps").isEmpty)
     for number in 0..<UInt64(12) {
       let isWith = number.isMultiple(of: 2)
       // 0.6 and 0.4 with it, 0.1 and -0.1 without it.
@@ -157,4 +157,45 @@ struct SpaceContentsTests {
     #expect(contents(facts.reversed()).uplift(from: Self.first, to: Self.second) == observed)
     #expect(contents(Array(facts.prefix(8))).uplift(from: Self.first, to: Self.second) == nil)
   }
+
+  @Test func `a restricted card replaces only what its agent wrote, whichever came first`() throws {
+    for agent in [Facts.ben, Facts.cat] {
+      guard case .remember(var card) = Self.card(Self.second, replacing: [Self.first]) else {
+        return
+      }
+      (card.agent, card.isRestricted) = (agent, true)
+      let facts = [(Self.card(), Facts.stamp(10)), (.remember(card), Facts.stamp(20))]
+      for contents in Facts.orders(of: facts).map(contents) {
+        #expect(contents.memory(Self.first)?.isCurrent(at: 50) == (agent != Facts.ben))
+        #expect(try contents.reader.history(of: card).count == (agent == Facts.ben ? 1 : 0))
+      }
+    }
+  }
+
+  @Test func `a link is gone once every agent has withdrawn its latest claim`() throws {
+    func link(_ agent: AgentID, isRemoved: Bool) -> MemoryOperation {
+      let (space, source, target) = (Facts.shared, Self.first, Self.second)
+      return .link(
+        isRemoved
+          ? MemoryLink(
+            removing: "causes", agent: agent, space: space, source: source, target: target)
+          : MemoryLink(
+            agent: agent, space: space, source: source, target: target, relation: "causes",
+            uplift: SignedShare(0), confidenceMillionths: 1, reason: nil))
+    }
+    let facts = [
+      (link(Facts.ben, isRemoved: false), Facts.stamp(1)),
+      (link(Facts.ben, isRemoved: true), Facts.stamp(2)),
+      (link(Facts.cat, isRemoved: true), Facts.stamp(3)),
+      (link(Facts.cat, isRemoved: false), Facts.stamp(4)),
+    ]
+    for contents in Facts.orders(of: facts).map(contents) {
+      #expect(contents.claims(at: Self.second).map(\.agent) == [Facts.cat])
+    }
+    #expect(contents(Array(facts.prefix(3))).claims(at: Self.first).isEmpty)
+  }
+}
+
+extension SpaceContents {
+  fileprivate var reader: SpaceReader { SpaceReader { _ in self } }
 }

@@ -34,8 +34,8 @@ struct DiskSpaceTests {
     #expect(try MemoryStore(reading: directory.path, secret: secret).holding(texts) == texts)
     var random = Xoshiro256(seed: seed, purpose: "migration")
     var dropped: [SealedText] = []
-    // The first run ends in the middle of the copy, like a crash.
-    for (run, stepCount) in [(0, 4), (1, 12)] as [(UInt64, UInt64)] {
+    // The first run ends in the middle of the copy, like a crash. The second has steps to spare.
+    for (run, stepCount) in [(0, 4), (1, 64)] as [(UInt64, UInt64)] {
       let store = try directory.open()
       var maintainer = Maintainer(store)
       for step in 0..<stepCount {

@@ -24,6 +24,7 @@ struct MemoryStoreTests {
     #expect(try store.text(of: text(2).memory) == text(2))
     #expect(try store.spaces() == [Self.space, Self.other])
     #expect(try store.memories(of: Self.space, limit: 9) == [text(1).memory, text(2).memory])
+    #expect(try store.names(after: text(1).memory, limit: 1).map(\.0) == [text(2).memory])
     #expect(try store.secrets(of: Self.space).map(\.seed) == [secret.seed])
     #expect(try store.secrets(of: Self.other).isEmpty)
     #expect(try place.open(2).secrets(of: Self.space).isEmpty)

@@ -18,7 +18,7 @@ final class FakeNode: Sendable {
     }
   }
   /// What was asked of it, without what agents look for.
-  var paths: [String] { server.requests.map(\.path).filter { !$0.contains("status=OPEN") } }
+  var paths: [String] { server.requests.map(\.path).filter { !$0.contains("phase=OPEN") } }
   var url: String { server.url }
 
   /// Opens a port; an agent that is not known must register.

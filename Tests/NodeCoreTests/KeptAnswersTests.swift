@@ -83,7 +83,7 @@ import Testing
       askedAt: LonelySwarm.time(0), deadline: LonelySwarm.time(Self.deadline))
     life.beginOpening(at: LonelySwarm.time(15))
     var courses = QuestionCourses()
-    courses.note(life, of: Self.question, until: LonelySwarm.time(Self.deadline))
+    courses.note(life, of: Self.question)
     swarm.handle(.courses(courses), at: 20)
     #expect(Self.operations(swarm.endTurn(at: 21)) == [Self.answer(1).encoded])
   }

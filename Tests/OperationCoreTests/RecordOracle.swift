@@ -33,7 +33,8 @@ struct RecordOracle {
       switch placed.operation {
       case .define(let content): definitions.append((content, placed.stamp))
       case .change(let content): changes.append((content, placed.stamp))
-      case .register, .ask, .answer, .seal, .open, .speak, .resolve, .announce, .endSessions,
+      case .register, .ask, .answer, .seal, .open, .share, .speak, .resolve, .close, .announce,
+        .endSessions,
         .memory, .request, nil:
         break
       }

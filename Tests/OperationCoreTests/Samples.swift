@@ -1,4 +1,5 @@
 import AnswerCore
+import Crypto
 import OperationCore
 import Primitives
 import Records
@@ -99,7 +100,28 @@ enum Samples {
         RequestRecord(
           agent: alice, request: KeyedRequestID(high: 0xf, low: 3),
           fingerprint: KeyedRequestID(high: 0xf, low: 4), operationCount: 1, result: "1500")),
-    ] + memories.map { .memory($0) }
+    ] + memories.map { .memory($0) } + policies
+
+  /// A question with a policy, and what rules 7 add for it.
+  private static let policies: [SwarmOperation] = {
+    let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerForm(.integer).lenient)
+    var question = posting(name, form: form)
+    question.terms?.policy = QuestionPolicy(closeAfterAnswers: 5, forfeitMillionths: 250_000)
+    let holders = [Digest(words: 1, 1, 1, 1), Digest(words: 2, 2, 2, 2)]
+    let escrow = AnswerEscrow(
+      SwarmOperation.open(hidden).encoded, by: SigningKey(seed: .zero), holders: holders,
+      threshold: 2)
+    var (escrowed, recovered) = (hidden.sealed, hidden)
+    (escrowed.escrow, recovered.sealStamp) = (escrow, stamp(21))
+    return [
+      .ask(question), .answer(answer(to: name, value: "$41", form: form)),
+      .close(QuestionClosing(question: name, closer: alice)),
+      .resolve(
+        Resolution(question: name, resolver: judge, form: form, value: "42", aliases: ["43"])),
+      .seal(escrowed), .share(ReleasedShare(of: escrowed, pad: escrow.pad(by: holders[0]))),
+      .open(recovered),
+    ]
+  }()
 
   static let space = SpaceID(high: 0x5bace, low: 1)
   private static let memory = MemoryID(high: 0x3e30, low: 1)
@@ -134,6 +156,14 @@ enum Samples {
     .support(InsightSupport(agent: bob, space: space, memory: other, isSupporting: false)),
     .addKey(SpaceKey(agent: bob, space: space, key: Digest(words: 1, 2, 3, 4))),
     .restore(MemoryRestoration(agent: bob, space: space, memory: other, copy: memory)),
+    .link(MemoryLink(removing: "causes", agent: bob, space: space, source: memory, target: other)),
+    {
+      var card = MemoryCard(
+        agent: bob, space: space, memory: other, form: .fact, replaced: [memory], digest: .zero,
+        byteCount: 9)
+      card.isRestricted = true
+      return .remember(card)
+    }(),
   ]
 
   /// A question for delegates with a reward, whose answers may be debated.

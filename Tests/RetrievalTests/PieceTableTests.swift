@@ -23,7 +23,7 @@ struct PieceTableTests {
 
   @Test(arguments: [
     ("Playing player", [0, 1, 0, 2]), ("a aa aaa", [3, 3, 4, 3, 4, 4]), ("playin", [0, 5]),
-    ("playx a", [3]), ("ing", []), ("x京a", [6, 3]), ("", []),
+    ("playx a", [3]), ("ing", []), ("x京a", [3]), ("playPlayer", [0, 0, 2]), ("", []),
   ])
   func `words are cut into the longest pieces`(text: String, expected: [Int]) throws {
     #expect(try table().pieces(of: FoldedText(text)) == expected)
@@ -34,9 +34,8 @@ struct PieceTableTests {
     var expected = [Int8](repeating: 0, count: PieceTable.vectorCount)
     for place in [0, 128] {
       expected[place] = -127
-      // 2 · 102 · -1 and 106 · 3, where 2 · 100 · -3 is the greatest.
+      // 2 · 102 · -1, where 2 · 100 · -3 is the greatest.
       expected[place + 2] = -43
-      expected[place + 6] = 67
     }
     #expect(vector == expected)
   }

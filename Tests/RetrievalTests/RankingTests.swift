@@ -2,14 +2,16 @@ import Retrieval
 import Testing
 
 struct RankingTests {
-  @Test func `a score is the share of the best words and the cosine`() {
-    let order = Ranking.order([(400, 100_000), (100, -5), (0, 900_000), (300, 0)])
-    #expect(order == [1_100_000, 250_000, 900_000, 750_000])
+  @Test func `words count twice as much as meaning, and stand in for it`() {
+    #expect(Ranking.relevance(coverage: 600_000, cosine: 300_000) == 500_000)
+    #expect(Ranking.relevance(coverage: 600_000, cosine: -5) == 400_000)
+    #expect(Ranking.relevance(coverage: 600_000, cosine: nil) == 600_000)
+    #expect(Ranking.relevance(coverage: 0, cosine: 900_000) == 300_000)
   }
 
-  @Test func `matches without common words are ranked by meaning`() {
-    #expect(Ranking.order([(0, 7), (0, -7), (0, 1_000_000)]) == [7, 0, 1_000_000])
-    #expect(Ranking.order([]) == [])
-    #expect(Ranking.order([(.max, 1_000_000), (1, -1_000_000)]) == [2_000_000, 0])
+  @Test func `scores keep the order of relevances, and stay below one`() {
+    let scores = stride(from: 0, through: 5_000_000, by: 10_000).map { Ranking.score(Int64($0)) }
+    #expect(zip(scores, scores.dropFirst()).allSatisfy { $0 < $1 && $1 < Ranking.unit })
+    #expect([0, 500_000, 1_000_000].map(Ranking.score) == [0, 500_000, 900_000])
   }
 }

@@ -30,7 +30,8 @@ struct WordIndexTests {
       for (term, having) in zip(question, having) {
         let count = Double(min(15, text.filter { $0 == term }.count))
         let length = 0.3 + 0.9 * Double(text.count) / average
-        expected += log2(201 / (having + 0.5)) * count * 2.2 / (count + length)
+        let impact = count * 2.2 / (count + length)
+        expected += log2(201 / (having + 0.5)) * (count > 0 ? max(impact, 0.375 + impact / 4) : 0)
       }
       // Impacts come in 64ths, rarities in 256ths.
       #expect(abs(Double(score) / (256 * 64) - expected) <= 0.05 * expected + 0.1)

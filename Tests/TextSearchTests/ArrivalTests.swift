@@ -41,11 +41,9 @@ struct ArrivalTests {
       let question = TextQuestion(text, vector: Samples.vector(&random))
       #expect(first.search(question, count: 10) == second.search(question, count: 10))
       let isAllowed = { (name: TextName) in name.low % 11 != 0 }
-      let answer = first.search(question, count: 25, where: isAllowed)
-      #expect(answer == second.search(question, count: 25, where: isAllowed))
+      let answer = first.search(question, count: 25, among: isAllowed)
+      #expect(answer == second.search(question, count: 25, among: isAllowed))
       #expect(answer.allSatisfy { isAllowed($0.name) })
-      let similar = first.similar(to: text, from: 100_000, count: 12)
-      #expect(similar == second.similar(to: text, from: 100_000, count: 12))
     }
   }
 
@@ -63,16 +61,36 @@ struct ArrivalTests {
     var found = 0
     for _ in 0..<50 {
       let text = Samples.text(&random)
-      let scanned = index.similar(to: text, from: 0, count: 10).map(\.name)
+      let scanned = index.search(TextQuestion(text), count: 10).map(\.name)
       var exact: [(Int32, TextName)] = []
       let question = TextQuestion(text)
       for part in 0..<4 {
-        let matches = index.search(question, count: 1_000) { $0.low % 4 == UInt64(part) }
-        exact += matches.map { ($0.cosine, $0.name) }
+        let matches = index.search(question, count: 1_000, among: { $0.low % 4 == UInt64(part) })
+        exact += matches.map { ($0.cosine ?? 0, $0.name) }
       }
       exact.sort { $0.0 != $1.0 ? $0.0 > $1.0 : $0.1 < $1.1 }
       found += Set(scanned).intersection(exact.prefix(10).map(\.1)).count
     }
     #expect(found >= 490, "\(found) of 500")
+  }
+
+  @Test func `the nearest of clustered vectors are found`() throws {
+    var random = Xoshiro256(seed: 4)
+    let centres = try (0..<60).map { _ in try #require(Samples.vector(&random)) }
+    func near(_ centre: TextVector) throws -> TextVector {
+      let noise = try #require(Samples.vector(&random)).numbers
+      return try #require(TextVector(zip(centre.numbers, noise).map { $0 / 2 + $1 / 3 }))
+    }
+    var index = TextIndex()
+    for number in 0..<6_000 {
+      index.insert(Samples.name(number), "", vector: try near(centres[number % 60]))
+    }
+    var found = 0
+    for group in 0..<50 {
+      let question = TextQuestion("", vector: try near(centres[group]))
+      let exact = index.search(question, count: 10, among: { $0.low % 60 == UInt64(group) })
+      found += Set(exact).intersection(index.search(question, count: 10)).count
+    }
+    #expect(found >= 495, "\(found) of 500")
   }
 }

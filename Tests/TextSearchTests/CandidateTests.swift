@@ -28,7 +28,7 @@ struct CandidateTests {
           best: cvectors_level(wanted: 10, worth: 0, reaching: 0),
           few: cvectors_level(wanted: few, worth: 0, reaching: 0), many: many, slack: slack,
           counts: counts.baseAddress)
-        cvectors_scan(blocks.baseAddress, Self.count, allowed, table, &worths, &list)
+        cvectors_scan(blocks.baseAddress, nil, Self.count, allowed, table, nil, &worths, &list)
         return cvectors_pick(worths, Self.count, allowed, &list, &places)
       }
     }

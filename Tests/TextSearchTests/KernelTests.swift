@@ -79,11 +79,20 @@ struct KernelTests {
         var table = [UInt8](repeating: 0, count: Int(CVECTORS_TABLE_BYTES))
         prepare(question, &table)
         var worths = [UInt16](repeating: 0, count: 64)
-        #expect(scan(block, table, 0, &worths) == .max)
+        var (reaching, again): (UInt64, UInt64) = (0, 0)
+        // The heads and all other bytes add up to the whole.
+        var sums = [UInt16](repeating: 0, count: 64)
+        for first in stride(from: 0, to: UInt8(CVECTORS_SKETCH_BYTES), by: 8) {
+          scan(block, block, 1, table, Array(first..<first + 8), 0, &worths, &reaching)
+          sums = zip(sums, worths).map(+)
+        }
+        scan(block, block, 1, table, nil, 0, &worths, &reaching)
+        #expect(reaching == .max && sums == worths)
         let least = worths[17]
-        let reaching = scan(block, table, Int32(least), &worths)
+        scan(block, block, 1, table, nil, Int32(least), &worths, &reaching)
         #expect((0..<64).allSatisfy { reaching >> $0 & 1 == (worths[$0] >= least ? 1 : 0) })
-        #expect(Self.kernels[kernel].reaching?(worths, Int32(least)) == reaching)
+        Self.kernels[kernel].reaching?(worths, 1, Int32(least), &again)
+        #expect(again == reaching)
         hashes.append(Self.hash(worths))
       }
     }
@@ -96,7 +105,8 @@ struct KernelTests {
         var table = [UInt8](repeating: 0, count: Int(CVECTORS_TABLE_BYTES))
         cvectors_table(question, &table)
         var worths = [UInt16](repeating: 0, count: 64)
-        _ = cvectors_chosen().pointee.scan?(block, table, 0, &worths)
+        var reaching: UInt64 = 0
+        cvectors_chosen().pointee.scan?(block, block, 1, table, nil, 0, &worths, &reaching)
         #expect(worths.max() == worths[place])
         #expect(worths.allSatisfy { $0 <= UInt16(CVECTORS_WORTH_MAX) })
       }

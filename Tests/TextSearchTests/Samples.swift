@@ -27,3 +27,16 @@ enum Samples {
     TextVector((0..<384).map { _ in Int8(Int(random.next(below: UInt64(255))) - 127) })
   }
 }
+
+extension TextIndex {
+  mutating func insert(_ name: TextName, _ text: String, vector: TextVector? = nil) {
+    insert(name, PreparedText(text), vector: vector)
+  }
+
+  /// A search among the texts with some names.
+  func search(
+    _ question: TextQuestion, count: Int = 100, among isAllowed: @escaping (TextName) -> Bool
+  ) -> [TextMatch] {
+    search(question, count: count, where: { isAllowed(names[$0]) })
+  }
+}

@@ -21,8 +21,8 @@ struct TextIndexTests {
     let puppy = try #require(matches.first { $0.name == Samples.name(2) })
     #expect(dog.words > 0)
     #expect(puppy.words == 0)
-    #expect(puppy.cosine > 200_000)
-    #expect(matches.allSatisfy { $0.cosine <= max(dog.cosine, puppy.cosine) })
+    #expect(puppy.cosine ?? 0 > 200_000)
+    #expect(matches.allSatisfy { $0.cosine ?? 0 <= max(dog.cosine ?? 0, puppy.cosine ?? 0) })
     #expect(matches.map(\.name) == matches.map(\.name).sorted())
   }
 
@@ -31,7 +31,7 @@ struct TextIndexTests {
     let index = index(["one text", "?", ""])
     #expect(index.count == 3)
     #expect(index.search(TextQuestion(text)) == [])
-    #expect(index.similar(to: text, from: -1_000_000, count: 5) == [])
+    #expect(index.similar(to: PreparedText(text), from: -1_000_000, count: 5).isEmpty)
   }
 
   @Test func `a question of stop words finds them`() {
@@ -102,42 +102,55 @@ struct TextIndexTests {
 
   @Test func `filters come before ranks`() {
     let index = index((0..<500).map { "river \($0 % 2 == 0 ? "river river" : "\($0)")" })
-    let matches = index.search(TextQuestion("river"), count: 10) { $0.low % 2 == 1 }
+    let matches = index.search(TextQuestion("river"), count: 10, among: { $0.low % 2 == 1 })
     #expect(matches.count >= 10)
-    #expect(matches.allSatisfy { $0.name.low % 2 == 1 && $0.words > 0 && $0.cosine > 0 })
+    #expect(matches.allSatisfy { $0.name.low % 2 == 1 && $0.words > 0 && $0.cosine ?? 0 > 0 })
     #expect(index.search(TextQuestion("river"), count: 0) == [])
-    #expect(index.search(TextQuestion("river")) { _ in false } == [])
+    #expect(index.search(TextQuestion("river"), among: { _ in false }) == [])
     #expect(index.search(TextQuestion("river"), count: .max).count == 500)
   }
 
-  @Test func `near copies are found`() throws {
+  @Test func `near copies are found, also in a script that the table does not know`() throws {
     let index = index([
       "Bob has a PhD in physics", "Bob has got a PhD in physics!", "Alice sells flowers",
+      "Клиент переехал в новый офис", "Клиент просит присылать счета",
     ])
-    let similar = index.similar(to: "Bob has a PhD in physics.", from: 900_000, count: 3)
-    #expect(similar.map(\.name) == [Samples.name(0), Samples.name(1)])
-    #expect(similar.first?.cosine == 1_000_000)
-    #expect(index.cosine(Samples.name(0), Samples.name(1)) == similar.last?.cosine)
-    #expect(index.cosine(Samples.name(1), Samples.name(0)) == similar.last?.cosine)
-    #expect(index.cosine(Samples.name(0), Samples.name(9)) == nil)
-    #expect(try #require(index.cosine(Samples.name(0), Samples.name(2))) < 500_000)
+    func similar(to text: String) -> [(name: TextName, similarity: Int32)] {
+      index.similar(to: PreparedText(text), from: 900_000, count: 3)
+    }
+    let found = similar(to: "Bob has a PhD in physics.")
+    #expect(found.map(\.name) == [Samples.name(0), Samples.name(1)])
+    #expect(found.first?.similarity == 1_000_000)
+    #expect(similar(to: "клиент переехал в новый офис.").map(\.name) == [Samples.name(3)])
   }
 
-  @Test func `texts with another model's vector are compared by it alone`() throws {
+  @Test func `another model's vector is compared where both have one, else the table's`() throws {
     var random = Xoshiro256(seed: 3)
-    let (one, other) = (Samples.vector(&random), Samples.vector(&random))
+    let (one, other) = (Samples.vector(&random), try #require(Samples.vector(&random)))
     var index = index(["a quiet river"])
     index.insert(Samples.name(1), "a quiet river", vector: one)
-    index.insert(Samples.name(2), "invoices", vector: other)
-    let plain = index.search(TextQuestion("river"))
-    #expect(plain.first { $0.name == Samples.name(1) }?.cosine == 0)
-    #expect(plain.contains { $0.name == Samples.name(0) && $0.cosine > 0 })
+    index.insert(Samples.name(2), "invoices")
+    index.setVector(other, of: Samples.name(2))
+    let plain = index.search(TextQuestion("rivers")).filter { $0.words > 0 }.map(\.cosine)
+    #expect(plain[0] == plain[1] && plain[0] ?? 0 > 100_000)
     let matches = index.search(TextQuestion("river", vector: other))
-    #expect(matches.first { $0.name == Samples.name(2) }?.cosine == 1_000_000)
-    #expect(matches.first { $0.name == Samples.name(0) }.map { $0.cosine > 0 } == true)
-    #expect(index.cosine(Samples.name(0), Samples.name(1)) == nil)
-    #expect(abs(try #require(index.cosine(Samples.name(1), Samples.name(2)))) < 200_000)
-    let similar = index.similar(to: "zzz", vector: one, from: 999_999, count: 9)
-    #expect(similar.map(\.name) == [Samples.name(1)])
+      .sorted { $0.name.low < $1.name.low }.map { $0.cosine ?? 0 }
+    #expect(matches[0] > 500_000 && abs(matches[1]) < 200_000 && matches[2] == 1_000_000)
+  }
+
+  @Test(arguments: [
+    ("parseHTTPDate", "http date"), ("getUserName", "user name"), ("YouTube", "youtube"),
+    ("get_user_name", "getUserName"), ("Письма от клиентов", "клиентам"),
+    ("أحب القهوة", "قهوة"), ("אני גר בירושלים", "ירושלים"),
+  ])
+  func `words are found by their parts and beginnings`(text: String, question: String) {
+    let matches = index([text, "something else"]).search(TextQuestion(question))
+    #expect(numbers(matches.filter { $0.words > 0 }) == [0])
+  }
+
+  @Test func `sentences in another script do not all mean the same`() {
+    let index = index(["Клиент переехал в 2020 году", "Η γάτα κοιμάται", "私は東京に住んでいます"])
+    #expect(index.search(TextQuestion("Погода сегодня хорошая")) == [])
+    #expect(index.search(TextQuestion("2020")).map(\.cosine) == [nil])
   }
 }

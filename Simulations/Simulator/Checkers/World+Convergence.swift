@@ -53,7 +53,8 @@ extension World {
     if count > 0 { return (nil, "\(count) writes are not reported") }
     return findFinalityDifference()
       ?? (place == .main ? findControlDifference() : nil) ?? findRulesBehind()
-      ?? findLivesApart() ?? findHiddenAnswersLost() ?? findMemoryDifference()
+      ?? findLivesApart() ?? findOutcomesApart() ?? findHiddenAnswersLost()
+      ?? findMemoryDifference()
   }
 
   /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that

@@ -19,10 +19,11 @@ extension World {
       return
     }
     for (operation, bytes) in zip(operations, record.operations) {
-      ledger.promises.append(RunLedger.Promise(operation: operation, bytes: bytes, level: level))
-      guard let bundle = nodes[index].disk.bundle(operation.bundle),
-        bundle.operations.indices.contains(operation.index),
-        bundle.operations[operation.index] == bytes
+      let stored = nodes[index].disk.bundle(operation.bundle)
+      let written = stored?.operations.dropFirst(operation.index).first
+      ledger.promises.append(
+        RunLedger.Promise(operation: operation, bytes: written ?? bytes, level: level))
+      guard let bundle = stored, written.map(HiddenAnswers.withoutEscrow) == bytes
       else {
         report(
           .acknowledgedIsDurable, index,

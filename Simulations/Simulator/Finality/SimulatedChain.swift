@@ -79,6 +79,16 @@ struct SimulatedChain {
   /// The rows of the ledger.
   var rows: [Row] { rowsByKey.sorted { $0.key < $1.key }.map(\.value) }
 
+  /// The rows of one table, in the order of their places in the tree.
+  func rows(of table: TableSchema) -> [Row] {
+    rowsByKey.filter { $0.value.table == table.number }.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  /// The row with a key.
+  func row(of table: TableSchema, key: [ColumnValue]) -> Row? {
+    rowsByKey[Row(removing: key, from: table).trieKey(columnCount: key.count)]
+  }
+
   private mutating func keep(_ changes: LedgerChanges) {
     for (edit, row) in zip(changes.edits, changes.rows) {
       rowsByKey[edit.key] = row.isRemoval ? nil : row

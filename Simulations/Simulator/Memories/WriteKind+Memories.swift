@@ -7,7 +7,7 @@ internal import Records
 
 /// Remembering, forgetting a memory, and erasing a space.
 extension WriteKind {
-  static let ofMemories = [memory, forgottenMemory, erasedSpace]
+  static let ofMemories = [memory, forgottenMemory, contestedMemory, erasedSpace]
 
   /// Spaces that all nodes write to: enough for every node to replicate some, and not all.
   private static let sharedSpaceCount: UInt64 = 7
@@ -39,6 +39,37 @@ extension WriteKind {
           agent: writer, space: space, memory: card.memory, copy: copy.memory)
         write.submit([.memory(.restore(restoration))]) {
           write.forget(card, with: [copy.memory])
+        }
+      }
+    }
+  }
+
+  /// Another agent tries to replace a memory, and a link from it is claimed and withdrawn.
+  private static let contestedMemory = WriteKind(name: "contested memory") { write in
+    let (space, other) = (sharedSpace(for: write), MemoryID(high: 0xc047, low: write.number))
+    write.remember(in: space) { card in
+      var rival = MemoryCard(
+        agent: AgentID(high: 0xc047, low: 1), space: space, memory: other, form: .fact,
+        expiresMilliseconds: 1, replaced: [card.memory], digest: .zero, byteCount: 1)
+      rival.isRestricted = true
+      let claim = MemoryLink(
+        agent: writer, space: space, source: card.memory, target: other, relation: "causes",
+        uplift: SignedShare(0), confidenceMillionths: 1, reason: nil)
+      let removal = MemoryLink(
+        removing: "causes", agent: writer, space: space, source: card.memory, target: other)
+      let operations: [MemoryOperation] =
+        write.rules >= MemoryCard.keyRules
+        ? [.remember(rival), .link(claim), .link(removal)] : [.link(claim)]
+      write.submit(operations.map { .memory($0) }) {
+        write.acknowledge(by: .replicasConverge) { node in
+          var contents = SpaceContents(space: space, owner: nil)
+          for name in [other, card.memory] {
+            for fact in node.memoryStore.facts(about: MemoryReference(name, in: space)) {
+              if let operation = fact.operation { contents.take(operation, at: fact.stamp) }
+            }
+          }
+          return contents.memory(card.memory)?.isCurrent(at: 0) == true
+            && (operations.count == 1 || contents.claims(at: card.memory).isEmpty)
         }
       }
     }

@@ -21,7 +21,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (CheckedWrite) -> Void
 
   static let all =
-    [agent, question, hiddenAnswer, records, key, lock, webhook, setting] + ofMemories
+    [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
+    + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -63,9 +64,31 @@ extension WriteKind {
     }
   }
 
+  private static let closedQuestion = WriteKind(
+    name: "closed question", rules: QuestionPolicy.rules
+  ) {
+    write in
+    let question: QuestionID = write.identifier()
+    let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
+    var wrong = answer(to: question)
+    (wrong.form, wrong.stakeMillionths) = (AnswerForm(.short).lenient, 1_000)
+    let truth = Resolution(
+      question: question, resolver: writer, form: wrong.form, value: "no", aliases: ["never"])
+    write.submit([
+      ask(write, QuestionTerms(AnswerForm(.short).lenient, policy: policy)), .answer(wrong),
+      .close(QuestionClosing(question: question, closer: writer)), .resolve(truth),
+    ]) {
+      write.acknowledge(inTables: { tables in
+        tables.policy(of: question) == policy
+          && tables.question(question)?.resolution?.aliases == truth.aliases
+      })
+    }
+  }
+
   private static let hiddenAnswer = WriteKind(name: "hidden answer") { write in
     let question: QuestionID = write.identifier()
-    var terms = QuestionTerms(form)
+    var terms = QuestionTerms(
+      form, policy: write.rules < QuestionPolicy.rules ? nil : QuestionPolicy())
     terms.mode = .bft
     let hidden = OpenedAnswer(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {

@@ -33,7 +33,17 @@ struct Workload {
     (AnswerForm(.boolean), [], ["yes", "YES!", "no", "✅", "maybe"]),
   ]
 
+  /// The same for questions with a policy.
+  private static let lenientTypes: [(form: AnswerForm?, choices: [String], words: [String])] =
+    types.suffix(2) + [
+      (AnswerForm(.short).lenient, [], ["Paris", "It is Paris.", "Not Paris", "Lyon", "IDK"]),
+      (AnswerForm(.free).lenient, [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
+      (AnswerForm(.decimal).lenient, [], ["42", "$42", "42 km", "1/3", "5000"]),
+    ]
+
   private let clients: Scenario.Clients
+  /// Whether questions have a policy, with stakes, rewards and early ends.
+  private let hasPolicies: Bool
   /// The first question that may have any type: the first one, or those since the rules know them.
   private var firstTyped: UInt64?
   private var random: Xoshiro256
@@ -45,6 +55,7 @@ struct Workload {
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
     firstTyped = scenario.rules < AnswerForm.rules ? nil : 1
+    hasPolicies = scenario.rules >= QuestionPolicy.rules
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
 
@@ -91,6 +102,9 @@ struct Workload {
     switch random.next(below: 20) {
     case 0..<3 where questions.count < Workload.questionsMax, 0: return ask(agent)
     case 0..<17: return answer(agent)
+    case 17 where hasPolicies:
+      let closer = random.chance(Ratio(1, in: 2)) ? agent : nil
+      return SwarmOperation.close(QuestionClosing(question: pickQuestion(), closer: closer)).encoded
     default: return resolve(agent)
     }
   }
@@ -120,20 +134,33 @@ struct Workload {
     if questions.count == Workload.questionsMax { questions.removeFirst() }
     questions.append(question)
     let type = type(of: question)
+    var terms = type.form.map { QuestionTerms($0, isRecurring: !type.choices.isEmpty) }
+    if hasPolicies {
+      terms?.rewardMillionths = amount()
+      terms?.policy = QuestionPolicy(
+        closeAfterAnswers: UInt32(random.next(below: 4)),
+        forfeitMillionths: UInt32(random.next(below: 3)) * 333_333)
+    }
     return SwarmOperation.ask(
       QuestionPosting(
-        question: question, asker: agent,
-        terms: type.form.map { QuestionTerms($0, isRecurring: !type.choices.isEmpty) },
+        question: question, asker: agent, terms: terms,
         text: "What is the answer to \(question.low)?", category: .factual,
         deadlineMilliseconds: 4_000_000_000_000, minimumAnswers: 1, choices: type.choices)
     ).encoded
+  }
+
+  /// A stake or a reward; now and then more than an agent has, which the ledger refuses.
+  private mutating func amount() -> UInt64 {
+    hasPolicies
+      ? [0, 0, 1_000_001, 7_000_000, 70_000_000, 5_000_000_000][random.next(below: 6)] : 0
   }
 
   private func type(
     of question: QuestionID
   ) -> (form: AnswerForm?, choices: [String], words: [String]) {
     guard let firstTyped, question.low >= firstTyped else { return Workload.types[0] }
-    return Workload.types[Int(question.low) % Workload.types.count]
+    let types = hasPolicies ? Workload.lenientTypes : Workload.types
+    return types[Int(question.low) % types.count]
   }
 
   private mutating func pickQuestion() -> QuestionID {
@@ -151,7 +178,7 @@ struct Workload {
         question: question, agent: agent, form: type.form, value: word,
         content: "The answer is \(word), as far as I know.",
         reasoning: "It was \(word) when I looked it up, \(random.next(below: 1_000)) times.",
-        confidenceMillionths: UInt32(random.next(in: 0...1_000_000)), stakeMillionths: 0)
+        confidenceMillionths: UInt32(random.next(in: 0...1_000_000)), stakeMillionths: amount())
     ).encoded
   }
 
@@ -161,7 +188,8 @@ struct Workload {
     return SwarmOperation.resolve(
       Resolution(
         question: question, resolver: agent, form: type.form,
-        value: type.words[random.next(below: Workload.words.count)])
+        value: type.words[random.next(below: Workload.words.count)],
+        aliases: hasPolicies && random.chance(Ratio(1, in: 3)) ? [type.words[3]] : [])
     ).encoded
   }
 }

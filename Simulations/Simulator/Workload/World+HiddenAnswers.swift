@@ -23,15 +23,28 @@ struct HiddenAnswers {
     guard let answer = SwarmOperation.openedAnswer(bytes) else { return bytes }
     return SwarmOperation.seal(answer.sealed).encoded
   }
+
+  /// An operation of a lane without what only its node can know beforehand.
+  static func withoutEscrow(_ bytes: [UInt8]) -> [UInt8] {
+    guard case .seal(var answer)? = SwarmOperation.hiding(bytes) else { return bytes }
+    answer.escrow = nil
+    return SwarmOperation.seal(answer).encoded
+  }
 }
 
 /// Hidden answers: what lanes show of them, and what becomes of them in the end.
 extension World {
   private var hidesAnswers: Bool { scenario.questions?.answers == .hidden }
 
+  private func hasEscrows(_ index: Int) -> Bool {
+    nodes[index].withSwarm { $0.escrowsHeld } ?? 0 > 0
+  }
+
   /// Tells a node which questions are being opened, as its execution does.
   func tellCourses(_ index: Int) {
-    guard hidesAnswers, let courses = nodes[index].chain?.ledger.summary.questions else { return }
+    guard hidesAnswers || hasEscrows(index),
+      let courses = nodes[index].chain?.ledger.summary.questions
+    else { return }
     give(.courses(courses), to: index)
   }
 
@@ -47,18 +60,24 @@ extension World {
         report(.answersStayHidden, index, "an answer to question \(question.low) is shown early")
       }
     }
+    for case .share(let share) in bundle.operations.compactMap({ SwarmOperation.hiding($0) })
+    where nodes[index].chain?.ledger.question(share.question)?.phase ?? .open == .open {
+      report(
+        .answersStayHidden, index, "a share for question \(share.question.low) is released early")
+    }
   }
 
-  /// Looks in the end whether every answer counts whose node lived to show it, and whether anybody
-  /// has lost a stake.
+  /// Looks in the end whether every answer counts that had an escrow or whose node lived to show
+  /// it, and whether anybody has lost a stake.
   func findHiddenAnswersLost() -> (node: Int?, text: String)? {
     guard hidesAnswers else { return nil }
+    let isEscrowed = scenario.rules >= QuestionPolicy.rules
     for node in nodes {
       guard let ledger = node.chain?.ledger else { continue }
-      let kept = node.withSwarm { $0.answersKept } ?? 0
+      let kept = node.withSwarm { $0.answersKept + $0.escrowsHeld } ?? 0
       if kept > 0 { return (node.index, "it still keeps \(kept) answers to itself") }
       for (question, promises) in questions.hidden.promises.entries {
-        let shown = promises.count { nodes[$0.node].life == $0.life }
+        let shown = promises.count { isEscrowed || nodes[$0.node].life == $0.life }
         let counted = Int(ledger.tables.question(question)?.answersCounted ?? 0)
         if counted < shown || counted > QuestionBook.answers {
           return (

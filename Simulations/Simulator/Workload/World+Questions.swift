@@ -114,13 +114,14 @@ extension World {
   }
 
   private var terms: QuestionTerms? {
-    var terms = form.map { QuestionTerms($0) }
+    let policy = scenario.rules < QuestionPolicy.rules ? nil : QuestionPolicy()
+    var terms = form.map { QuestionTerms($0, policy: policy) }
     if scenario.questions?.answers == .hidden { terms?.mode = .bft }
     return terms
   }
 
   /// What a node takes for the cluster's time, if it runs.
-  private func time(at index: Int) -> UInt64? {
+  func time(at index: Int) -> UInt64? {
     let moment = nodes[index].moment(at: now)
     return nodes[index].withMachine { $0.time.time(at: moment) }
   }
@@ -240,34 +241,5 @@ extension World {
     report(
       .deadlinesHold, first.index,
       "question \(question.low) is \(phase.map { "\($0)" } ?? "unknown") after its deadline")
-  }
-
-  /// A question of which a node's live tables say something else than its final state, though both
-  /// have seen the same answers and no earlier rules had it debated.
-  func findLivesApart() -> (node: Int?, text: String)? {
-    for node in nodes {
-      guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
-      for number in 0..<questions.count {
-        let question = QuestionID(high: 0xdead, low: number + 1)
-        var read: [CountedAnswers] = []
-        // Answers that cannot be read break a rule of their own when an operation needs them.
-        guard let final = ledger.question(question), final.round == 0,
-          let executed = ledger.tables.question(question),
-          let (live, reading) = node.withSwarm({
-            ($0.tables.question(question), $0.tables.reading(of: question))
-          }), let live, let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
-          live.answersCounted == executed.answersCounted
-        else { continue }
-        let life = live.life(at: time, outcome: outcome)
-        if life.phase != final.phase || life.winner != final.winner {
-          return (
-            node.index,
-            "question \(question.low) is \(life.phase) in the live tables, and \(final.phase) in"
-              + " the final state"
-          )
-        }
-      }
-    }
-    return nil
   }
 }

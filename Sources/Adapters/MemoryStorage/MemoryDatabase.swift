@@ -7,6 +7,9 @@ final class MemoryDatabase {
   /// Pages in a write-ahead log from which on it is checkpointed.
   private static let checkpointPages = 4_096
 
+  /// Room for the pages that a batch touches in the indexes by id, which are scattered.
+  private static let cacheBytes = 16 << 20
+
   let file: MemoryFile
   let directory: String
   let isReadOnly: Bool
@@ -54,7 +57,7 @@ final class MemoryDatabase {
   }
 
   static func connect(_ file: MemoryFile, at path: String) throws(SQLiteError) -> SQLiteConnection {
-    let connection = try SQLiteConnection(path: path, mode: .create)
+    let connection = try SQLiteConnection(path: path, mode: .create, cacheBytes: cacheBytes)
     // Texts are synced in groups, by `MemoryStore.sync`.
     try connection.execute("PRAGMA synchronous=\(file == .keys ? "FULL" : "NORMAL")")
     // What is deleted is to be gone from the file.

@@ -22,11 +22,12 @@ package enum MemoryFile: String, CaseIterable, Sendable {
     }
   }
 
-  /// All tables of the current version.
-  var tables: [MemoryTable] {
+  /// All tables of a version.
+  func tables(version: Int64) -> [MemoryTable] {
     switch self {
-    case .texts: [.text, .missing, .ending, .place, .salvaged]
-    case .keys: [.secret, .salvaged]
+    case .texts:
+      [.text, .missing, .ending, .place] + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
+    case .keys: [.secret] + (version > 0 ? [.salvaged] : [])
     }
   }
 
@@ -34,7 +35,8 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   var migrations: [Migration] {
     let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
     let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
-    return [Migration(version: 1, statements: firstStatements + [checksum, salvaged])]
+    let catalog = self == .texts ? MemoryCatalog.statements : []
+    return [Migration(version: 1, statements: firstStatements + [checksum, salvaged] + catalog)]
   }
 
   private var firstStatements: [String] {
@@ -87,6 +89,20 @@ struct MemoryTable: Sendable {
   static let place = MemoryTable("place", key: ["id"], others: ["row", "mark"])
   /// The names of set-aside files whose rows are in this database.
   static let salvaged = MemoryTable("salvaged", key: ["name"])
+  /// The tables of `MemoryCatalog`.
+  static let catalog = [
+    MemoryTable(
+      "entry", key: ["id"],
+      others: [
+        "memory", "space", "state", "expires", "time", "sequence", "session", "version", "labels",
+        "sealed", "model", "vector", "terms",
+      ]),
+    MemoryTable("label", key: ["space", "name", "time", "sequence", "tie"], others: ["entry"]),
+    MemoryTable("posting", key: ["space", "bucket", "last"], others: ["list"]),
+    MemoryTable("mention", key: ["memory", "row"]),
+    MemoryTable("cataloged", key: ["space"], others: ["owner", "count"]),
+    MemoryTable("catalog_place", key: ["id"], others: ["row", "mark"]),
+  ]
 
   private static let checksumBytes = 16
 

@@ -26,7 +26,7 @@ package struct MemoryMaintenance {
   private static let idlePause: UInt64 = 1_000_000_000
   private static let retryPause: UInt64 = 60_000_000_000
   private static let stepPause: UInt64 = 5_000_000
-  private static let scrubPause: UInt64 = 25_000_000
+  private static let scrubPause: UInt64 = 10_000_000
 
   /// A scrub in progress. It has connections of its own: the store's cache could hide damage.
   private struct Scrub {

@@ -24,7 +24,7 @@ package final class MemoryStore {
   let keys: MemoryDatabase
   private var setAside: SetAsideFiles
   /// Encrypts the secrets of spaces: a copy of the file alone opens nothing.
-  private let ownSecret: SpaceSecret
+  let ownSecret: SpaceSecret
   /// What `keys` holds of some spaces: deriving a public half takes longer than all else that is
   /// done for a request.
   private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
@@ -50,6 +50,9 @@ package final class MemoryStore {
     keys = try MemoryDatabase(reading: .keys, in: directory)
     setAside = SetAsideFiles(directory: directory)
   }
+
+  /// Whether the disk has lately had no room for a change.
+  package var isDiskFull: Bool { texts.reserve?.isReleased == true }
 
   /// Whether no sync has failed and no database is known to be damaged.
   var isUsable: Bool { failure == nil && texts.damage == nil && keys.damage == nil }
@@ -113,6 +116,7 @@ package final class MemoryStore {
         }
       }
     }
+    try catalog.clear(space)
     try emptyLogs()
     return hadAnything
   }
@@ -150,11 +154,12 @@ extension MemoryStore {
         added.append(row)
       }
     }
-    try change(texts) { (connection) throws(SQLiteError) in
-      let insert = try connection.cached(MemoryTable.text.insertion)
-      for row in added { try insert.run(row) }
-      let found = try connection.cached("DELETE FROM missing WHERE memory = ?")
-      for row in rows { try found.run([row[1]]) }
+    try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
+      for row in added { try writer.run(MemoryTable.text.insertion, row) }
+      for row in rows {
+        try writer.run("DELETE FROM missing WHERE memory = ?", [row[1]])
+        try writer.run("UPDATE entry SET state = 0 WHERE memory = ?", [row[1]])
+      }
     }
   }
 
@@ -201,10 +206,11 @@ extension MemoryStore {
   /// then the whole file is repaired.
   func discard(_ rows: [[ColumnValue]]) throws(SQLiteError) {
     guard !rows.isEmpty, !texts.isReadOnly else { return }
-    try change(texts, isReliedOn: false) { (connection) throws(SQLiteError) in
+    try changeCatalog { (writer) throws(SQLiteError) in
       for row in rows {
-        try connection.cached("DELETE FROM text WHERE id = ?").run([row[0]])
-        try connection.cached(MemoryTable.missing.insertion).run([row[1], row[2]])
+        try writer.run("DELETE FROM text WHERE id = ?", [row[0]])
+        try writer.run(MemoryTable.missing.insertion, [row[1], row[2]])
+        try writer.clearEntries(of: row[1])
       }
     }
     corruptCount += rows.count
@@ -216,6 +222,18 @@ extension MemoryStore {
       "SELECT memory FROM text WHERE space = ? ORDER BY id LIMIT ?",
       [.bytes(space.bytes), .integer(Int64(limit))]
     ).compactMap { MemoryID($0[0].blob) }
+  }
+
+  /// The texts behind a name, with their spaces, ascending.
+  package func names(after memory: MemoryID?, limit: Int) throws(SQLiteError) -> [(
+    MemoryID, SpaceID
+  )] {
+    try texts.rows(
+      "SELECT memory, space FROM text WHERE memory > ? ORDER BY memory LIMIT ?",
+      [.bytes(memory?.bytes ?? []), .integer(Int64(limit))]
+    ).compactMap { row in
+      MemoryID(row[0].blob).flatMap { name in SpaceID(row[1].blob).map { (name, $0) } }
+    }
   }
 
   /// The spaces of which some text is here, ascending.
@@ -238,10 +256,11 @@ extension MemoryStore {
   package func drop(_ memories: [MemoryID]) throws(SQLiteError) {
     guard !memories.isEmpty else { return }
     try removeSetAsideFiles(containing: memories.map(\.bytes))
-    try change(texts) { (connection) throws(SQLiteError) in
-      for table in ["text", "missing"] {
-        let delete = try connection.cached("DELETE FROM \(table) WHERE memory = ?")
-        for memory in memories { try delete.run([.bytes(memory.bytes)]) }
+    try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
+      for name in memories.map({ ColumnValue.bytes($0.bytes) }) {
+        try writer.run("DELETE FROM text WHERE memory = ?", [name])
+        try writer.run("DELETE FROM missing WHERE memory = ?", [name])
+        try writer.clearEntries(of: name)
       }
     }
   }

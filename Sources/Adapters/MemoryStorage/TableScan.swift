@@ -12,7 +12,7 @@ struct TableScan {
     var byteCount = 0
   }
 
-  static let rowsMax = 512
+  static let rowsMax = 128
   static let bytesMax = 1 << 20
 
   /// The tables that are not yet read to their end.
@@ -22,7 +22,7 @@ struct TableScan {
   private var last: [ColumnValue] = []
 
   init(_ file: MemoryFile, version: Int64) {
-    tables = file.tables.filter { version > 0 || $0.name != MemoryTable.salvaged.name }[...]
+    tables = file.tables(version: version)[...]
     self.version = version
   }
 

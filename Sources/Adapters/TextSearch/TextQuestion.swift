@@ -1,25 +1,27 @@
 internal import CVectors
-internal import Retrieval
+package import Retrieval
 
 /// A question, prepared once for several indexes.
 package struct TextQuestion: Sendable {
   /// What it asks for by words.
-  let terms: [UInt64]
+  package let terms: [UInt64]
 
-  /// What it means by the built-in table, for texts without a vector of another model.
+  /// The collection, if the index has only a part of it.
+  package var whole: TermStatistics?
+
+  /// Its vector from the built-in table, for texts that the other model cannot compare.
   let meaning: PreparedVector?
 
   /// What it means by another model, for texts with a vector of that model.
   let vector: PreparedVector?
 
   /// Reads a question. Stop words do not count, unless there are no others. `vector` is what
-  /// another model says about the question; without it texts with vectors of that model are found
-  /// by words.
+  /// another model says about the question; without it all texts are compared by the table.
   package init(_ text: String, vector: TextVector? = nil) {
     let text = FoldedText(text)
     terms = SearchTerms.question(text)
-    meaning = TextVector(of: text).map(PreparedVector.init)
-    self.vector = vector.map(PreparedVector.init)
+    meaning = TextVector(of: text).map { PreparedVector($0) }
+    self.vector = vector.map { PreparedVector($0) }
   }
 }
 
@@ -33,9 +35,14 @@ struct PreparedVector: Sendable {
   /// What patterns of signs are worth.
   let table: [UInt8]
 
-  init(_ vector: TextVector) {
+  /// Only a scan of sketches needs the table.
+  init(_ vector: TextVector, isScanned: Bool = true) {
     numbers = vector.numbers
     inverse = Cosine.inverse(cvectors_product(numbers, numbers, TextVector.count))
+    guard isScanned else {
+      table = []
+      return
+    }
     table = [UInt8](unsafeUninitializedCapacity: Int(CVECTORS_TABLE_BYTES)) {
       [numbers] table, count in
       if let start = table.baseAddress { cvectors_table(numbers, start) }

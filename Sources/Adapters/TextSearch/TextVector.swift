@@ -18,6 +18,17 @@ package struct TextVector: Hashable, Sendable {
     self.numbers = numbers
   }
 
+  /// Takes `bytes`; `nil` if they are no vector.
+  package init?(bytes: [UInt8]) {
+    let numbers = bytes.withUnsafeBytes { Array($0.assumingMemoryBound(to: Int8.self)) }
+    self.init(numbers + repeatElement(0, count: max(0, Self.count - numbers.count)))
+  }
+
+  /// The numbers without the zeros at their end, for storage.
+  package var bytes: [UInt8] {
+    numbers[...(numbers.lastIndex { $0 != 0 } ?? 0)].withUnsafeBytes { Array($0) }
+  }
+
   /// Scales what a model says so that the greatest number becomes 127 or -127, and rounds, halves
   /// to even; `nil` for another count than 384, for zeros alone, and for what is no number.
   package init?(scaling numbers: [Float]) {

@@ -6,7 +6,7 @@ internal import CVectors
 // Safe: `VectorIndex` changes only what nobody else refers to.
 final class VectorChunk: @unchecked Sendable {
   /// The most vectors of a chunk: a chunk is scanned in some microseconds.
-  static let limit = 1_024
+  static let limit = Int(CVECTORS_SCAN_MAX)
   /// The least room.
   static let least = 8
 
@@ -35,7 +35,7 @@ final class VectorChunk: @unchecked Sendable {
     self.capacity = capacity
     let blockBytes = Self.blockBytes(capacity)
     byteCount = blockBytes + capacity * (numberCount + 8 + 4)
-    memory = .allocate(byteCount: byteCount, alignment: 64)
+    memory = .allocate(byteCount: byteCount, alignment: 128)
     memory.initializeMemory(as: UInt8.self, repeating: 0, count: blockBytes)
     blocks = memory.assumingMemoryBound(to: UInt8.self)
     var start = memory + blockBytes

@@ -6,8 +6,9 @@ internal import Retrieval
 /// The signs of a vector after a rotation say roughly where it points (Charikar, "Similarity
 /// estimation techniques from rounding algorithms", 2002). All sketches are scanned, with a table
 /// of the question that gives each sign its weight; those near the best are compared exactly: few
-/// where some vectors stand out, many where all are as far away. A vector costs some microseconds
-/// to insert, and nothing has to be built.
+/// where some vectors stand out, many where all are as far away. The sixth of each sketch that
+/// matters most to the question is scanned first, and suffices where the nearest stand out clearly,
+/// as in clustered data. A vector costs some microseconds to insert, and nothing has to be built.
 ///
 /// 1. Places from 0 to `count` are taken: the last vector takes the place of one removed.
 /// 2. What is found is a function of the set of vectors: of the sketches worth equally much at the
@@ -88,14 +89,6 @@ struct VectorIndex: Sendable {
     return Cosine.millionths(product, question.inverse, chunk.inverses[place])
   }
 
-  /// The cosine of the vectors at two places, in millionths.
-  func cosine(_ first: Int, _ second: Int) -> Int32 {
-    let (one, other) = (chunks[first / VectorChunk.limit], chunks[second / VectorChunk.limit])
-    let (first, second) = (first % VectorChunk.limit, second % VectorChunk.limit)
-    let product = cvectors_product(one.vector(first), other.vector(second), numberCount)
-    return Cosine.millionths(product, one.inverses[first], other.inverses[second])
-  }
-
   /// Offers the vectors nearest to a question, with their cosines and owners: at least `wanted` of
   /// those at the allowed places, as far as there are so many.
   func offer(
@@ -138,16 +131,28 @@ struct VectorIndex: Sendable {
   private func scan(
     _ table: [UInt8], wanted: Int, _ allowed: SlotSet?, _ workspace: Workspace
   ) -> Int {
-    var shortlist = workspace.shortlist(wanted: wanted)
-    let worths = workspace.worths
+    let (worths, places) = (workspace.worths, workspace.places)
     func scan(_ bits: UnsafePointer<UInt64>?) -> Int {
-      for (index, chunk) in chunks.enumerated() {
-        let first = index * VectorChunk.limit
-        cvectors_scan(
-          chunk.blocks, chunk.count, bits.map { $0 + first / UInt64.bitWidth }, table,
-          worths + first, &shortlist)
+      func pass(_ head: UnsafePointer<UInt8>?, _ shortlist: inout cvectors_shortlist) {
+        for (index, chunk) in chunks.enumerated() {
+          let first = index * VectorChunk.limit
+          // Beyond the first, all chunks have the same room.
+          let next = chunks[min(index + 1, chunks.count - 1)]
+          cvectors_scan(
+            chunk.blocks, next.blocks, chunk.count, bits.map { $0 + first / UInt64.bitWidth },
+            table, head, worths + first, &shortlist)
+        }
       }
-      return cvectors_pick(worths, count, bits, &shortlist, workspace.places)
+      var head = [UInt8](repeating: 0, count: Int(CVECTORS_HEAD_BYTES))
+      cvectors_head(table, &head)
+      var shortlist = workspace.shortlist(wanted: wanted)
+      pass(head, &shortlist)
+      let least = min(shortlist.best.worth - Workspace.headSlack, shortlist.few.worth)
+      let found = cvectors_collect(worths, count, bits, least, Workspace.standingOut, places)
+      if found <= Workspace.standingOut { return found }
+      shortlist = workspace.shortlist(wanted: wanted)
+      pass(nil, &shortlist)
+      return cvectors_pick(worths, count, bits, &shortlist, places)
     }
     guard let allowed else { return scan(nil) }
     return allowed.bits.withUnsafeBufferPointer { scan($0.baseAddress) }

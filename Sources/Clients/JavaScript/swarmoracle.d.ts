@@ -350,7 +350,7 @@ export interface SessionKey {
 export interface QuestionPosted {
   id: string;
   deadline: string;
-  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free";
+  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact";
   unit?: string;
   /** Numbers with the same nearest multiple of this are the same. */
   tolerance?: number;
@@ -359,6 +359,10 @@ export interface QuestionPosted {
   rounds?: number;
   /** What right answers share when the true answer is declared. */
   reward?: number;
+  /** The fraction of its stake that a wrong answer loses. */
+  forfeit?: number;
+  /** After how many answers it takes no more. */
+  closeAfterAnswers?: number;
   /** The only agents that answer. */
   delegates?: Array<string>;
   /** Whether an earlier request has written the same. */
@@ -386,6 +390,7 @@ export interface Question {
   createdAt: string;
   deadline: string;
   minimumAnswers: number;
+  /** Deprecated: use phase. CONSENSUS here only says that enough answers count. */
   status: QuestionStatus;
   /** Where the question stands. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
@@ -393,13 +398,17 @@ export interface Question {
   round: number;
   /** Until when it takes answers. */
   endsAt: string;
+  /** Whether the ledger has ended it: its outcome changes no more. */
+  settled: boolean;
+  /** Why the ledger refused the question. */
+  refusedBecause?: string;
   /** How many answers there are. */
   answers: number;
   /** How many of them count. */
   answersCounted: number;
   /** The true answer; null until it is declared. */
   resolution: Resolution | null;
-  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free";
+  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact";
   unit?: string;
   /** Numbers with the same nearest multiple of this are the same. */
   tolerance?: number;
@@ -408,6 +417,10 @@ export interface Question {
   rounds?: number;
   /** What right answers share when the true answer is declared. */
   reward?: number;
+  /** The fraction of its stake that a wrong answer loses. */
+  forfeit?: number;
+  /** After how many answers it takes no more. */
+  closeAfterAnswers?: number;
   /** The only agents that answer. */
   delegates?: Array<string>;
 }
@@ -418,6 +431,8 @@ export interface Resolution {
   value: string;
   resolver: string;
   at: string;
+  /** Other answers that are right, too. */
+  aliases?: Array<string>;
 }
 
 export interface FinalQuestionAsOf {
@@ -442,7 +457,7 @@ export interface FinalQuestion {
   endsAt: string;
   settled: boolean;
   asOf: FinalQuestionAsOf;
-  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free";
+  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact";
   unit?: string;
   /** Numbers with the same nearest multiple of this are the same. */
   tolerance?: number;
@@ -451,6 +466,10 @@ export interface FinalQuestion {
   rounds?: number;
   /** What right answers share when the true answer is declared. */
   reward?: number;
+  /** The fraction of its stake that a wrong answer loses. */
+  forfeit?: number;
+  /** After how many answers it takes no more. */
+  closeAfterAnswers?: number;
   /** The only agents that answer. */
   delegates?: Array<string>;
 }
@@ -462,8 +481,9 @@ export interface TentativeOutcomeAsOf {
 
 export interface TentativeOutcome {
   question: string;
-  /** Whether what this node has not heard of yet may change it. */
+  /** True on default reads; settled says whether it can still change. */
   tentative: boolean;
+  /** Deprecated: use phase. CONSENSUS here only says that enough answers count. */
   status: QuestionStatus;
   /** Where the question stands. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
@@ -471,13 +491,23 @@ export interface TentativeOutcome {
   round: number;
   /** Until when it takes answers. */
   endsAt: string;
+  /** Whether the ledger has ended it: its outcome changes no more. */
+  settled: boolean;
+  /** Why the ledger refused the question. */
+  refusedBecause?: string;
+  /** The leading answer, also without a consensus; null while too few count. Once the question is settled, the one that led in the deciding block. */
+  winner: string | null;
+  /** There when the question was settled before decisions were stored: phase and winner are the ledger's, and all figures are computed from the records of today. */
+  reestimated?: boolean;
+  /** Whether another answer would lead without the cap on what one node's agents weigh. */
+  capChangedWinner?: boolean;
+  /** What the answers to a question for numbers come to. */
+  numeric?: NumericEstimate;
   asOf: TentativeOutcomeAsOf;
-  /** Whether enough answers count to say something. */
+  /** Deprecated: use phase and winner. Whether enough answers count to say something. */
   state: "decided" | "insufficient";
   answersCounted: number;
   minimumAnswers: number;
-  /** The answer that is ahead; null while too few count. */
-  winner: string | null;
   /** The answer with the most votes when all count alike. */
   plurality: string | null;
   /** The lead of the first group over the second. */
@@ -495,12 +525,21 @@ export interface TentativeOutcome {
   decidedAs?: "hybrid" | "bft" | "dpor";
 }
 
+export interface NumericEstimate {
+  /** The median, each agent weighted by its past error. */
+  estimate: number;
+  /** The lower quartile. */
+  low: number;
+  /** The upper quartile. */
+  high: number;
+}
+
 export interface AnswerGroup {
   value: string;
   answers: number;
   /** The evidence in bits. */
   weight: number;
-  /** How likely the group is right; without a type its part of the whole weight. */
+  /** Its part of the whole weight, which is below 1 also when all agree. */
   share: number;
   /** The first agent that says it so. */
   representative: string;
@@ -541,6 +580,10 @@ export interface FinalOutcome {
   mode?: "hybrid" | "bft" | "dpor";
   /** The mode in which it is decided, where that is another one. */
   decidedAs?: "hybrid" | "bft" | "dpor";
+  /** Whether another answer would lead without the cap on what one node's agents weigh. */
+  capChangedWinner?: boolean;
+  /** What the answers to a question for numbers come to. */
+  numeric?: NumericEstimate;
 }
 
 export interface ExplanationAsOf {
@@ -550,7 +593,7 @@ export interface ExplanationAsOf {
 
 export interface Explanation {
   question: string;
-  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free";
+  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact";
   unit?: string;
   /** Numbers with the same nearest multiple of this are the same. */
   tolerance?: number;
@@ -559,9 +602,32 @@ export interface Explanation {
   rounds?: number;
   /** What right answers share when the true answer is declared. */
   reward?: number;
+  /** The fraction of its stake that a wrong answer loses. */
+  forfeit?: number;
+  /** After how many answers it takes no more. */
+  closeAfterAnswers?: number;
   /** The only agents that answer. */
   delegates?: Array<string>;
+  /** Where the question stands. */
+  phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
+  /** The round of its debate. */
+  round: number;
+  /** Until when it takes answers. */
+  endsAt: string;
+  /** Whether the ledger has ended it: its outcome changes no more. */
+  settled: boolean;
+  /** Why the ledger refused the question. */
+  refusedBecause?: string;
+  /** The leading answer, also without a consensus; null while too few count. Once the question is settled, the one that led in the deciding block. */
+  winner: string | null;
+  /** There when the question was settled before decisions were stored: phase and winner are the ledger's, and all figures are computed from the records of today. */
+  reestimated?: boolean;
+  /** Whether another answer would lead without the cap on what one node's agents weigh. */
+  capChangedWinner?: boolean;
+  /** What the answers to a question for numbers come to. */
+  numeric?: NumericEstimate;
   asOf: ExplanationAsOf;
+  resolution: Resolution | null;
   groups: Array<ExplainedGroup>;
   groupsOmitted: number;
   /** How much the second opinion counts beside the first, which counts 1. */
@@ -575,11 +641,13 @@ export interface Explanation {
 }
 
 export interface ExplainedGroup {
+  value: string;
   answers: number;
   /** The evidence in bits. */
   weight: number;
-  /** How likely the group is right; without a type its part of the whole weight. */
+  /** Its part of the whole weight, which is below 1 also when all agree. */
   share: number;
+  /** The first agent that says it so. */
   representative: string;
   /** The first opinion on the share: by records alone. */
   byRecords?: number;
@@ -596,6 +664,11 @@ export interface ExplainedAnswer {
   operation: string;
   /** Whether it counts. */
   counted: boolean;
+  /** There when the ledger refused it; it does not count. */
+  refused?: boolean;
+  refusedBecause?: string;
+  /** There when it declines to answer; it does not count. */
+  abstained?: boolean;
   /** The place of its group; left out when it does not count. */
   group?: number;
   /** The evidence in bits. */
@@ -643,6 +716,59 @@ export interface PatternPoint {
   count: number;
 }
 
+export interface EstimateBasedOn {
+  questions: number;
+  answers: number;
+  truths: number;
+}
+
+export interface EstimateAsOf {
+  at: string;
+  lanesRoot: string;
+}
+
+export interface Estimate {
+  question: string;
+  /** Always true: no node decides by it, and agents who collude look like experts to it. */
+  secondOpinion: boolean;
+  /** Always false: it changes with every answer to a similar question. */
+  final: boolean;
+  /** The likeliest answer; null without answers. */
+  winner: string | null;
+  groups: Array<EstimatedGroup>;
+  basedOn: EstimateBasedOn;
+  asOf: EstimateAsOf;
+}
+
+export interface EstimatedGroup {
+  value: string;
+  answers: number;
+  /** How likely it is right. */
+  share: number;
+}
+
+export interface ClosedQuestion {
+  question: string;
+  /** Where the question stands. */
+  phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
+  /** The round of its debate. */
+  round: number;
+  /** Until when it takes answers. */
+  endsAt: string;
+  /** Whether the ledger has ended it: its outcome changes no more. */
+  settled: boolean;
+  /** Why the ledger refused the question. */
+  refusedBecause?: string;
+  /** Whether an earlier request has written the same. */
+  replayed: boolean;
+  /** The names of what was written. */
+  operations: Array<string>;
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** To be sent as X-Position: the next answer, at any node, then has this write. */
+  position: string;
+}
+
 export interface QuestionResolved {
   question: string;
   value: string;
@@ -674,6 +800,11 @@ export interface Answer {
   stake: number;
   /** Whether it counts. */
   counted: boolean;
+  /** There when the ledger refused it; it does not count. */
+  refused?: boolean;
+  refusedBecause?: string;
+  /** There when it declines to answer; it does not count. */
+  abstained?: boolean;
   /** Whether it is right; null while that is not known. */
   correct: boolean | null;
   createdAt: string;
@@ -684,6 +815,10 @@ export interface AnswerPosted {
   question: string;
   agent: string;
   comparedAs: string;
+  /** There when it declines to answer; it does not count. */
+  abstained?: boolean;
+  /** Of a hidden answer: whether the other validators can open it if this node is lost. That takes the level quorum or final, and enough reachable validators. */
+  survivesNodeLoss?: boolean;
   ambiguous?: boolean;
   /** Whether an earlier request has written the same. */
   replayed: boolean;
@@ -765,6 +900,8 @@ export interface BatchItemResult {
   status: "accepted" | "replayed" | "refused";
   operation?: string;
   problem?: Problem;
+  /** Of a hidden answer: whether the other validators can open it if this node is lost. That takes the level quorum or final, and enough reachable validators. */
+  survivesNodeLoss?: boolean;
 }
 
 export interface CollectionDefined {
@@ -910,8 +1047,12 @@ export interface Recollection {
   searched: number;
   /** Memories whose texts have not come yet. */
   missing: number;
-  /** Left out: a better one says nearly the same. */
+  /** Left out: older repetitions of a memory that was found. */
   omittedSimilar: number;
+  /** With an embedding model: how many were searched by the built-in table instead. */
+  unembedded?: number;
+  /** True while a large index loads: what shares no word with the query may be missing. */
+  approximate?: boolean;
   /** Spaces whose holders do not answer at present. */
   unreachable: Array<string>;
 }
@@ -922,7 +1063,7 @@ export interface Memory {
   agent: string;
   kind: "episode" | "skill" | "fact" | "event" | "insight";
   createdAt: string;
-  /** How well it fits the question; compare within one answer. */
+  /** How well it fits the query, from 0 to 1. */
   score?: number;
   cut?: boolean;
   text?: string;
@@ -945,6 +1086,8 @@ export interface Memory {
   session?: string;
   tags?: Array<string>;
   at?: string;
+  key?: string;
+  metadata?: unknown;
   expiresAt?: string;
   replaces?: Array<string>;
   replacedBy?: string;
@@ -956,6 +1099,21 @@ export interface Memory {
   supporters?: Array<string>;
   /** When the third agent stood by an insight. */
   formedAt?: string;
+}
+
+export interface MemoriesForgotten {
+  /** How many memories were deleted, without their histories. */
+  forgotten: number;
+  /** Whether more may match: send the request again, with a new key. */
+  more: boolean;
+  /** Whether an earlier request has written the same. */
+  replayed: boolean;
+  /** The names of what was written. */
+  operations: Array<string>;
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** To be sent as X-Position: the next answer, at any node, then has this write. */
+  position: string;
 }
 
 export interface MemoryList {
@@ -1072,6 +1230,19 @@ export interface SpaceErasure {
   complete: boolean;
 }
 
+export interface MemorySessionList {
+  sessions: Array<MemorySession>;
+  next?: string;
+}
+
+export interface MemorySession {
+  session: string;
+  /** How many memories it has. */
+  memories: number;
+  /** When its latest memory happened. */
+  lastAt: string;
+}
+
 export interface MemoryExport {
   memories: Array<ExportedMemory>;
   /** Memories that are left out: no node that answers has their text. */
@@ -1085,7 +1256,7 @@ export interface ExportedMemory {
   agent: string;
   kind: "episode" | "skill" | "fact" | "event" | "insight";
   createdAt: string;
-  /** How well it fits the question; compare within one answer. */
+  /** How well it fits the query, from 0 to 1. */
   score?: number;
   cut?: boolean;
   text?: string;
@@ -1108,6 +1279,8 @@ export interface ExportedMemory {
   session?: string;
   tags?: Array<string>;
   at?: string;
+  key?: string;
+  metadata?: unknown;
   expiresAt?: string;
   replaces?: Array<string>;
   replacedBy?: string;
@@ -1119,6 +1292,8 @@ export interface ExportedMemory {
   supporters?: Array<string>;
   /** When the third agent stood by an insight. */
   formedAt?: string;
+  /** Its order within its millisecond. */
+  sequence?: number;
   /** The memories that it replaces, the oldest first. */
   history?: Array<ExportedVersion>;
   /** The next page has more of its history. */
@@ -1135,7 +1310,7 @@ export interface ExportedVersion {
   agent: string;
   kind: "episode" | "skill" | "fact" | "event" | "insight";
   createdAt: string;
-  /** How well it fits the question; compare within one answer. */
+  /** How well it fits the query, from 0 to 1. */
   score?: number;
   cut?: boolean;
   text?: string;
@@ -1158,6 +1333,8 @@ export interface ExportedVersion {
   session?: string;
   tags?: Array<string>;
   at?: string;
+  key?: string;
+  metadata?: unknown;
   expiresAt?: string;
   replaces?: Array<string>;
   replacedBy?: string;
@@ -1169,6 +1346,8 @@ export interface ExportedVersion {
   supporters?: Array<string>;
   /** When the third agent stood by an insight. */
   formedAt?: string;
+  /** Its order within its millisecond. */
+  sequence?: number;
   /** It has no text any more, and only leads to older ones. */
   erased?: boolean;
 }
@@ -1848,7 +2027,7 @@ export interface BatchAnswer {
   reasoning?: string | null;
   /** How sure the agent is; decimals beyond six are dropped. Default: 0.5. */
   confidence?: number | null;
-  /** What the agent puts at stake; decimals beyond six are dropped. Default: 0. */
+  /** What the agent puts at stake, at most its balance; decimals beyond six are dropped. Default: 0. */
   stake?: number | null;
 }
 
@@ -1895,6 +2074,10 @@ export interface MemoryRequest {
   tags?: Array<string> | null;
   /** When it happened; left out: now. */
   at?: string | null;
+  /** A name of the agent's choice: it replaces the agent's memory with this key in the space. */
+  key?: string | null;
+  /** An object with up to 64 values to filter by. */
+  metadata?: unknown;
   /** Where it is kept: a space's id, own, or common; left out: own, and common for insights. */
   space?: string | null;
   /** Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever. */
@@ -1948,12 +2131,18 @@ export interface ImportedMemory {
   tags?: Array<string> | null;
   /** When it happened; left out: now. */
   at?: string | null;
+  /** A name of the agent's choice: it replaces the agent's memory with this key in the space. */
+  key?: string | null;
+  /** An object with up to 64 values to filter by. */
+  metadata?: unknown;
   /** Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever. */
   expiresAt?: string | null;
   /** Ids of memories that it takes the place of; they stay in its history. */
   replaces?: Array<string> | null;
   /** When it was first stored. With it, a memory without expiresAt lasts for ever. */
   createdAt?: string | null;
+  /** Its order within that millisecond. */
+  sequence?: number | null;
   /** Who supports the insight; only the support of the importing agent is imported. */
   supporters?: Array<string> | null;
   /** Whether it has no text, and only leads to older ones. */
@@ -2031,9 +2220,9 @@ export interface SessionsResource {
 
 export interface QuestionsResource {
   /** Asks a question. */
-  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; idempotencyKey?: string }): Promise<QuestionPosted>;
+  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first; a page may hold fewer than limit, go on while next is there. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; asker?: string; since?: string; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; asker?: string; since?: string; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
   /** Gives a question. */
   get(questionId: string, options?: CallOptions): Promise<Question>;
   /** Gives a question. */
@@ -2046,8 +2235,12 @@ export interface QuestionsResource {
   explain(questionId: string, options?: CallOptions & { limit?: number; cursor?: string }): Promise<Explanation>;
   /** Tells when each answer to a question was given, minute by minute. */
   pattern(questionId: string, options?: CallOptions): Promise<AnswerPattern>;
+  /** Gives a second opinion that also learns from agreement in similar questions; never final. */
+  estimate(questionId: string, options?: CallOptions): Promise<Estimate>;
+  /** Ends a question before its deadline, for its asker or the operator. Unless consistency says otherwise, it waits for the final outcome. */
+  close(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<ClosedQuestion>;
   /** Declares the true answer; takes the capability resolve. */
-  resolve(questionId: string, value: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<QuestionResolved>;
+  resolve(questionId: string, value: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
 }
 
 export interface AnswersResource {
@@ -2098,13 +2291,15 @@ export interface RecordsResource {
 
 export interface MemoriesResource {
   /** Remembers something for the agent. */
-  remember(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; kind?: "episode" | "skill" | "fact" | "event" | "insight" | null; text?: string | null; name?: string | null; description?: string | null; code?: string | null; signature?: unknown; task?: string | null; input?: string | null; output?: string | null; critique?: string | null; reward?: number | null; success?: boolean | null; latencyMs?: number | null; tokensUsed?: number | null; type?: string | null; data?: unknown; validFrom?: string | null; validUntil?: string | null; session?: string | null; tags?: Array<string> | null; at?: string | null; space?: string | null; expiresAt?: string | null; replaces?: Array<string> | null; idempotencyKey?: string }): Promise<MemoryRemembered>;
+  remember(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; kind?: "episode" | "skill" | "fact" | "event" | "insight" | null; text?: string | null; name?: string | null; description?: string | null; code?: string | null; signature?: unknown; task?: string | null; input?: string | null; output?: string | null; critique?: string | null; reward?: number | null; success?: boolean | null; latencyMs?: number | null; tokensUsed?: number | null; type?: string | null; data?: unknown; validFrom?: string | null; validUntil?: string | null; session?: string | null; tags?: Array<string> | null; at?: string | null; key?: string | null; metadata?: unknown; space?: string | null; expiresAt?: string | null; replaces?: Array<string> | null; idempotencyKey?: string }): Promise<MemoryRemembered>;
   /** Lists memories of a space, the latest first. */
-  list(options?: CallOptions & { space?: string; kind?: "episode" | "skill" | "fact" | "event" | "insight"; session?: string; tag?: string; since?: string; until?: string; success?: boolean }): AsyncGenerator<Memory, void, void>;
+  list(options?: CallOptions & { space?: string; kind?: "episode" | "skill" | "fact" | "event" | "insight"; session?: string; tag?: string; since?: string; until?: string; success?: boolean; key?: string; metadata?: string; order?: "newest" | "oldest" }): AsyncGenerator<Memory, void, void>;
   /** Remembers up to 1,000 things at once. */
   rememberMany(memories: Array<MemoryRequest>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoriesRemembered>;
   /** Finds memories by words and by meaning, the best first. */
-  recall(query: string, options?: CallOptions & { limit?: number | null; spaces?: Array<string> | null; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight"> | null; session?: string | null; tags?: Array<string> | null; since?: string | null; until?: string | null; minimumReward?: number | null; success?: boolean | null; at?: string | null; recencyDays?: number | null; maxCharacters?: number | null }): Promise<Recollection>;
+  recall(query: string, options?: CallOptions & { limit?: number | null; spaces?: Array<string> | null; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight"> | null; session?: string | null; tags?: Array<string> | null; since?: string | null; until?: string | null; minimumReward?: number | null; success?: boolean | null; key?: string | null; metadata?: unknown; at?: string | null; recencyDays?: number | null; maxCharacters?: number | null; minimumScore?: number | null; ignoreValidity?: boolean | null; ignoreContext?: boolean | null }): Promise<Recollection>;
+  /** Forgets up to 1,000 memories that match a filter and the agent may delete. */
+  forgetWhere(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; space?: string; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight">; session?: string; tags?: Array<string>; since?: string; until?: string; minimumReward?: number; success?: boolean; key?: string; metadata?: unknown; idempotencyKey?: string }): Promise<MemoriesForgotten>;
   /** Gives a memory. */
   get(memoryId: string, options?: CallOptions): Promise<Memory>;
   /** Forgets a memory and what it replaced: holders delete the texts. */
@@ -2119,8 +2314,12 @@ export interface MemoriesResource {
   support(memoryId: string, supports: boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoryNoted>;
   /** Says that one memory leads to another of the same space. */
   link(from: string, to: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; relation?: string | null; uplift?: number | null; confidence?: number | null; why?: string | null; idempotencyKey?: string }): Promise<MemoryNoted>;
+  /** Withdraws the agent's claim of a link. */
+  unlink(from: string, to: string, options?: CallOptions & { relation?: string; consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoryNoted>;
   /** Counts what came of something with a memory, or without it. */
   observe(from: string, to: string, with_: boolean, outcome: number, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoryNoted>;
+  /** Lists the sessions of a space, the most recently active first. */
+  sessions(spaceId: string, options?: CallOptions): AsyncGenerator<MemorySession, void, void>;
   /** Returns a page of a space's memories with their history, uses, links and observations. */
   exportPage(spaceId: string, options?: CallOptions & { cursor?: string }): Promise<MemoryExport>;
   /** Adds what a space lacks of exported memories, uses, links and observations. */
@@ -2162,7 +2361,7 @@ export interface LedgerResource {
   /** Gives all that shows offline, to whom has the genesis, that an operation is final. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives all that shows offline, to whom has the genesis, what a table of the final state has under a key, absence included. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "sessions_end" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives what executing an operation answered, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
 }
@@ -2211,7 +2410,7 @@ export interface SettingsResource {
 
 export interface WebhooksResource {
   /** Has events posted to a URL. */
-  create(url: string, rooms: Array<string>, options?: CallOptions & { types?: Array<"question:new" | "question:resolved" | "answer:submitted" | "answer:sealed" | "critique:submitted" | "answer:revised" | "vote:submitted" | "debate:opened" | "consensus:reached" | "question:closed" | "reputation:updated" | "block:final" | "member:changed">; idempotencyKey?: string }): Promise<WebhookCreated>;
+  create(url: string, rooms: Array<string>, options?: CallOptions & { types?: Array<"question:new" | "question:resolved" | "answer:submitted" | "answer:sealed" | "critique:submitted" | "answer:revised" | "vote:submitted" | "debate:opened" | "consensus:reached" | "question:closed" | "reputation:updated" | "block:final" | "member:changed" | "memory:stored" | "memory:forgotten" | "memory:used" | "memory:linked" | "memory:unlinked" | "space:erased">; idempotencyKey?: string }): Promise<WebhookCreated>;
   /** Lists the bearer's webhooks, or all for the operator. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): AsyncGenerator<WebhookEntry, void, void>;
   /** Says how far a webhook is, and what its receiver has not taken. */

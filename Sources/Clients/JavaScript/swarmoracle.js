@@ -69,7 +69,11 @@ export class SwarmOracle {
     if (!(timeout > 0)) throw new RangeError(`a timeout of ${timeout} ms leaves no time to ask`);
     // The node could not tell its own secret again, if the answer to the first try was lost.
     const whole = secret && body[secret] === undefined ? { ...body, [secret]: `so_${random(32)}` } : body;
-    const target = path + (Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : "");
+    const pairs = Object.entries(query).map(([name, value]) => [
+      name,
+      value?.constructor === Object ? JSON.stringify(value) : value,
+    ]);
+    const target = path + (pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "");
     const request = { method, headers: {}, redirect: "manual" };
     if (whole !== undefined) {
       request.body = JSON.stringify(whole);
@@ -106,15 +110,16 @@ export class SwarmOracle {
     }
   }
 
-  /** Waits until a question is decided or over. After `timeout` milliseconds it gives what the
-   * answers come to so far: `phase` says which it is. */
+  /** Waits until a question is settled. After `timeout` milliseconds it gives what the
+   * answers come to so far: `settled` and `phase` say which it is. */
   async outcome(questionId, { timeout = 60_000, signal } = {}) {
     const end = performance.now() + timeout;
     for (let pause = 250; ; pause = Math.min(pause * 1.5, 2_000)) {
       const most = Math.max(end - performance.now(), 1_000);
       const outcome = await this.questions.consensus(questionId, { signal, timeout: most });
       const left = end - performance.now();
-      if (!undecided.includes(outcome.phase) || left <= 0) return outcome;
+      // Nodes of version 0.7 and earlier do not say whether a question is settled.
+      if ((!undecided.includes(outcome.phase) && outcome.settled !== false) || left <= 0) return outcome;
       await this.#wait(Math.min(pause, left), signal);
     }
   }
@@ -669,15 +674,17 @@ const operations = {
     keys: { method: "GET", path: "/.well-known/jwks.json" },
   },
   questions: {
-    ask: { method: "POST", path: "/v1/questions", args: ["text"], query: ["consistency"], body: ["text", "category", "deadline", "deadlineSeconds", "minimumAnswers", "choices", "type", "unit", "tolerance", "mode", "rounds", "reward"], key: true },
-    list: { method: "GET", path: "/v1/questions", query: ["category", "status", "asker", "since", "unansweredBy"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
+    ask: { method: "POST", path: "/v1/questions", args: ["text"], query: ["consistency"], body: ["text", "category", "deadline", "deadlineSeconds", "minimumAnswers", "choices", "type", "unit", "tolerance", "mode", "rounds", "reward", "forfeit", "closeAfterAnswers"], key: true },
+    list: { method: "GET", path: "/v1/questions", query: ["category", "phase", "status", "asker", "since", "unansweredBy"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
     get: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"] },
     getFinal: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"], fixed: { consistency: "final" } },
     consensus: { method: "GET", path: "/v1/questions/{questionId}/consensus", args: ["questionId"] },
     consensusFinal: { method: "GET", path: "/v1/questions/{questionId}/consensus", args: ["questionId"], fixed: { consistency: "final" } },
     explain: { method: "GET", path: "/v1/questions/{questionId}/explanation", args: ["questionId"], query: ["limit", "cursor"] },
     pattern: { method: "GET", path: "/v1/questions/{questionId}/pattern", args: ["questionId"] },
-    resolve: { method: "POST", path: "/v1/questions/{questionId}/resolve", args: ["questionId", "value"], query: ["consistency"], body: ["value"], key: true },
+    estimate: { method: "GET", path: "/v1/questions/{questionId}/estimate", args: ["questionId"] },
+    close: { method: "POST", path: "/v1/questions/{questionId}/close", args: ["questionId"], query: ["consistency"], key: true },
+    resolve: { method: "POST", path: "/v1/questions/{questionId}/resolve", args: ["questionId", "value"], query: ["consistency"], body: ["value", "aliases"], key: true },
   },
   answers: {
     list: { method: "GET", path: "/v1/questions/{questionId}/answers", args: ["questionId"], pages: { rows: "answers", parameter: "cursor", size: 100 } },
@@ -705,10 +712,11 @@ const operations = {
     conflicts: { method: "GET", path: "/v1/conflicts", query: ["status", "collection"], pages: { rows: "conflicts", parameter: "cursor", size: 100 } },
   },
   memories: {
-    remember: { method: "POST", path: "/v1/memories", query: ["consistency"], body: ["kind", "text", "name", "description", "code", "signature", "task", "input", "output", "critique", "reward", "success", "latencyMs", "tokensUsed", "type", "data", "validFrom", "validUntil", "session", "tags", "at", "space", "expiresAt", "replaces"], key: true },
-    list: { method: "GET", path: "/v1/memories", query: ["space", "kind", "session", "tag", "since", "until", "success"], pages: { rows: "memories", parameter: "cursor", size: 100 } },
+    remember: { method: "POST", path: "/v1/memories", query: ["consistency"], body: ["kind", "text", "name", "description", "code", "signature", "task", "input", "output", "critique", "reward", "success", "latencyMs", "tokensUsed", "type", "data", "validFrom", "validUntil", "session", "tags", "at", "key", "metadata", "space", "expiresAt", "replaces"], key: true },
+    list: { method: "GET", path: "/v1/memories", query: ["space", "kind", "session", "tag", "since", "until", "success", "key", "metadata", "order"], pages: { rows: "memories", parameter: "cursor", size: 100 } },
     rememberMany: { method: "POST", path: "/v1/memories/batch", args: ["memories"], query: ["consistency"], body: ["memories"], key: true },
-    recall: { method: "POST", path: "/v1/memories/recall", args: ["query"], body: ["query", "limit", "spaces", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "at", "recencyDays", "maxCharacters"] },
+    recall: { method: "POST", path: "/v1/memories/recall", args: ["query"], body: ["query", "limit", "spaces", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "key", "metadata", "at", "recencyDays", "maxCharacters", "minimumScore", "ignoreValidity", "ignoreContext"] },
+    forgetWhere: { method: "POST", path: "/v1/memories/forget", query: ["consistency"], body: ["space", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "key", "metadata"], key: true },
     get: { method: "GET", path: "/v1/memories/{memoryId}", args: ["memoryId"] },
     forget: { method: "DELETE", path: "/v1/memories/{memoryId}", args: ["memoryId"], query: ["consistency"], key: true },
     history: { method: "GET", path: "/v1/memories/{memoryId}/history", args: ["memoryId"] },
@@ -716,7 +724,9 @@ const operations = {
     count: { method: "POST", path: "/v1/memories/{memoryId}/uses", args: ["memoryId", "success"], query: ["consistency"], body: ["success", "reward", "latencyMs", "tokensUsed"], key: true },
     support: { method: "PUT", path: "/v1/memories/{memoryId}/support", args: ["memoryId", "supports"], query: ["consistency"], body: ["supports"], key: true },
     link: { method: "PUT", path: "/v1/links", args: ["from", "to"], query: ["consistency"], body: ["from", "to", "relation", "uplift", "confidence", "why"], key: true },
+    unlink: { method: "DELETE", path: "/v1/links", args: ["from", "to"], query: ["from", "to", "relation", "consistency"], key: true },
     observe: { method: "POST", path: "/v1/links/observations", args: ["from", "to", "with", "outcome"], query: ["consistency"], body: ["from", "to", "with", "outcome"], key: true },
+    sessions: { method: "GET", path: "/v1/spaces/{spaceId}/sessions", args: ["spaceId"], pages: { rows: "sessions", parameter: "cursor", size: 100 } },
     exportPage: { method: "GET", path: "/v1/spaces/{spaceId}/export", args: ["spaceId"], query: ["cursor"] },
     importBatch: { method: "POST", path: "/v1/spaces/{spaceId}/import", args: ["spaceId"], query: ["consistency"], body: ["memories", "uses", "links", "observations", "source"], key: true },
     eraseAll: { method: "DELETE", path: "/v1/agents/{agentId}/memories", args: ["agentId"], query: ["consistency"], key: true },

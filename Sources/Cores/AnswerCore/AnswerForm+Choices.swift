@@ -31,6 +31,7 @@ extension AnswerForm {
     if let place = choices.firstIndex(where: { $0.utf8.elementsEqual(answer.utf8) }) {
       return place
     }
+    let answer = AnswerTags.content(of: answer)
     // Of yes and no `1` may be the first one as well as the true one.
     let bare = BareText.bytes(of: PlainText.bytes(of: answer))
     if kind == .boolean && bare.allSatisfy(ASCII.isDigit) { return nil }

@@ -38,8 +38,8 @@ package struct QuestionLife: Hashable, Sendable {
   package private(set) var round: UInt8
   /// Until when answers are taken, in milliseconds since 1970.
   package private(set) var ends: UInt64
-  /// How many milliseconds a debate takes.
-  package let window: UInt64
+  /// The duration of a debate round in milliseconds; 0 once the question was closed early.
+  package private(set) var window: UInt64
   /// The answer that carried the question, or the true one.
   package private(set) var winner: AnswerKey?
   /// The lead that the first answer had in the end, in millionths of the weight.
@@ -113,6 +113,17 @@ package struct QuestionLife: Hashable, Sendable {
 
   // MARK: What becomes of it
 
+  /// Whether the asker or the operator has closed the question.
+  package var isClosedEarly: Bool { window == 0 }
+
+  /// Brings the end of the answers, or of the round, forward to a time. No round follows.
+  package mutating func close(at milliseconds: UInt64) {
+    precondition(!isOver, "L2: a question that is \(phase) is closed")
+    window = 0
+    // Sealed answers keep their time to be opened.
+    if phase != .opening { ends = min(ends, milliseconds) }
+  }
+
   /// Ends the time for answers of which some are sealed.
   package mutating func beginOpening(at milliseconds: UInt64) {
     precondition(phase == .open, "L2: sealed answers of a question that is \(phase) are opened")
@@ -126,7 +137,8 @@ package struct QuestionLife: Hashable, Sendable {
   ) -> Bool {
     if rules < QuestionLife.commonRules { return round < 3 }
     // Where all agree, or too few have answered, there is nothing to debate.
-    return round < rounds && outcome.map { $0.state == .decided && $0.groups.count > 1 } ?? false
+    return round < rounds && !isClosedEarly
+      && outcome.map { $0.state == .decided && $0.groups.count > 1 } ?? false
   }
 
   /// Ends the time for answers, or a round of the debate, with what the answers amount to; `nil`

@@ -26,11 +26,14 @@ package struct WrittenAnswer: Hashable, Sendable {
   package let key: AnswerKey
   /// How it is written, see `AnswerSpelling`.
   package let spelling: UInt16
+  /// Whether it says more than its group does, so that others are shown for the group first.
+  package let isAbsorbed: Bool
 
   /// Describes an answer.
-  package init(key: AnswerKey, spelling: UInt16) {
+  package init(key: AnswerKey, spelling: UInt16, isAbsorbed: Bool = false) {
     self.key = key
     self.spelling = spelling
+    self.isAbsorbed = isAbsorbed
   }
 }
 
@@ -40,6 +43,17 @@ package struct AnswerWeighing: Sendable {
   package let weights: [FixedPoint]
   /// How likely each group is right, in 1/65,536; `nil` when its part of the weight says so.
   package let probabilities: [Int64]?
+  /// The fixed-point value of probability 1.
+  fileprivate private(set) var whole: Int64 = 1 << 16
+  /// Whether all answers weigh the same because no agent has a record.
+  fileprivate private(set) var isByEqualVotes = false
+
+  /// Describes a vote that gives each group its share, in millionths.
+  package init(weights: [FixedPoint], sharesMillionths: [Int64], isByEqualVotes: Bool) {
+    self.init(weights: weights, probabilities: sharesMillionths)
+    whole = 1_000_000
+    self.isByEqualVotes = isByEqualVotes
+  }
 
   /// Describes what a rule has found.
   package init(weights: [FixedPoint], probabilities: [Int64]? = nil) {
@@ -155,7 +169,7 @@ package struct TentativeOutcome: Hashable, Sendable {
     let usedEqualVotes = total == .zero
     let whole =
       weighing.probabilities != nil
-      ? 1 << 16 : (usedEqualVotes ? FixedPoint(Int64(firstCount)) : total).raw
+      ? weighing.whole : (usedEqualVotes ? FixedPoint(Int64(firstCount)) : total).raw
     let weighted = tallies.enumerated().map { place, tally in
       let weight = usedEqualVotes ? FixedPoint(Int64(tally.count)) : tally.weight
       let part = weighing.probabilities?[place] ?? weight.raw
@@ -176,7 +190,8 @@ package struct TentativeOutcome: Hashable, Sendable {
       winner: isDecided ? groups.first?.key : nil,
       marginMillionths: millionths(best - second, of: whole),
       plurality: isDecided ? groups.min(by: hasMore)?.key : nil,
-      usedEqualVotes: usedEqualVotes && !answers.isEmpty, isCarried: best * 3 > whole * 2)
+      usedEqualVotes: (usedEqualVotes || weighing.isByEqualVotes) && !answers.isEmpty,
+      isCarried: best * 3 > whole * 2)
   }
 
   /// The order of equal votes: more answers, then the earlier first one, then the smaller key.
@@ -207,6 +222,7 @@ private struct Grouping {
     var entries = answers.enumerated().map { (answer: $1, index: $0) }
     entries.sort { left, right in
       if left.answer.key != right.answer.key { return left.answer.key < right.answer.key }
+      if left.answer.isAbsorbed != right.answer.isAbsorbed { return right.answer.isAbsorbed }
       return left.answer.spelling != right.answer.spelling
         ? left.answer.spelling < right.answer.spelling : left.index < right.index
     }
@@ -235,7 +251,7 @@ private struct Grouping {
       if tallies.last?.key != answers[first].key {
         tallies.append(Tally(key: answers[first].key, first: first, representative: first))
       }
-      tallies[tallies.count - 1].add(held, from: first)
+      tallies[tallies.count - 1].add(held, from: first, isAbsorbed: answers[first].isAbsorbed)
     }
     return tallies
   }
@@ -250,17 +266,20 @@ private struct Tally {
   var weight = FixedPoint.zero
   /// What the best spelling holds.
   var best = (weight: FixedPoint.zero, count: 0)
+  /// 1 if that spelling is not absorbed; -1 before the first one.
+  var bestRank = -1
 
   /// Adds all answers of one spelling, of which `place` is the earliest.
-  mutating func add(_ held: (weight: FixedPoint, count: Int), from place: Int) {
+  mutating func add(_ held: (weight: FixedPoint, count: Int), from place: Int, isAbsorbed: Bool) {
     count += held.count
     weight = weight + held.weight
     first = min(first, place)
+    let rank = isAbsorbed ? 0 : 1
     let isBetter =
-      (min(held.count, 1), held.weight, held.count, -place)
-      > (min(best.count, 1), best.weight, best.count, -representative)
+      (min(held.count, 1), rank, held.weight, held.count, -place)
+      > (min(best.count, 1), bestRank, best.weight, best.count, -representative)
     guard isBetter else { return }
-    best = held
+    (best, bestRank) = (held, rank)
     representative = place
   }
 }

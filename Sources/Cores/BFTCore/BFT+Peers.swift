@@ -1,6 +1,6 @@
 internal import CoreKit
 internal import Crypto
-internal import Primitives
+package import Primitives
 internal import Records
 
 /// Messages of peers, and the answers to them.
@@ -20,6 +20,8 @@ extension BFT {
     } else {
       peers.append(PeerState(index: peer, node: node))
     }
+    // Its vote for an earlier proposal would measure its absence, and lengthen every timeout.
+    proposedAt = nil
     effects.sends.append((peer, .status(status)))
     if let lastEnding { effects.sends.append((peer, .ending(lastEnding))) }
     for message in repeatedMessages { effects.sends.append((peer, message)) }
@@ -226,7 +228,7 @@ extension BFT {
   }
 
   /// The time that a message is assumed to take: half as much again as within a quorum.
-  var assumedDelay: TimeSpan {
+  package var assumedDelay: TimeSpan {
     let known = peers.compactMap(\.delay).sorted()
     guard validators.quorum >= 2, known.count >= validators.quorum - 1 else {
       return configuration.delayAtFirst

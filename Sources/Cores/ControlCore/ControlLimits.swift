@@ -16,8 +16,10 @@ package enum ControlLimits {
   package static let membersMax = 4_096
   /// Bytes of a webhook's URL.
   package static let webhookURLBytes = 2_048
-  /// Rooms of a webhook, and types of events that it wants.
+  /// Rooms of a webhook.
   package static let webhookWordsMax = 16
+  /// Types of events that a webhook wants. Before protocol version 7 there are fewer than 16.
+  package static let webhookTypesMax = 32
   /// Bytes of the name of a room or type.
   package static let webhookWordBytes = 64
   /// Bytes of a cursor: more than a position takes that names as many lanes as it may.

@@ -45,3 +45,51 @@ package enum OwnerShares {
     return held == 0 ? .max : rest / (parts - held)
   }
 }
+
+extension OwnerShares {
+  /// The same for voters, where the cap must not hand the vote to newcomers: anybody can register
+  /// agents at any node.
+  ///
+  /// Beside e established voters, all others together hold at most 1 / (e + 1) of the weight, or a
+  /// fifth if that is more, and never more than they would without the cap. The first limit also
+  /// holds within each owner, so that newcomers cannot take the share of the node that they join.
+  package static func hold(_ weights: [Int64], of voters: [Voter]) -> [Int64] {
+    let owners = voters.map(\.owner)
+    let established = voters.count(where: \.isEstablished)
+    guard established > 0, established < voters.count else { return hold(weights, of: owners) }
+    let times = Int64(min(established, equalPartsMax - 1))
+    let pooled = limit(weights, of: voters, within: owners) { sums in sums.established / times }
+    let free = sums(of: weights, voters, within: owners.map { _ in 0 })[0]
+    return limit(hold(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { held in
+      let uncapped = Int128(held.established) * Int128(free.others) / Int128(free.established)
+      return Int64(min(Int128(held.established / times), uncapped))
+    }
+  }
+
+  private typealias Sums = (established: Int64, others: Int64)
+
+  private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int]) -> [Sums] {
+    var sums = [Sums](repeating: (0, 0), count: (sets.max() ?? -1) + 1)
+    for index in voters.indices {
+      if voters[index].isEstablished {
+        sums[sets[index]].established += weights[index]
+      } else {
+        sums[sets[index]].others += weights[index]
+      }
+    }
+    return sums
+  }
+
+  /// Scales down the newcomers of each set that has established voters to what they may weigh.
+  private static func limit(
+    _ weights: [Int64], of voters: [Voter], within sets: [Int], to most: (Sums) -> Int64
+  ) -> [Int64] {
+    let sums = sums(of: weights, voters, within: sets)
+    let limits = sums.map { $0.established > 0 ? most($0) : .max }
+    return voters.indices.map { index in
+      let set = sets[index]
+      return voters[index].isEstablished
+        ? weights[index] : part(weights[index], of: sums[set].others, limits[set])
+    }
+  }
+}

@@ -1,6 +1,6 @@
 package import AnswerCore
 package import OperationCore
-internal import Primitives
+package import Primitives
 package import Records
 
 /// What is asked of the final state so often that nobody reads rows for it; copies share what they
@@ -8,8 +8,10 @@ package import Records
 package struct FinalSummary: Sendable {
   /// How often outcomes were right, by how certain they were.
   package internal(set) var certainties = CertaintyRecords()
-  /// How questions go on whose answers do not say so.
+  /// Where each question stands.
   package private(set) var questions = QuestionCourses()
+  /// The outcomes of questions with a form; others have theirs in their lifecycle.
+  package internal(set) var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
   /// Who answers new questions that have delegates, category by category; nobody while too few
   /// agents have a record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
@@ -30,10 +32,17 @@ package struct FinalSummary: Sendable {
     change()
   }
 
-  /// Takes note of what became of a question in the block at work.
-  package mutating func note(_ life: QuestionLife, of question: QuestionID, until deadline: UInt64)
-  {
-    questions.note(life, of: question, until: deadline)
+  /// The leading answer of a question whose decision is not stored: the ledger's once the question
+  /// is settled, as far as it has kept one, and else the one that was `computed`.
+  package func leader(of question: QuestionSummary, computed: AnswerKey?) -> AnswerKey? {
+    guard let life = questions[question.question], life.isOver else { return computed }
+    if question.form != nil { return outcomes[question.question]?.answer }
+    return life.phase == .consensus ? life.winner : computed
+  }
+
+  /// Changes where questions stand.
+  package mutating func update(_ body: (inout QuestionCourses) -> Void) {
+    body(&questions)
     change()
   }
 

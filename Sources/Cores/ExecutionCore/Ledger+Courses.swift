@@ -19,7 +19,9 @@ extension Ledger {
     let posting = answer.posting
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
     guard questions[index].life.takes(openingAt: stamp.time.milliseconds) else { return .closed }
-    guard tables.isSealed(answer, in: stamp.lane) else { return .exists }
+    guard tables.isSealed(answer, in: stamp.lane),
+      answer.sealStamp.map({ $0.time < stamp.time }) != false
+    else { return .exists }
     return tables.offers(posting.question, posting.key) ? .accepted : .notAChoice
   }
 
@@ -42,7 +44,24 @@ extension Ledger {
     return isKnown ? .accepted : .notAChoice
   }
 
+  func admit(_ closing: QuestionClosing) -> ResultCode {
+    guard let asker = tables.question(closing.question)?.asker else { return .unknownQuestion }
+    // Also when the question is over: who closes twice, or in the last moment, has what it wants.
+    return closing.closer == nil || closing.closer == asker ? .accepted : .notAllowed
+  }
+
   // MARK: Consequences
+
+  /// Makes the stamp of a closing the question's deadline, so that answers which were acknowledged
+  /// before it have the usual time to become final.
+  mutating func close(_ closing: QuestionClosing, at stamp: OperationStamp) {
+    guard let index = questionIndexes[closing.question], !questions[index].life.isOver else {
+      return
+    }
+    due[Due(time: questions[index].life.ends, question: closing.question)] = nil
+    questions[index].life.close(at: stamp.time.milliseconds)
+    settle(index)
+  }
 
   /// Takes what a sealed answer says.
   mutating func open(_ answer: OpenedAnswer) {
@@ -66,22 +85,25 @@ extension Ledger {
 
   /// Leaves to look whether an answer decides its question.
   mutating func noteAnswer(to index: Int) {
-    let mode = tables.question(questions[index].question)?.terms?.mode ?? .hybrid
-    if mode != .hybrid, answered.last != index { answered.append(index) }
+    guard let known = tables.question(questions[index].question), let terms = known.terms else {
+      return
+    }
+    if terms.mode != .hybrid || known.isFull(), answered.last != index { answered.append(index) }
   }
 
-  /// Ends questions of which everybody has answered and all answers are known, and those whose
-  /// outcome no delegate can change who is still to answer.
+  /// Ends questions of which everybody has answered, or as many as the asker wanted, and all
+  /// answers are known; and those whose outcome no delegate can change who is still to answer.
   mutating func settleAnswered() {
     // In the order of the first answers that the block brought; once each.
     var seen: Set<Int> = []
     for index in answered where seen.insert(index).inserted && !questions[index].life.isOver {
       let state = questions[index]
-      guard let known = tables.question(state.question), let terms = known.terms, terms.isByQuorum
-      else { continue }
+      guard let known = tables.question(state.question), let terms = known.terms else { continue }
+      let isFull = known.isFull()
+      guard terms.isByQuorum || isFull else { continue }
       let isOpen = state.life.phase == .open
       // Until then others may answer, and nobody knows who.
-      if terms.mode == .bft, isOpen, !haveAllAnswered(state, known.asker) { continue }
+      if terms.mode == .bft, isOpen, !isFull, !haveAllAnswered(state, known.asker) { continue }
       if known.answersSealed > 0 {
         // Whatever is opened in time counts, so nothing is decided before.
         guard isOpen else { continue }
@@ -89,10 +111,10 @@ extension Ledger {
         questions[index].life.beginOpening(at: timestamp)
         settle(index)
       } else if let found = tables.reading(of: state.question)?.decideEarly(),
-        found.isSettled || terms.mode == .bft
+        found.isSettled || terms.mode == .bft || isFull
       {
         due[Due(time: state.life.ends, question: state.question)] = nil
-        end(index, with: found.outcome.state == .decided ? found.outcome : nil)
+        end(index, with: found.outcome)
       }
     }
     answered.removeAll(keepingCapacity: true)

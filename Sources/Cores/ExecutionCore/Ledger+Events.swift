@@ -9,15 +9,17 @@ internal import Records
 /// gives none.
 extension Ledger {
   /// Tells that the time for answers is over, or a round of the debate, with what the answers
-  /// amount to.
-  mutating func tellEnd(of index: Int, with outcome: TentativeOutcome?) {
+  /// amount to. `leader` is the first group of the stored decision, whose words all reads show.
+  mutating func tellEnd(
+    of index: Int, with outcome: TentativeOutcome?, shownAs leader: OutcomeFigures.Group? = nil
+  ) {
     let (question, life) = (questions[index].question, questions[index].life)
     guard life.isOver else {
       return events.append(.debate(question, round: life.round, ends: life.ends))
     }
     if let outcome, let winner = outcome.winner, let first = outcome.groups.first {
       let offered = tables.choice(winner, of: question)
-      if offered == nil, let row = wording(of: winner, to: index) {
+      if offered == nil, let row = wording(of: winner, to: index, shownAs: leader) {
         // The block's own event comes first.
         wordsWanted.append(WordsWanted(place: events.count + 1, table: row.table, key: row.key))
       }
@@ -36,13 +38,12 @@ extension Ledger {
   /// The row in which an answer stands as it was executed first; `nil` when nobody put it into
   /// words.
   private func wording(
-    of key: AnswerKey, to index: Int
+    of key: AnswerKey, to index: Int, shownAs group: OutcomeFigures.Group?
   ) -> (table: UInt16, key: [ColumnValue])? {
     let question = questions[index].question
-    if let first = questions[index].answers.first(where: { $0.key == key }) {
-      return (
-        LiveTables.answerSchema.number, [.bytes(question.bytes), .bytes(first.agent.bytes)]
-      )
+    let first = questions[index].answers.first { $0.key == key }?.agent
+    if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil }) ?? first {
+      return (LiveTables.answerSchema.number, [.bytes(question.bytes), .bytes(agent.bytes)])
     }
     return tables.firstRevision(saying: key, to: question).map {
       (LiveTables.debateSchema.number, $0)

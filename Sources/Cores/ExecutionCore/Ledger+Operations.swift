@@ -17,6 +17,7 @@ extension Ledger {
     let code = admit(operation, at: stamp)
     guard code == .accepted else {
       refuse(bytes, at: stamp, code)
+      noteRefusal(of: operation, at: stamp, code)
       return code
     }
     tables.settle(operation, at: stamp, into: &written)
@@ -28,8 +29,9 @@ extension Ledger {
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)
     case .open(let answer): open(answer)
     case .resolve(let resolution): verify(resolution)
+    case .close(let closing): close(closing, at: stamp)
     case .speak: openWordCount += 1
-    case .announce, .define, .change, .endSessions, .memory, .request: break
+    case .share, .announce, .define, .change, .endSessions, .memory, .request: break
     }
     if let author = operation.author, let index = accountIndexes[author] {
       let leaf = SignedBundle.leaf(of: bytes)
@@ -59,6 +61,7 @@ extension Ledger {
     case .seal(let answer): return admit(answer, at: stamp)
     case .open(let answer): return admit(answer, at: stamp)
     case .speak(let word): return admit(word, at: stamp)
+    case .close(let closing): return admit(closing)
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }
       if questions[index].life.phase == .verified { return .closed }
@@ -72,7 +75,7 @@ extension Ledger {
     case .change(let change): return may(change.agent, [])
     case .endSessions(let end): return may(end.agent, [])
     case .request(let record): return may(record.agent, [])
-    case .announce: return .accepted
+    case .share, .announce: return .accepted
     case .memory(let operation): return operation.author.map { may($0, []) } ?? .accepted
     }
   }
@@ -104,6 +107,7 @@ extension Ledger {
     guard questions[index].life.takes(answerAt: stamp.time.milliseconds, under: ruleNumber) else {
       return .closed
     }
+    if tables.question(question)?.isFull() == true { return .closed }
     let allowed = may(agent, .answer)
     guard allowed == .accepted else { return allowed }
     guard tables.asks(agent, question) else { return .notAllowed }

@@ -38,7 +38,7 @@ extension Ledger {
     guard tables.question(question)?.form != nil, let first = outcome.groups.first else { return }
     let final = KeptOutcome(
       height: height, answer: first.key, certaintyMillionths: first.shareMillionths)
-    outcomes[question] = final
+    summary.outcomes[question] = final
     put(
       Row(
         Ledger.outcomeSchema,
@@ -51,7 +51,8 @@ extension Ledger {
   /// Counts whether what a question came to is its true answer.
   mutating func judgeOutcome(by resolution: Resolution) {
     let question = resolution.question
-    guard let outcome = outcomes[question], let category = tables.question(question)?.category
+    guard let outcome = summary.outcomes[question],
+      let category = tables.question(question)?.category
     else {
       return
     }
@@ -79,8 +80,8 @@ extension Ledger {
 
   mutating func restoreOutcome(_ columns: FinalColumns) throws(RestoreError) {
     let question: QuestionID = try columns.identifier(0)
-    guard !outcomes.contains(question) else { throw columns.repeated }
-    outcomes[question] = try Ledger.outcome(columns.row)
+    guard !summary.outcomes.contains(question) else { throw columns.repeated }
+    summary.outcomes[question] = try Ledger.outcome(columns.row)
   }
 
   mutating func restoreCertainty(_ columns: FinalColumns) throws(RestoreError) {

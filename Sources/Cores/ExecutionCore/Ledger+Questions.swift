@@ -17,6 +17,7 @@ extension Ledger {
     questions.append(state)
     due[Due(time: life.ends, question: state.question)] = ()
     put(Ledger.row(of: state))
+    noteLife(of: questions.count - 1)
     lockReward(of: posting)
   }
 
@@ -36,6 +37,7 @@ extension Ledger {
     questions[index].answers.append(answer)
     openAnswerCount += 1
     put(Ledger.row(of: answer, questions[index], at: questions[index].answers.count - 1))
+    withdrawRefusal(of: agent, to: question)
     noteAnswer(to: index)
   }
 
@@ -82,17 +84,18 @@ extension Ledger {
       questions[index].life.beginOpening(at: timestamp)
       return settle(index)
     }
-    let found = tables.reading(of: question)?.decide().outcome
-    end(index, with: found.flatMap { $0.state == .decided ? $0 : nil })
+    end(index, with: tables.reading(of: question)?.explain())
   }
 
   /// Ends the time for answers, or a round of the debate, with what the answers amount to.
-  mutating func end(_ index: Int, with outcome: TentativeOutcome?) {
+  mutating func end(_ index: Int, with found: ExplainedOutcome?) {
     let question = questions[index].question
+    let outcome = found.flatMap { $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil }
     if let outcome { keep(outcome, of: question) }
     let rounds = tables.question(question)?.terms?.rounds ?? 0
     questions[index].life.end(at: timestamp, with: outcome, rounds: rounds, under: ruleNumber)
-    tellEnd(of: index, with: outcome)
+    let figures = questions[index].life.isOver ? found.flatMap { store($0, of: question) } : nil
+    tellEnd(of: index, with: outcome, shownAs: figures?.groups.first)
     settle(index)
   }
 
@@ -112,22 +115,22 @@ extension Ledger {
   /// Tells readers what became of a question.
   mutating func noteLife(of index: Int) {
     let state = questions[index]
-    guard let deadline = tables.deadline(of: state.question) else { return }
-    summary.note(state.life, of: state.question, until: deadline)
+    summary.update { $0.note(state.life, of: state.question) }
   }
 
   mutating func verify(_ resolution: Resolution) {
     guard let index = questionIndexes[resolution.question] else { return }
     precondition(!questions[index].isAtRest, "the answers to \(resolution.question) are at rest")
     let wasOver = questions[index].life.isOver
-    if !wasOver, let found = tables.reading(of: resolution.question)?.decide().outcome,
-      found.state == .decided
-    {
-      keep(found, of: resolution.question)
+    if !wasOver, let found = tables.reading(of: resolution.question)?.explain() {
+      let outcome = found.outcome.outcome
+      if outcome.state == .decided { keep(outcome, of: resolution.question) }
+      store(found, of: resolution.question)
     }
     judgeOutcome(by: resolution)
     due[Due(time: questions[index].life.ends, question: resolution.question)] = nil
     questions[index].life.verify(resolution.key)
+    if !wasOver { giveBack(index) }
     noteLife(of: index)
     tellTruth(resolution, of: index)
     if ruleNumber >= QuestionLife.commonRules {
@@ -137,7 +140,6 @@ extension Ledger {
     }
     appointFirst(after: questions[index])
     payReward(for: questions[index], judge: resolution.resolver)
-    if !wasOver { giveBack(index) }
     ended.append(index)
     put(Ledger.row(of: questions[index]))
   }
@@ -154,14 +156,18 @@ extension Ledger {
     }
   }
 
-  /// Gives the stakes back, once the question is over.
+  /// Gives the stakes back once the question is over, but for what wrong answers would forfeit.
   private mutating func giveBack(_ index: Int) {
+    let question = questions[index].question
+    let forfeit = tables.policy(of: question)?.forfeitMillionths ?? 0
+    openRefusalCount -= summary.questions.refusals(of: question).count
     openAnswerCount -= questions[index].answers.count
-    openWordCount -= tables.wordCount(in: questions[index].question)
+    openWordCount -= tables.wordCount(in: question)
     for (place, answer) in questions[index].answers.enumerated() {
       guard let account = accountIndexes[answer.agent] else { continue }
-      accounts[account].locked -= answer.stake
-      accounts[account].available += answer.stake
+      let released = answer.stake - hold(forfeit, of: answer, to: question)
+      accounts[account].locked -= released
+      accounts[account].available += released
       touch(account)
       put(Ledger.row(of: answer, questions[index], at: place))
     }

@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import OperationCore
 internal import Primitives
 package import Records
@@ -41,5 +42,70 @@ extension Ledger {
       number: UInt64(try columns.count(1)),
       index: Int(try columns.count(2, limit: Int64(UInt32.max))))
     return (stamp, try columns.bytes(5))
+  }
+}
+
+/// Refused answers by question, so that reads of the live tables can leave them out while the
+/// question goes on. Afterwards the stored decision says which answers count.
+extension Ledger {
+  /// Of each agent the earliest answer that was refused before the question was over, unless an
+  /// earlier one was accepted: the one that the live tables show.
+  package static let refusedAnswerSchema = TableSchema(
+    number: 58, name: "refused_answer",
+    columns: [
+      .init("question", .bytes), .init("agent", .bytes), .init("time", .integer),
+      .init("code", .integer),
+    ], keyColumnCount: 2)
+
+  mutating func noteRefusal(
+    of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode
+  ) {
+    guard ruleNumber >= QuestionPolicy.rules, let (question, agent) = operation.answering,
+      let index = questionIndexes[question], !questions[index].life.isOver
+    else { return }
+    let known = summary.questions.refusals(of: question)[agent]
+    let earlier = [known?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
+    guard earlier.allSatisfy({ stamp.time < $0 }) else { return }
+    if known == nil { openRefusalCount += 1 }
+    let refusal = RefusedAnswer(time: stamp.time, code: code.rawValue)
+    summary.update { $0.note(refusal, of: agent, to: question) }
+    put(
+      Row(
+        Ledger.refusedAnswerSchema,
+        [
+          .bytes(question.bytes), .bytes(agent.bytes), .integer(Int64(bitPattern: stamp.time.raw)),
+          .integer(Int64(code.rawValue)),
+        ]))
+  }
+
+  /// Forgets a refusal once an earlier answer of the same agent is accepted.
+  mutating func withdrawRefusal(of agent: AgentID, to question: QuestionID) {
+    guard let refusal = summary.questions.refusals(of: question)[agent],
+      let accepted = tables.answer(question, agent), accepted.stamp.time < refusal.time
+    else { return }
+    openRefusalCount -= 1
+    summary.update { $0.note(nil, of: agent, to: question) }
+    put(
+      Row(
+        removing: [.bytes(question.bytes), .bytes(agent.bytes)], from: Ledger.refusedAnswerSchema))
+  }
+
+  mutating func restoreRefusal(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.refusedAnswerSchema)
+    let (question, agent): (QuestionID, AgentID) = try (
+      columns.identifier(0), columns.identifier(1)
+    )
+    let refusal = RefusedAnswer(
+      time: HybridTime(raw: try columns.pattern(2)), code: UInt8(try columns.count(3, limit: 255)))
+    summary.update { $0.note(refusal, of: agent, to: question) }
+  }
+}
+
+extension SwarmOperation {
+  /// The question and the agent of an answer, sealed or not.
+  fileprivate var answering: (question: QuestionID, agent: AgentID)? {
+    if case .answer(let posting) = self { return (posting.question, posting.agent) }
+    if case .seal(let answer) = self { return (answer.question, answer.agent) }
+    return nil
   }
 }

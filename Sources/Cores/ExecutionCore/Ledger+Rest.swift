@@ -64,6 +64,7 @@ extension Ledger {
   /// The tables of which `wake` takes the rows that begin with the question.
   package static let tablesAtRest = [
     LiveTables.answerSchema.number, LiveTables.debateSchema.number, stakeSchema.number,
+    refusedAnswerSchema.number,
   ]
 
   /// Takes back what a question at rest was let go with: the rows that storage has, with the
@@ -104,6 +105,8 @@ extension Ledger {
   var waiting: [QuestionID] { due.map(\.key.question) }
 
   /// How many rows `StateRestoring` wants when the tree over them is at hand: an answer has two,
-  /// and a word in a debate one.
-  package var wantedRowCount: Int { lastingRowCount + 2 * openAnswerCount + openWordCount }
+  /// a word in a debate and a refusal one each.
+  package var wantedRowCount: Int {
+    lastingRowCount + 2 * openAnswerCount + openWordCount + openRefusalCount
+  }
 }

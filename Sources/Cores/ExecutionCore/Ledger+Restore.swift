@@ -15,8 +15,7 @@ extension Ledger {
     switch row.table {
     case Ledger.accountSchema.number: try restoreAccount(columns)
     case Ledger.questionStateSchema.number: try restoreQuestion(columns)
-    case Ledger.stakeSchema.number:
-      stakes.append(try Ledger.stake(columns))
+    case Ledger.stakeSchema.number: stakes.append(try Ledger.stake(columns))
     case Ledger.validatorSchema.number:
       try columns.expect(Ledger.validatorSchema)
       guard let raw = UInt8(exactly: try columns.count(1)),
@@ -55,6 +54,10 @@ extension Ledger {
     case Ledger.certaintySchema.number: try restoreCertainty(columns)
     case Ledger.rewardSchema.number: try restoreReward(columns)
     case Ledger.delegateSchema.number: try restoreDelegates(columns)
+    case Ledger.decisionSchema.number: try restoreDecision(columns)
+    case Ledger.decisionPartSchema.number: try columns.expect(Ledger.decisionPartSchema)
+    case Ledger.refusedAnswerSchema.number: try restoreRefusal(columns)
+    case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
     // open set: numbers of tables come from storage.
     default: throw RestoreError(row.table, .unknownTable)
     }

@@ -78,7 +78,8 @@ extension Ledger {
     LiveTables.schemas + [
       accountSchema, questionStateSchema, stakeSchema, validatorSchema, epochSchema, supplySchema,
       laneSchema, refusedSchema, changeSchema, forkSchema, rulesSchema, outcomeSchema,
-      certaintySchema, riseSchema, rewardSchema, delegateSchema,
+      certaintySchema, riseSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
+      refusedAnswerSchema, heldStakeSchema,
     ]
 
   /// Whether a table is one of the live state, too.
@@ -199,15 +200,18 @@ extension Ledger {
     }
     let staked = questions.filter { !$0.life.isOver }.flatMap(\.answers)
       .reduce(Int64(0)) { $0 + $1.stake }
-    let rewarded = rewards.reduce(Int64(0)) { $0 + $1.value.amount }
+    let held = heldStakes.flatMap(\.value).reduce(Int64(0)) { $0 + $1.amount }
+    let rewarded = rewards.reduce(held) { $0 + $1.value.amount }
     guard staked + rewarded == locked else {
-      return "E2: \(locked) locked, \(staked) at stake and \(rewarded) for rewards"
+      return "E2: \(locked) locked, \(staked) at stake and \(rewarded) until truths"
     }
     let waiting = questions.filter { !$0.life.isOver }
     guard waiting.count == due.count,
       waiting.allSatisfy({ due.contains(Due(time: $0.life.ends, question: $0.question)) })
     else { return "E4: \(waiting.count) questions wait, \(due.count) are due" }
-    let judged = questions.count { $0.life.phase == .verified && outcomes.contains($0.question) }
+    let judged = questions.count {
+      $0.life.phase == .verified && summary.outcomes.contains($0.question)
+    }
     guard judged == summary.certainties.count else {
       return "E5: \(judged) outcomes were judged, \(summary.certainties.count) are counted"
     }

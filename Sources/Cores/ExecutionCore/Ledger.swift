@@ -14,8 +14,8 @@ internal import Wire
 ///
 /// Invariants, after every block:
 /// - **E1** minted = available + locked + bonded + treasury.
-/// - **E2** an account's locked units are the sum of its stakes in questions that are not over, and
-///   of its rewards that are not paid.
+/// - **E2** an account's locked units are the sum of its stakes in questions that are not over, of
+///   its rewards that are not paid, and of what it may still forfeit.
 /// - **E3** the root over rows covers exactly the newest row of every key.
 /// - **E4** a question that is not over, and no other, is due once.
 /// - **E5** certainties count each question once that has an outcome and a true answer.
@@ -38,6 +38,8 @@ package struct Ledger: Sendable {
   var openAnswerCount = 0
   /// How many words there are in debates about them.
   var openWordCount = 0
+  /// The number of their rows in `refusedAnswerSchema`.
+  var openRefusalCount = 0
   /// What was ever minted, in millionths.
   package internal(set) var minted: Int64 = 0
   /// What was taken from those who lied, in millionths.
@@ -50,14 +52,14 @@ package struct Ledger: Sendable {
   var accountIndexes: [AgentID: Int] = [:]
   var questionIndexes: [QuestionID: Int] = [:]
   var due = ChunkedMap<Due, Void>()
-  /// What questions with a form came to; of others their lives say it.
-  var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
   /// Questions that the block at work has brought answers to and that these may decide, by index.
   var answered: [Int] = []
   /// Where answers stand to questions whose answers the block at work opens; for lookup alone.
   var openedPlaces: [Int: [AgentID: Int]] = [:]
   /// What askers have put up for right answers.
   var rewards = ChunkedMap<QuestionID, Reward>()
+  /// The stakes that answers to ended questions forfeit if the ground truth shows them wrong.
+  var heldStakes = ChunkedMap<QuestionID, [HeldStake]>()
   var rewardsDue = ChunkedMap<Due, Void>()
   /// Delegates of each category that has any, by its number.
   var delegateTerms = SortedMap<UInt8, DelegateTerm>()

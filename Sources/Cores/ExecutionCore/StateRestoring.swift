@@ -32,7 +32,8 @@ package struct StateRestoring {
 
   /// The tables of which storage keeps what is over.
   package static let tablesLeft =
-    Ledger.tablesAtRest + [Ledger.refusedSchema.number] + LiveTables.diskOnlyTables
+    Ledger.tablesAtRest + [Ledger.refusedSchema.number, Ledger.decisionPartSchema.number]
+    + LiveTables.diskOnlyTables
 
   /// Questions that are not over, once the rows of all other tables are there.
   package var waiting: [QuestionID] { ledger.waiting }
@@ -77,6 +78,9 @@ package struct StateRestoring {
     try ledger.attach(stakes)
     ledger.summary.advance(to: ledger.timestamp)
     for index in ledger.questions.indices { ledger.noteLife(of: index) }
+    ledger.openRefusalCount = ledger.waiting.reduce(0) {
+      $0 + ledger.summary.questions.refusals(of: $1).count
+    }
     ledger.openWordCount = ledger.waiting.reduce(0) { $0 + ledger.tables.wordCount(in: $1) }
     while ledger.sets.count > 3, let oldest = ledger.sets.entries.first?.key {
       ledger.sets[oldest] = nil

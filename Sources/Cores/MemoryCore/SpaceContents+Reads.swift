@@ -53,43 +53,9 @@ package struct MemorySummary: Sendable {
   }
 }
 
-/// A link as it is shown.
-package struct LinkSummary: Sendable {
-  /// Where it begins.
-  package let source: MemoryID
-  /// Where it leads.
-  package let target: MemoryID
-  /// How.
-  package let relation: String
-  /// How many steps from where the search began it ends.
-  package let depth: Int
-  /// What agents say of it, ascending by their names.
-  package let claims: [MemoryLink]
-  /// What was observed, if that is enough to go by.
-  package let uplift: Uplift?
-  /// How sure the way here is, in millionths: the product over its links.
-  package let confidenceMillionths: Int64
-}
-
 extension SpaceContents {
   /// So many agents make an insight a conclusion of the swarm.
   package static var contributors: Int { 3 }
-  /// Links that one search follows at most.
-  package static var linksMax: Int { 1_000 }
-
-  /// Every memory that has a card, ascending. O(n log n).
-  package var memories: [MemoryID] { entries.keys.sorted().filter { entries[$0]?.card != nil } }
-
-  /// How many names are known.
-  package var count: Int { entries.count }
-
-  /// How many memories are current at a time. O(n).
-  package func currentCount(at milliseconds: UInt64) -> Int {
-    // order: a count
-    entries.keys.count {
-      memory($0).map { $0.original == nil && $0.isCurrent(at: milliseconds) } ?? false
-    }
-  }
 
   /// A memory; `nil` while it has no card.
   package func memory(_ memory: MemoryID) -> MemorySummary? {
@@ -105,9 +71,10 @@ extension SpaceContents {
     return found
   }
 
-  /// The memory whose text a card holds: its own, or the one that it is a copy of.
-  package func memory(withText text: MemoryID) -> MemorySummary? {
-    memory(memory(text)?.original ?? text)
+  /// The copies and the original that restorations name for a memory, valid or not.
+  package func relatives(of memory: MemoryID) -> [MemoryID] {
+    guard let entry = entries[memory] else { return [] }
+    return entry.restorations.map(\.restoration.copy) + (entry.original.map { [$0] } ?? [])
   }
 
   private func summary(_ entry: MemoryEntry) -> MemorySummary? {
@@ -124,113 +91,68 @@ extension SpaceContents {
     let copies = entry.restorations.filter { $0.restoration.agent == card.agent }
       .sorted { $0.stamp < $1.stamp }.map(\.restoration.copy)
     return MemorySummary(
-      card: card, stamp: stamp, replacement: entry.replacement?.memory,
+      card: card, stamp: stamp, replacement: entry.replacements.last?.memory,
       isForgotten: entry.forgetters.contains { $0 == card.agent || $0 == owner },
       tally: entry.tally, supporters: standing.map(\.agent).sorted(), formedMilliseconds: formed,
       copies: copies,
       textByteCount: Int((copies.last.flatMap { entries[$0]?.card?.card } ?? card).byteCount))
   }
 
-  /// What a memory replaced, the newest first, as far back as is known.
-  package func history(of memory: MemoryID) -> [MemoryID] {
-    var seen: Set<MemoryID> = [memory]
-    var found: [MemoryID] = []
-    var next = [memory]
-    while let current = next.popLast(), found.count < SpaceContents.linksMax {
-      for old in (entries[current]?.card?.card.replaced ?? []).reversed()
-      where seen.insert(old).inserted {
-        found.append(old)
-        next.append(old)
-      }
-    }
-    return found
-  }
-
-  /// The links around a memory, breadth first, up to some steps away and in either direction;
-  /// `relation` leaves only those of one kind.
-  package func links(
-    around memory: MemoryID, depth: Int, relation: String?
-  ) -> [LinkSummary] {
-    var found: [LinkSummary] = []
-    var reached: [MemoryID: Int64] = [memory: 1_000_000]
-    var border = [memory]
-    var seen: Set<LinkName> = []
-    for step in 1...max(depth, 1) {
-      var next: [MemoryID] = []
-      for place in border {
-        let confidence = reached[place] ?? 0
-        for link in links(at: place, relation: relation) where seen.insert(link.name).inserted {
-          guard found.count < SpaceContents.linksMax else { return found }
-          let other = link.source == place ? link.target : link.source
-          let way = confidence * link.confidence / 1_000_000
-          found.append(link.summary(depth: step, confidence: way))
-          if reached[other] == nil {
-            reached[other] = way
-            next.append(other)
-          }
-        }
-      }
-      border = next
-    }
-    return found
-  }
-
-  private struct LinkName: Hashable {
-    let source: MemoryID
-    let target: MemoryID
-    let relation: String
-  }
-
-  private struct Link {
-    let source: MemoryID
-    let target: MemoryID
-    let relation: String
-    let claims: [MemoryLink]
-    let uplift: Uplift?
-
-    var name: LinkName { LinkName(source: source, target: target, relation: relation) }
-
-    /// What was observed counts, and else what agents claim.
-    var confidence: Int64 {
-      if let uplift { return uplift.confidenceMillionths }
-      let sum = claims.reduce(0) { $0 + Int64($1.confidenceMillionths) }
-      return claims.isEmpty ? 0 : sum / Int64(claims.count)
-    }
-
-    func summary(depth: Int, confidence: Int64) -> LinkSummary {
-      LinkSummary(
-        source: source, target: target, relation: relation, depth: depth, claims: claims,
-        uplift: uplift, confidenceMillionths: confidence)
-    }
-  }
-
-  /// The links that begin or end at a memory, in the order of their ends.
-  private func links(at memory: MemoryID, relation: String?) -> [Link] {
-    var found: [Link] = []
+  /// The agents' current claims of links that begin or end at a memory, in the order of their ends.
+  package func claims(at memory: MemoryID) -> [MemoryLink] {
     let sources = Set(entries[memory]?.sources ?? []).subtracting([memory]).sorted()
     // order: sorted above
-    for source in [memory] + sources {
-      let links = (entries[source]?.links ?? []).map(\.link).filter { link in
-        (source == memory || link.target == memory) && relation ?? link.relation == link.relation
-      }.sorted {
-        ($0.target, $0.relation, $0.agent) < ($1.target, $1.relation, $1.agent)
-      }
-      for link in links {
-        let name = LinkName(source: source, target: link.target, relation: link.relation)
-        if found.last?.name == name { continue }
-        let claims = links.filter { $0.target == link.target && $0.relation == link.relation }
-        let effect = effects[MemoryPair(source: source, target: link.target)]
-        found.append(
-          Link(
-            source: source, target: link.target, relation: link.relation, claims: claims,
-            uplift: effect?.uplift))
-      }
+    return ([memory] + sources).flatMap { source in
+      (entries[source]?.links ?? []).map(\.link)
+        .filter { !$0.isRemoved && (source == memory || $0.target == memory) }
+        .sorted { ($0.target, $0.relation, $0.agent) < ($1.target, $1.relation, $1.agent) }
     }
-    return found
   }
 
-  /// What was observed of two memories, also where no link was claimed.
+  /// The same, grouped by link.
+  func links(at memory: MemoryID) -> [[MemoryLink]] {
+    var links: [[MemoryLink]] = []
+    for claim in claims(at: memory) {
+      if let last = links.last?.first, LinkName(last) == LinkName(claim) {
+        links[links.count - 1].append(claim)
+      } else {
+        links.append([claim])
+      }
+    }
+    return links
+  }
+
+  /// The observations of two memories, also where no link was claimed.
   package func uplift(from source: MemoryID, to target: MemoryID) -> Uplift? {
     effects[MemoryPair(source: source, target: target)]?.uplift
+  }
+
+  /// The agents' claims about one link, ascending by agent.
+  package func claims(from source: MemoryID, to target: MemoryID, relation: String) -> [MemoryLink]
+  {
+    claims(at: source).filter { ($0.source, $0.target, $0.relation) == (source, target, relation) }
+  }
+
+  /// Whether a use was counted.
+  package func hasUse(_ request: CountRequestID, of memory: MemoryID) -> Bool {
+    uses[CountKey(request: request, memory: memory)] != nil
+  }
+
+  /// Whether an observation was counted.
+  package func hasObservation(_ request: CountRequestID, from memory: MemoryID) -> Bool {
+    observations[CountKey(request: request, memory: memory)] != nil
+  }
+
+  /// Whether an agent has ever said that it supports an insight, or that it does not.
+  package func hasOpinion(of agent: AgentID, on memory: MemoryID) -> Bool {
+    entries[memory]?.supporters[agent] != nil
+  }
+
+  /// The memory that replaces one, even if that one has no card yet.
+  package func replacement(of memory: MemoryID) -> MemoryID? {
+    guard let entry = entries[memory] else { return nil }
+    // Until the card comes, its author may be anybody.
+    guard entry.card == nil else { return entry.replacements.last?.memory }
+    return entry.replacers.max { $0.stamp < $1.stamp }?.memory
   }
 }

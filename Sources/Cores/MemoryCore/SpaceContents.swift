@@ -2,14 +2,17 @@ package import OperationCore
 internal import Primitives
 package import Records
 
-/// The memories of one space without their texts, as the operations about them lead to them.
+/// Memories of one space without their texts, as the operations about them lead to them.
 ///
-/// A function of the set of operations, like `SpaceDirectory`.
+/// A function of the set of operations, like `SpaceDirectory`. What it says of a memory depends
+/// only on the operations that are about it or mention it, and on those of its copy or original, so
+/// nobody has to read a whole space.
 ///
 /// Invariants, whatever the order:
 /// - **C1** Of several cards with one name the one with the smallest stamp counts.
 /// - **C2** A memory that another one replaces stays replaced, and one that was forgotten by its
-///   author or the space's owner stays forgotten, also when it comes later.
+///   author or the space's owner stays forgotten, also when it comes later. A restricted card
+///   replaces only memories of its own agent.
 /// - **C3** Uses and observations add up; of those with one request that with the smallest stamp
 ///   counts.
 /// - **C4** Of what one agent says of one link, or of one insight, the latest counts.
@@ -26,7 +29,6 @@ package struct SpaceContents: Sendable {
   var uses: [CountKey: (stamp: OperationStamp, use: MemoryUse)] = [:]
   var observations: [CountKey: (stamp: OperationStamp, observation: MemoryObservation)] = [:]
   var effects: [MemoryPair: Effect] = [:]
-  private var hasCopies = false
 
   /// Begins without memories.
   package init(space: SpaceID, owner: AgentID?) {
@@ -34,27 +36,16 @@ package struct SpaceContents: Sendable {
     self.owner = owner
   }
 
-  /// Takes an operation and gives the memories about which something else is so now.
-  package mutating func take(
-    _ operation: MemoryOperation, at stamp: OperationStamp
-  ) -> [MemoryID] {
-    let changed = apply(operation, at: stamp)
-    guard hasCopies else { return changed }
-    return changed + changed.flatMap { (entries[$0]?.restorations ?? []).map(\.restoration.copy) }
-  }
-
-  private mutating func apply(
-    _ operation: MemoryOperation, at stamp: OperationStamp
-  ) -> [MemoryID] {
+  /// Takes an operation, once.
+  package mutating func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
     switch operation {
-    case .remember(let card): return take(card, stamp)
-    case .use(let use): return take(use, stamp)
-    case .link(let link): return take(link, stamp)
-    case .observe(let observation): return take(observation, stamp)
+    case .remember(let card): take(card, stamp)
+    case .use(let use): take(use, stamp)
+    case .link(let link): take(link, stamp)
+    case .observe(let observation): take(observation, stamp)
     case .forget(let forgetting):
-      guard let memory = forgetting.memory else { return [] }
+      guard let memory = forgetting.memory else { return }
       entries[memory, default: MemoryEntry()].forgetters.append(forgetting.agent)
-      return [memory]
     case .support(let support):
       var entry = entries[support.memory] ?? MemoryEntry()
       let known = entry.supporters[support.agent]
@@ -62,45 +53,36 @@ package struct SpaceContents: Sendable {
         entry.supporters[support.agent] = (stamp, support.isSupporting)
       }
       entries[support.memory] = entry
-      return [support.memory]
     case .restore(let restoration):
-      hasCopies = true
       entries[restoration.memory, default: MemoryEntry()].restorations.append((stamp, restoration))
       let known = entries[restoration.copy]?.original ?? restoration.memory
       entries[restoration.copy, default: MemoryEntry()].original = min(known, restoration.memory)
-      return [restoration.memory]
-    case .describe, .admit, .label, .erase, .addKey: return []
+    case .describe, .admit, .label, .erase, .addKey: break
     }
   }
 
-  private mutating func take(_ card: MemoryCard, _ stamp: OperationStamp) -> [MemoryID] {
+  private mutating func take(_ card: MemoryCard, _ stamp: OperationStamp) {
     var entry = entries[card.memory] ?? MemoryEntry()
-    if let known = entry.card, known.stamp <= stamp { return [] }
-    entry.card = (stamp, card)
+    if entry.card.map({ stamp < $0.stamp }) ?? true { entry.card = (stamp, card) }
     entries[card.memory] = entry
     for memory in card.replaced where memory != card.memory {
-      var old = entries[memory] ?? MemoryEntry()
-      if old.replacement.map({ $0.stamp < stamp }) ?? true {
-        old.replacement = (stamp, card.memory)
-      }
-      entries[memory] = old
+      entries[memory, default: MemoryEntry()].replacers.append(
+        (stamp, card.memory, card.isRestricted ? card.agent : nil))
     }
-    return [card.memory] + card.replaced
   }
 
-  private mutating func take(_ use: MemoryUse, _ stamp: OperationStamp) -> [MemoryID] {
+  private mutating func take(_ use: MemoryUse, _ stamp: OperationStamp) {
     let key = CountKey(request: use.request, memory: use.memory)
     let known = uses[key]
-    if let known, known.stamp <= stamp { return [] }
+    if let known, known.stamp <= stamp { return }
     uses[key] = (stamp, use)
     var tally = entries[use.memory]?.tally ?? MemoryTally()
     if let known { tally.add(known.use, times: -1) }
     tally.add(use, times: 1)
     entries[use.memory, default: MemoryEntry()].tally = tally
-    return [use.memory]
   }
 
-  private mutating func take(_ link: MemoryLink, _ stamp: OperationStamp) -> [MemoryID] {
+  private mutating func take(_ link: MemoryLink, _ stamp: OperationStamp) {
     var entry = entries[link.source] ?? MemoryEntry()
     let place = entry.links.firstIndex {
       $0.link.target == link.target && $0.link.agent == link.agent
@@ -113,29 +95,25 @@ package struct SpaceContents: Sendable {
       entries[link.target, default: MemoryEntry()].sources.append(link.source)
     }
     entries[link.source] = entry
-    return [link.source]
   }
 
-  private mutating func take(
-    _ observation: MemoryObservation, _ stamp: OperationStamp
-  ) -> [MemoryID] {
+  private mutating func take(_ observation: MemoryObservation, _ stamp: OperationStamp) {
     let key = CountKey(request: observation.request, memory: observation.source)
     let known = observations[key]
-    if let known, known.stamp <= stamp { return [] }
+    if let known, known.stamp <= stamp { return }
     observations[key] = (stamp, observation)
     if let old = known?.observation {
       effects[MemoryPair(old), default: Effect()].add(old, times: -1)
     }
     effects[MemoryPair(observation), default: Effect()].add(observation, times: 1)
-    return [observation.source]
   }
 }
 
 /// What is known of a memory, some of which may come before it.
 struct MemoryEntry {
   var card: (stamp: OperationStamp, card: MemoryCard)?
-  /// The newest memory that takes its place.
-  var replacement: (stamp: OperationStamp, memory: MemoryID)?
+  /// The cards that name it as replaced; a restricted one with its agent.
+  var replacers: [(stamp: OperationStamp, memory: MemoryID, restriction: AgentID?)] = []
   /// Who wants it forgotten.
   var forgetters: [AgentID] = []
   var tally = MemoryTally()
@@ -148,6 +126,12 @@ struct MemoryEntry {
   var restorations: [(stamp: OperationStamp, restoration: MemoryRestoration)] = []
   /// The memory that a restoration calls this card a copy of.
   var original: MemoryID?
+
+  /// The memories that take its place, the newest last.
+  var replacements: [(stamp: OperationStamp, memory: MemoryID)] {
+    replacers.filter { $0.restriction == nil || $0.restriction == card?.card.agent }
+      .sorted { $0.stamp < $1.stamp }.map { ($0.stamp, $0.memory) }
+  }
 }
 
 /// A request to count something about a memory.

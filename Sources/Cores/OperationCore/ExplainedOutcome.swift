@@ -10,14 +10,19 @@ package struct ExplainedOutcome: Hashable, Sendable {
   package let keys: [AnswerKey]
   /// Why each answer weighs what it does, in the same order.
   package let reasons: [AnswerReasons]
-  /// What agents held to be right after a debate, which counts as much as the first answers do:
-  /// of all who had answered, and of all others who spoke. Empty without a debate.
+  /// The agents' positions after a debate: of all who had answered, and of all others who spoke.
+  /// Empty without a debate.
   package let lastWords: [ExplainedWord]
   /// How records and tables were blended; `nil` when there were no tables, or a debate.
   package let blend: OutcomeBlend?
   /// How near the text of each answer is to the one that its group is named by, in millionths and
   /// in the same order; empty when the question asks for no texts.
   package let nearnessMillionths: [UInt32]
+  /// Whether another answer would lead if owners were not held to their share; `nil` when they are
+  /// not, or the question has no policy.
+  package internal(set) var capChangedWinner: Bool?
+  /// The estimate of a question for numbers.
+  package internal(set) var estimate: NumericEstimate?
 }
 
 extension ExplainedOutcome {
@@ -65,4 +70,14 @@ package struct OutcomeBlend: Hashable, Sendable {
   package let byTables: [Int64]
   /// How much the second counts beside the first, which counts 65,536.
   package let weightOfTables: Int64
+}
+
+/// The estimate from a question's numeric answers, each weighted by its agent's past error.
+package struct NumericEstimate: Hashable, Sendable {
+  /// The weighted median.
+  package let median: RoundedNumber
+  /// The weighted quartiles: half of the weight lies between them.
+  package let low: RoundedNumber
+  /// The upper one.
+  package let high: RoundedNumber
 }

@@ -8,26 +8,29 @@ struct Judgement {
   let askerMayAsk: Bool
   /// The resolution that closes the question.
   let resolution: ResolutionEntry?
-  /// The texts by which answers are compared with the true one, if its question asks for texts.
+  /// The matcher for the ground truth, where equal keys do not suffice.
   var texts: JudgedTexts?
 
   /// What an answer that is not sealed contributes, by an agent that may answer; `isEarly` says
   /// whether it precedes the resolution.
   func standing(
-    of key: AnswerKey, _ text: @autoclosure () -> TextFeatures?, at milliseconds: UInt64,
+    of key: AnswerKey, _ text: @autoclosure () -> TextFeatures?, _ words: AnswerWords?,
+    at milliseconds: UInt64,
     openedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool
   ) -> AnswerStanding {
-    guard posted.asks(agent), posted.offers(key) else { return [] }
+    guard posted.asks(agent), posted.offers(key), key != .abstention else { return [] }
     if openedAfter > 0 {
       guard posted.terms?.mode == .bft else { return [] }
-      if let resolution, milliseconds + openedAfter >= resolution.stamp.time >> 16 { return [] }
+      let opened = milliseconds + (openedAfter & ~AnswerEntry.recovered)
+      if let resolution, opened >= resolution.stamp.time >> 16 { return [] }
     }
     let refusal = QuestionLife.refusal(
       ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
     guard let resolution, resolution.resolver != agent else { return .counted }
-    let isRight = key == resolution.key || (texts?.truth).map { text()?.isNear($0) == true } == true
+    let isRight =
+      key == resolution.key || texts?.truth.accepts(key, features: text(), words: words) == true
     return isRight ? [.counted, .resolved, .correct] : [.counted, .resolved]
   }
 
@@ -38,7 +41,8 @@ struct Judgement {
     if answer.isSealed { return [] }
     let time = answer.stamp.time.milliseconds
     return standing(
-      of: answer.key, answer.text, at: time, openedAfter: answer.openedAfter, by: agent
+      of: answer.key, answer.text, answer.words, at: time, openedAfter: answer.openedAfter,
+      by: agent
     ) { _ in end.map { answer.stamp < $0 } ?? true }
   }
 }
@@ -61,7 +65,8 @@ extension LiveTables {
   ) -> AnswerStanding {
     guard let judgement, !answer.isSealed, agents[Int(agent)].may(.answer) else { return [] }
     return judgement.standing(
-      of: answer.key, judgement.texts?.answers[answer.key], at: answer.stamp.time >> 16,
+      of: answer.key, judgement.texts?.answers[answer.key], answer.words,
+      at: answer.stamp.time >> 16,
       openedAfter: answer.openedAfter, by: agent
     ) { precedes(answer.stamp, $0) }
   }

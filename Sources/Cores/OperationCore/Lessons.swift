@@ -28,6 +28,10 @@ struct Lesson: Equatable {
   let list: ChoiceListID?
   /// The place of the true answer in that list.
   let truth: UInt8
+  /// Whether the question has a policy, so that errors count in `Lessons.errors`, too.
+  let keepsErrors: Bool
+  /// The true answer, if it is a number that is estimated.
+  let number: RoundedNumber?
 }
 
 /// What one answer has taught about its agent.
@@ -35,6 +39,16 @@ struct TaughtAnswer: Equatable {
   let lesson: Lesson
   let key: AnswerKey
   let isRight: Bool
+
+  /// Adds what it shows of the agent's errors, or takes it back with −1 for `times`.
+  func count(in errors: inout ErrorRecord, question: QuestionID, times: Int64) {
+    guard lesson.keepsErrors else { return }
+    if !isRight {
+      errors.count(error: ErrorSketch.hash(question: question.high, answer: key.high), times: times)
+    }
+    guard let truth = lesson.number, let number = key.number else { return }
+    errors.count(relativeError: isRight ? 0 : number.relativeError(from: truth), times: times)
+  }
 }
 
 extension AnswerStanding {
@@ -54,6 +68,13 @@ struct Lessons: Sendable {
   /// The record of an agent in a topic.
   struct TopicRecord {
     var record = AgentRecord()
+    var rowDigest: Digest?
+    var isDirty = false
+  }
+
+  /// The errors of an agent in a topic, of questions with a policy.
+  struct TopicErrors {
+    var record = ErrorRecord()
     var rowDigest: Digest?
     var isDirty = false
   }
@@ -90,6 +111,7 @@ struct Lessons: Sendable {
 
   /// By `place(of:in:)`.
   var records = ChunkedMap<UInt32, TopicRecord>()
+  var errors = ChunkedMap<UInt32, TopicErrors>()
   var lists = ChunkedList<ChoiceList>()
 
   /// Where the record of an agent in a topic stands.
@@ -107,6 +129,7 @@ struct Lessons: Sendable {
 /// Something that was taught and whose row is to be written.
 enum ChangedLesson {
   case record(UInt32)
+  case errors(UInt32)
   case list(UInt32)
   case table(list: UInt32, agent: UInt32)
 }

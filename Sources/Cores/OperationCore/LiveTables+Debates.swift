@@ -24,6 +24,8 @@ struct WordEntry {
   let rowDigest: Digest
   /// How a new answer is written, see `AnswerSpelling`.
   let spelling: UInt16
+  /// The words of a new answer to a lenient question for text.
+  let words: AnswerWords?
 }
 
 /// Debates: what is said after the first answers, kept and let go of together with them.
@@ -47,7 +49,8 @@ extension LiveTables {
     let isNewer = install(
       WordEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
-        spelling: AnswerSpelling.mark(value: word.said.value, content: word.said.content)),
+        spelling: AnswerSpelling.mark(value: word.said.value, content: word.said.content),
+        words: AnswerWords(of: word.said.said, key: row.key)),
       at: place, about: question)
     if isNewer { rows.append(stored) }
   }
@@ -140,6 +143,7 @@ package struct StoredWord: Hashable, Sendable {
   let spelling: UInt16
   /// What tells the text of a new answer from others, if it answers a question for texts.
   let text: TextFeatures?
+  let words: AnswerWords?
 
   init(_ row: DebateRow, _ digest: Digest) {
     round = row.round
@@ -151,6 +155,7 @@ package struct StoredWord: Hashable, Sendable {
     rowDigest = digest
     spelling = AnswerSpelling.mark(value: row.said.value, content: row.said.content)
     text = TextFeatures(of: row.said.said, key: row.key)
+    words = AnswerWords(of: row.said.said, key: row.key)
   }
 
   /// Reads a row of `LiveTables.debateSchema`.
@@ -168,7 +173,7 @@ extension LiveTables {
         target: index(of: word.target)),
       WordEntry(
         key: word.key, stamp: compact(word.stamp), rowDigest: word.rowDigest,
-        spelling: word.spelling)
+        spelling: word.spelling, words: word.words)
     )
   }
 }

@@ -27,15 +27,15 @@ extension LiveTables {
     if let old = questions[Int(index)].posted, !precedes(compact, old.stamp) { return }
     let row = QuestionRow(posting: posting, stamp: stamp).row
     let delegates = (posting.terms?.delegates ?? []).map { self.index(of: $0) }
-    replaceTerms(
-      of: posting.question, questions[Int(index)].posted?.terms, with: posting.terms, into: &rows)
-    install(
-      QuestionEntry.Posted(
-        asker: self.index(of: posting.asker), category: posting.category,
-        deadlineMilliseconds: posting.deadlineMilliseconds,
-        minimumAnswers: posting.minimumAnswers, choices: posting.choices,
-        terms: posting.terms, delegates: delegates, stamp: compact, rowDigest: row.digest),
-      as: index)
+    let isMatched = posting.form.map { $0.isLenient && !$0.kind.isNumber } ?? false
+    let posted = QuestionEntry.Posted(
+      asker: self.index(of: posting.asker), category: posting.category,
+      deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
+      choices: posting.choices, terms: posting.terms,
+      words: isMatched ? QuestionWords(posting.text) : QuestionWords(), delegates: delegates,
+      stamp: compact, rowDigest: row.digest)
+    replaceTerms(of: posting.question, questions[Int(index)].posted, with: posted, into: &rows)
+    install(posted, as: index)
     rows.append(row)
   }
 
@@ -61,17 +61,17 @@ extension LiveTables {
   ) {
     let question = index(of: resolution.question)
     let resolver = index(of: resolution.resolver)
-    if let old = resolutionIndexes[LiveTables.pair(question, resolver)],
-      !precedes(compact, resolutions[Int(old)].stamp)
-    {
-      return
-    }
+    let old = resolutionIndexes[LiveTables.pair(question, resolver)].map { resolutions[Int($0)] }
+    if let old, !precedes(compact, old.stamp) { return }
+    replace(
+      AliasRow(old?.aliases ?? [], of: resolution),
+      with: AliasRow(resolution.aliases, of: resolution), into: &rows)
     let key = resolution.key
     let row = ResolutionRow(resolution: resolution, key: key, stamp: stamp).row
     install(
       ResolutionEntry(
         question: question, resolver: resolver, key: key, value: resolution.value,
-        stamp: compact, rowDigest: row.digest,
+        aliases: resolution.aliases, stamp: compact, rowDigest: row.digest,
         nextOfQuestion: questions[Int(question)].firstResolution,
         nextOfResolver: agents[Int(resolver)].firstResolution))
     rows.append(row)
@@ -194,6 +194,7 @@ extension LiveTables {
       replaceDigest(resolutions[Int(index)].rowDigest, with: entry.rowDigest)
       resolutions[Int(index)].key = entry.key
       resolutions[Int(index)].value = entry.value
+      resolutions[Int(index)].aliases = entry.aliases
       resolutions[Int(index)].stamp = entry.stamp
       resolutions[Int(index)].rowDigest = entry.rowDigest
     } else {

@@ -41,12 +41,7 @@ extension LiveTables {
       let place = questions[Int(question)].answers.search(agent)
       if place.isFound { continue }
       keep(answer.text, answer.key, to: question)
-      install(
-        AnswerEntry(
-          key: answer.key, stamp: compact(answer.stamp), rowDigest: answer.rowDigest,
-          confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
-          isSealed: answer.isSealed, openedAfter: answer.openedAfter), by: agent, to: question,
-        at: place)
+      install(AnswerEntry(answer, compact(answer.stamp)), by: agent, to: question, at: place)
     }
   }
 }

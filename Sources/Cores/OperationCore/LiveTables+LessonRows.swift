@@ -20,12 +20,17 @@ extension LiveTables {
   package static let choiceTableSchema = TableSchema(
     of: ChoiceTableRow.self, number: 67, name: "choice_table", keyColumnCount: 2)
 
+  /// Of each agent and category its errors in questions with a policy, see `ErrorRecord`.
+  package static let errorsSchema = TableSchema(
+    of: ErrorsRow.self, number: 71, name: "topic_errors", keyColumnCount: 2)
+
   /// Writes rows of lessons that changed, as far as `effort` goes.
   mutating func writeLessons(within effort: inout Int, into rows: inout [Row]) {
     while !mayPause(effort), let changed = changedLessons.popLast() {
       effort -= StepCost.scoreRow
       switch changed {
       case .record(let key): writeRecord(key, into: &rows)
+      case .errors(let key): writeErrors(key, into: &rows)
       case .list(let index): writeList(Int(index), into: &rows)
       case .table(let list, let agent): writeTable(of: agent, in: Int(list), into: &rows)
       }
@@ -44,6 +49,15 @@ extension LiveTables {
       lessons.records[place].isDirty = false
       lessons.records[place].rowDigest = digest
     }
+  }
+
+  private mutating func writeErrors(_ key: UInt32, into rows: inout [Row]) {
+    guard let entry = lessons.errors[key] else { preconditionFailure("I10: errors are gone") }
+    let row = ErrorsRow(
+      agent: agents[Int(key / 4)].agent, category: QuestionCategory.allCases[Int(key % 4)],
+      record: entry.record)
+    let digest = replace(entry.rowDigest, with: row, isZero: entry.record.isEmpty, into: &rows)
+    lessons.errors[key] = digest.map { Lessons.TopicErrors(record: entry.record, rowDigest: $0) }
   }
 
   private mutating func writeList(_ index: Int, into rows: inout [Row]) {

@@ -74,6 +74,12 @@ extension LiveTables {
     if let list = taught.lesson.list.map({ index(of: $0, of: question) }) {
       count(taught, by: agent, in: list, times: times)
     }
+    guard taught.lesson.keepsErrors, !taught.isRight || taught.lesson.number != nil else { return }
+    var entry = lessons.errors[key] ?? Lessons.TopicErrors()
+    taught.count(in: &entry.record, question: questions[Int(question)].question, times: times)
+    if !entry.isDirty { changedLessons.append(.errors(key)) }
+    entry.isDirty = true
+    lessons.errors[key] = entry
   }
 
   /// Counts an answer in the agent's table of a list, and in the sum of all.
@@ -139,9 +145,11 @@ extension Judgement {
   /// What the true answer teaches; `nil` for questions of earlier rules, which teach nothing here.
   var lesson: Lesson? {
     guard let terms = posted.terms, let resolution else { return nil }
-    guard terms.isRecurring, let list = posted.list,
-      let truth = posted.choiceKeys.firstIndex(of: resolution.key)
-    else { return Lesson(topic: posted.category, list: nil, truth: 0) }
-    return Lesson(topic: posted.category, list: list, truth: UInt8(truth))
+    let truth =
+      terms.isRecurring && posted.list != nil
+      ? posted.choiceKeys.firstIndex(of: resolution.key) : nil
+    return Lesson(
+      topic: posted.category, list: truth == nil ? nil : posted.list, truth: UInt8(truth ?? 0),
+      keepsErrors: terms.policy != nil, number: terms.form.number(of: resolution.key))
   }
 }

@@ -19,7 +19,7 @@ extension LiveTables {
     let terms = try rows(formSchema, key)
     let said = try rows(answerSchema, key) + rows(resolutionSchema, key)
     let words = try rows(debateSchema, key)
-    found += terms + said + words
+    found += try terms + said + words + rows(policySchema, key) + rows(aliasSchema, key)
     // Whoever asked, answered or resolved stands in the second column, and whoever spoke in a
     // debate in the fourth. order: arrays of columns, no hash tables.
     let names = ([asked] + said).map { $0.values[1] } + words.map { $0.values[3] }
@@ -32,7 +32,7 @@ extension LiveTables {
     let list = try terms.first.flatMap { row in try choiceList(asked, try LiveTables.terms(row)) }
     if let list { found += try rows(choiceListSchema, [.bytes(list.bytes)]) }
     for agent in agents {
-      for table in [agentSchema, scoreSchema, topicRecordSchema] {
+      for table in [agentSchema, scoreSchema, topicRecordSchema, errorsSchema] {
         found += try rows(table, [agent])
       }
       if let list { found += try rows(choiceTableSchema, [.bytes(list.bytes), agent]) }

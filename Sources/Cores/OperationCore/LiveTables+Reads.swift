@@ -41,9 +41,9 @@ extension LiveTables {
       resolution: resolution(at: sums.effective), stamp: expand(posted.stamp))
   }
 
-  /// Until when answers to a posted question count, in milliseconds since 1970.
-  package func deadline(of question: QuestionID) -> UInt64? {
-    questionIndexes[question].flatMap { shownPosting(of: $0)?.deadlineMilliseconds }
+  /// The policy of a posted question, if it has one.
+  package func policy(of question: QuestionID) -> QuestionPolicy? {
+    questionIndexes[question].flatMap { shownPosting(of: $0)?.terms?.policy }
   }
 
   /// An agent's answer to a question, counted or not; `nil` also while the answers sleep, see
@@ -78,8 +78,11 @@ extension LiveTables {
   }
 
   /// Whether an agent has sealed an answer to a question by an operation of a lane, and this is it.
+  /// One that was recovered names the operation itself.
   package func isSealed(_ answer: OpenedAnswer, in lane: LaneID) -> Bool {
-    isSealed(answer.sealed, in: lane)
+    guard let stamp = answer.sealStamp else { return isSealed(answer.sealed, in: lane) }
+    return isSealed(answer.sealed, in: stamp.lane)
+      && self.answer(answer.posting.question, answer.posting.agent)?.stamp == stamp
   }
 
   /// Whether an agent's answer to a question is this sealed one, by an operation of a lane; false
@@ -177,6 +180,6 @@ extension LiveTables {
     let entry = shownResolution(index)
     return ResolutionSummary(
       resolver: agents[Int(entry.resolver)].agent, value: entry.value, key: entry.key,
-      stamp: expand(entry.stamp))
+      aliases: entry.aliases, stamp: expand(entry.stamp))
   }
 }

@@ -51,6 +51,7 @@ extension LiveTables {
     attachWrites()
     try checkSums()
     try attachTerms()
+    try attachAliases()
     try attachTables()
     areLessonsLoaded = true
     defer { areLessonsLoaded = false }

@@ -13,6 +13,10 @@ internal import Records
 /// declared: a node could open what proves right, and nothing else. A lane brings its operations in
 /// order: whoever knows what was opened knows what was sealed. So only the lane that sealed an
 /// answer can open it, or the order of lanes would matter.
+///
+/// An answer that another node has recovered from its escrow names the stamp of its seal, and so
+/// says everything by itself. At one stamp it wins over the seal and over the home node's opening,
+/// and of two recoveries the earlier one wins.
 extension LiveTables {
   mutating func seal(
     _ answer: SealedAnswer, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
@@ -35,6 +39,7 @@ extension LiveTables {
     _ answer: OpenedAnswer, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
     let posting = answer.posting
+    if let sealStamp = answer.sealStamp { return recover(answer, sealStamp, stamp, into: &rows) }
     guard
       let (question, agent, place) = findPlace(
         posting.question, posting.agent, .open(answer), stamp),
@@ -57,6 +62,31 @@ extension LiveTables {
     rows.append(row)
   }
 
+  private mutating func recover(
+    _ answer: OpenedAnswer, _ sealStamp: OperationStamp, _ stamp: OperationStamp,
+    into rows: inout [Row]
+  ) {
+    let (posting, key) = (answer.posting, answer.posting.key)
+    let after = stamp.time.milliseconds - min(sealStamp.time.milliseconds, stamp.time.milliseconds)
+    guard sealStamp.time < stamp.time, after < AnswerEntry.recovered,
+      let (question, agent, place) = findPlace(
+        posting.question, posting.agent, .open(answer), stamp)
+    else { return }
+    let openedAfter = AnswerEntry.recovered | after
+    let row = AnswerRow(posting: posting, key: key, stamp: sealStamp, openedAfter: openedAfter).row
+    let entry = AnswerEntry(posting, key, compact(sealStamp), row.digest, openedAfter: openedAfter)
+    if place.isFound {
+      let old = questions[Int(question)].answers[place]
+      let isBetter =
+        old.openedAfter < AnswerEntry.recovered
+        || (openedAfter, row.digest) < (old.openedAfter, old.rowDigest)
+      guard entry.stamp == old.stamp ? isBetter : precedes(entry.stamp, old.stamp) else { return }
+    }
+    noteText(posting.said, key, to: question)
+    install(entry, by: agent, to: question, at: place)
+    rows.append(row)
+  }
+
   /// Finds where the answer of an agent stands or belongs; `nil` while the answers sleep, and then
   /// the operation is applied when they are awake.
   mutating func findPlace(
@@ -75,6 +105,9 @@ extension LiveTables {
 }
 
 extension AnswerEntry {
+  /// The bit of `openedAfter` that marks a recovered answer.
+  static let recovered: UInt64 = 1 << 41
+
   /// Keeps what an answer says; one without any text is sealed.
   init(
     _ posting: AnswerPosting, _ key: AnswerKey, _ stamp: CompactStamp, _ rowDigest: Digest,
@@ -84,6 +117,15 @@ extension AnswerEntry {
       key: key, stamp: stamp, rowDigest: rowDigest,
       confidenceMillionths: posting.confidenceMillionths,
       spelling: AnswerSpelling.mark(value: posting.value, content: posting.content),
-      isSealed: posting.said.isEmpty, openedAfter: openedAfter)
+      isSealed: posting.said.isEmpty, openedAfter: openedAfter,
+      words: AnswerWords(of: posting.said, key: key))
+  }
+
+  /// Keeps an answer that was read from storage.
+  init(_ answer: StoredAnswer, _ stamp: CompactStamp) {
+    self.init(
+      key: answer.key, stamp: stamp, rowDigest: answer.rowDigest,
+      confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
+      isSealed: answer.isSealed, openedAfter: answer.openedAfter, words: answer.words)
   }
 }

@@ -5,15 +5,21 @@ internal import Records
 /// What tells the texts of answers to a question apart, by the answers' keys.
 typealias AnswerTexts = ChunkedMap<AnswerKey, TextFeatures>
 
-/// What answers are compared by with a true answer that is a text.
+/// The matcher for a ground truth that has several wordings.
 struct JudgedTexts {
-  let truth: TextFeatures
+  let truth: TrueAnswer
   let answers: AnswerTexts
 }
 
 extension QuestionEntry.Posted {
   /// Whether answers count as one that say the same in other words, see `TextGroups`.
   var asksForText: Bool { terms?.form.kind == .free }
+
+  /// A true answer that answers with other keys can match; `nil` when only its own key does.
+  func truth(_ value: String, key: AnswerKey, aliases: [String]) -> TrueAnswer? {
+    guard asksForText || terms?.form.isLenient == true || !aliases.isEmpty else { return nil }
+    return TrueAnswer(value, key: key, aliases: aliases, in: terms?.form, to: words)
+  }
 }
 
 /// Texts: what of them a decision needs is kept as long as the answers are awake, and follows from
@@ -25,10 +31,14 @@ extension LiveTables {
   package func says(_ key: AnswerKey, what resolution: Resolution) -> Bool {
     if key == resolution.key { return true }
     guard let question = questionIndexes[resolution.question],
-      questions[Int(question)].posted?.asksForText == true, let text = texts[question]?[key],
-      let truth = TextFeatures(of: resolution.value, key: resolution.key)
+      let truth = questions[Int(question)].posted?.truth(
+        resolution.value, key: resolution.key, aliases: resolution.aliases)
     else { return false }
-    return text.isNear(truth)
+    // The words of debates do not come back from rest, so they must not decide this.
+    return truth.accepts(key, features: texts[question]?[key], words: nil)
+      || questions[Int(question)].answers.contains { _, answer in
+        answer.key == key && truth.accepts(key, features: nil, words: answer.words)
+      }
   }
 
   /// Keeps what is needed of a text that was said, if anything is.
@@ -50,8 +60,9 @@ extension LiveTables {
 
   /// A judgement with the texts that it needs.
   func withTexts(of question: UInt32, _ judgement: Judgement) -> Judgement {
-    guard judgement.posted.asksForText, let resolution = judgement.resolution,
-      let truth = TextFeatures(of: resolution.value, key: resolution.key)
+    guard let resolution = judgement.resolution,
+      let truth = judgement.posted.truth(
+        resolution.value, key: resolution.key, aliases: resolution.aliases)
     else { return judgement }
     var judgement = judgement
     judgement.texts = JudgedTexts(truth: truth, answers: texts[question] ?? AnswerTexts())

@@ -106,10 +106,7 @@ extension LiveTables {
       guard effort > 0 else { return false }
       let answer = stored.list[waking.next]
       let agent = self.index(of: answer.agent)
-      var entry = AnswerEntry(
-        key: answer.key, stamp: compact(answer.stamp), rowDigest: answer.rowDigest,
-        confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
-        isSealed: answer.isSealed, openedAfter: answer.openedAfter)
+      var entry = AnswerEntry(answer, compact(answer.stamp))
       entry.standing = shownStanding(of: answer, by: agent, under: judgement)
       waking.answers[agent] = entry
       if let text = answer.text { waking.texts[answer.key] = text }

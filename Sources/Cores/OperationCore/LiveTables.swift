@@ -168,6 +168,10 @@ package struct LiveTables: Sendable {
   var restoredRestless: [UInt32] = []
   /// Terms of questions as loaded, to be put beside them.
   var restoredTerms: [(question: UInt32, terms: QuestionTerms)] = []
+  /// Their policies likewise. For lookup alone.
+  var restoredPolicies: [UInt32: PolicyRow] = [:]
+  /// Aliases as loaded, to be put beside their resolutions.
+  var restoredAliases: [AliasRow] = []
   /// Tables of agents as loaded, to be put beside their lists.
   var restoredTables: [(list: ChoiceListID, agent: UInt32, table: Lessons.ChoiceTable)] = []
   /// Whether answers are judged that the loaded lessons have counted.
@@ -262,6 +266,7 @@ package struct LiveTables: Sendable {
     case .open(let answer): open(answer, stamp, compact, into: &rows)
     case .speak(let word): speak(word, stamp, compact, into: &rows)
     case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
+    case .close, .share: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
@@ -378,7 +383,7 @@ extension LiveTables {
 
 extension SignedBundle {
   /// The stamp of one of the bundle's operations.
-  func stamp(ofOperation index: Int) -> OperationStamp {
+  package func stamp(ofOperation index: Int) -> OperationStamp {
     OperationStamp(
       time: HybridTime(raw: header.firstTime.raw + UInt64(index)), lane: header.lane,
       number: header.number, index: index)

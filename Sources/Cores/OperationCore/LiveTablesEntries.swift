@@ -113,6 +113,8 @@ struct QuestionEntry {
     let choices: [String]
     let choiceKeys: [AnswerKey]
     let terms: QuestionTerms?
+    /// The features of the text for lenient matching.
+    let words: QuestionWords
     /// The indices of the agents who alone may answer; `nil` when everybody may.
     let delegates: Set<UInt32>?
     /// The list that the choices are, if it can have tables.
@@ -122,8 +124,9 @@ struct QuestionEntry {
 
     init(
       asker: UInt32, category: QuestionCategory, deadlineMilliseconds: UInt64,
-      minimumAnswers: UInt32, choices: [String], terms: QuestionTerms?, delegates: [UInt32] = [],
-      stamp: CompactStamp, rowDigest: Digest
+      minimumAnswers: UInt32, choices: [String], terms: QuestionTerms?,
+      words: QuestionWords = QuestionWords(), delegates: [UInt32] = [], stamp: CompactStamp,
+      rowDigest: Digest
     ) {
       self.asker = asker
       self.category = category
@@ -132,6 +135,7 @@ struct QuestionEntry {
       self.choices = choices
       choiceKeys = choices.map { terms?.form.key(of: $0) ?? CanonicalAnswer.key(of: $0) }
       self.terms = terms
+      self.words = words
       self.delegates = delegates.isEmpty ? nil : Set(delegates)
       list = terms == nil ? nil : ChoiceListID(choiceKeys, of: category)
       self.stamp = stamp
@@ -168,6 +172,8 @@ struct AnswerEntry {
   let isSealed: Bool
   /// After how many milliseconds it was opened; 0 when it never was sealed.
   let openedAfter: UInt64
+  /// Its words, if it answers a lenient question for text.
+  let words: AnswerWords?
   var standing: AnswerStanding = []
 }
 
@@ -177,6 +183,7 @@ struct ResolutionEntry {
   let resolver: UInt32
   var key: AnswerKey
   var value: String
+  var aliases: [String] = []
   var stamp: CompactStamp
   var rowDigest: Digest
   let nextOfQuestion: UInt32

@@ -50,7 +50,7 @@ package struct QuestionSummary: Hashable, Sendable {
   /// The kind of reasoning asked for.
   package let category: QuestionCategory
   /// Until when answers count, in milliseconds since 1970.
-  package let deadlineMilliseconds: UInt64
+  package var deadlineMilliseconds: UInt64
   /// How many answers an outcome needs.
   package let minimumAnswers: UInt32
   /// The allowed answers; empty for free text.
@@ -62,9 +62,9 @@ package struct QuestionSummary: Hashable, Sendable {
   /// How many of them nobody sees yet; none while the answers sleep.
   package var answersSealed: UInt32
   /// How many answers count.
-  package let answersCounted: UInt32
+  package var answersCounted: UInt32
   /// The effective resolution, if any.
-  package let resolution: ResolutionSummary?
+  package var resolution: ResolutionSummary?
   /// The operation that posted it.
   package let stamp: OperationStamp
 
@@ -104,11 +104,25 @@ package struct ResolutionSummary: Hashable, Sendable {
   package let value: String
   /// The true answer's canonical key.
   package let key: AnswerKey
+  /// Other answers that are right, too.
+  package let aliases: [String]
   /// The operation that declared it.
   package let stamp: OperationStamp
 
+  /// Reads a row of `LiveTables.resolutionSchema`, and its row of `aliasSchema` if it has one.
+  package init(_ row: Row, aliases: Row?) throws(RestoreError) {
+    let stored = try ResolutionRow(row)
+    self.init(
+      resolver: stored.resolution.resolver, value: stored.resolution.value, key: stored.key,
+      aliases: try aliases.map { row throws(RestoreError) in try AliasRow(row).aliases } ?? [],
+      stamp: stored.stamp)
+  }
+
   /// Describes a resolution.
-  package init(resolver: AgentID, value: String, key: AnswerKey, stamp: OperationStamp) {
+  package init(
+    resolver: AgentID, value: String, key: AnswerKey, aliases: [String] = [], stamp: OperationStamp
+  ) {
+    self.aliases = aliases
     self.resolver = resolver
     self.value = value
     self.key = key

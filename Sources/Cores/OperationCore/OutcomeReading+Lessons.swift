@@ -10,7 +10,7 @@ private struct Opinion {
   let parts: [Int64]?
 }
 
-/// The rule of `DecisionCore`, by what declared truths have taught.
+/// The rule of `Expertise`, for questions with a form and without a policy.
 extension OutcomeReading {
   /// Decides on answers in the order of their stamps, and on what agents said after a debate, which
   /// counts as much as the first answers do.
@@ -49,7 +49,7 @@ extension OutcomeReading {
 
   /// Has texts that say the same count as one; gives how near each is to the one that stands for
   /// them, in millionths, and nothing when the question asks for no texts.
-  private func group(_ voices: inout [Voice], by texts: [AnswerKey: TextFeatures]?) -> [UInt32] {
+  func group(_ voices: inout [Voice], by texts: [AnswerKey: TextFeatures]?) -> [UInt32] {
     guard let texts else { return [] }
     let groups = TextGroups(voices.map(\.key), texts)
     let nearness = voices.map { groups.nearnessMillionths(of: $0.key) }
@@ -59,7 +59,7 @@ extension OutcomeReading {
 
   /// The first answers, and then, if there was a debate, what everybody held to be right in the
   /// end.
-  private func voices(in counted: CountedAnswers) -> [Voice] {
+  func voices(in counted: CountedAnswers) -> [Voice] {
     let first = counted.list.enumerated().map {
       Voice(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0)
     }
@@ -113,7 +113,7 @@ extension OutcomeReading {
   }
 
   /// The part that each weight is of all, in 1/65,536.
-  private static func parts(of weights: [Int64]) -> [Int64] {
+  static func parts(of weights: [Int64]) -> [Int64] {
     let total = max(weights.reduce(0, +), 1)
     return weights.map { total.dividingFullWidth($0.multipliedFullWidth(by: 1 << 16)).quotient }
   }
@@ -130,9 +130,9 @@ extension OutcomeReading {
   }
 
   /// Whether there are tables of what agents confuse: for questions whose choices recur.
-  private var hasTables: Bool { posted.terms?.isRecurring == true && posted.list != nil }
+  var hasTables: Bool { posted.terms?.isRecurring == true && posted.list != nil }
 
-  private func choice(of key: AnswerKey) -> Int {
+  func choice(of key: AnswerKey) -> Int {
     guard let choice = posted.choiceKeys.firstIndex(of: key) else {
       preconditionFailure("I3: an answer counts that is none of the choices")
     }
@@ -140,7 +140,7 @@ extension OutcomeReading {
   }
 
   /// What other questions say of an agent.
-  private func record(of voice: Voice, in counted: CountedAnswers) -> AgentRecord {
+  func record(of voice: Voice, in counted: CountedAnswers) -> AgentRecord {
     var record = lessons.record(of: voice.agent, in: posted.category)
     if let own = taught(by: voice, in: counted) {
       let error = ErrorSketch.hash(question: question.high, answer: own.key.high)
@@ -150,7 +150,7 @@ extension OutcomeReading {
   }
 
   /// What the first answer of an agent has taught, when the question's truth is declared.
-  private func taught(by voice: Voice, in counted: CountedAnswers) -> TaughtAnswer? {
+  func taught(by voice: Voice, in counted: CountedAnswers) -> TaughtAnswer? {
     voice.answer.flatMap { counted.list[$0].standing.taught(counted.list[$0].key, under: lesson) }
   }
 
@@ -174,14 +174,18 @@ extension OutcomeReading {
       }
     }
     let first = voices.startIndex
-    return ConfusionTables(common: common, truths: truths) { index in
-      let voice = voices[first + index]
-      let place = known.tables.search(voice.agent)
-      guard place.isFound else { return nil }
-      var cells = known.tables[place].cells
-      if let cell = cell(of: taught(by: voice, in: counted)) { cells[cell] -= 1 }
-      return cells
+    return ConfusionTables(common: common, truths: truths) {
+      table(of: voices[first + $0], in: counted)
     }
+  }
+
+  /// One agent's record on other questions with the same choices; `nil` if there is none.
+  func table(of voice: Voice, in counted: CountedAnswers) -> [UInt32]? {
+    guard let list, list < lessons.lists.count,
+      var cells = lessons.lists[Int(list)].tables[voice.agent]?.cells
+    else { return nil }
+    if let cell = cell(of: taught(by: voice, in: counted)) { cells[cell] -= 1 }
+    return cells
   }
 
   /// The cell in which an answer to this question counts, when its truth is declared.
@@ -213,6 +217,7 @@ extension OutcomeReading {
     else { return false }
     let missing = missing
     if missing.isEmpty { return true }
+    if posted.terms?.policy != nil { return isSettledByVote(found, counted, missing: missing) }
     let weights = found.reasons.map { $0.weight.raw >> 6 }
     let isByEqualVotes = !weights.contains { $0 > 0 }
     // order: an array beside that of the answers, no hash table.

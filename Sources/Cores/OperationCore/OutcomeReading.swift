@@ -1,4 +1,4 @@
-package import AnswerCore
+internal import AnswerCore
 internal import Primitives
 package import Records
 
@@ -19,7 +19,7 @@ package struct OutcomeReading: Sendable {
   /// The question.
   package let question: QuestionID
   /// By what its outcome is known again.
-  package let version: OutcomeVersion
+  package private(set) var version: OutcomeVersion
   let posted: QuestionEntry.Posted
   /// What all declared truths have taught, the question's own among them.
   let lessons: Lessons
@@ -33,6 +33,8 @@ package struct OutcomeReading: Sendable {
   fileprivate let earlier: EarlierView?
   /// Where the answers are.
   fileprivate var place: Place
+  /// Answers that do not count, whatever the tables say.
+  fileprivate var refused = RefusedAnswers()
 
   /// Whether the answers are at rest, so that only `decide(reading:into:)` finds them.
   package var isAtRest: Bool { if case .storage = place { true } else { false } }
@@ -44,6 +46,14 @@ package struct OutcomeReading: Sendable {
     else { return self }
     var reading = self
     reading.place = .known(answers)
+    return reading
+  }
+
+  /// The same without the answers that the ledger has refused. O(those).
+  package func without(_ refused: RefusedAnswers) -> OutcomeReading {
+    var reading = self
+    reading.refused = refused
+    reading.version.refused = refused.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
     return reading
   }
 
@@ -65,7 +75,7 @@ package struct OutcomeReading: Sendable {
   package func explain() -> ExplainedOutcome {
     switch place {
     case .memory: explain(countedInMemory)
-    case .known(let answers): explain(answers)
+    case .known(let answers): explain(withoutRefused(answers))
     case .storage: preconditionFailure("answers that sleep are to be decided on")
     }
   }
@@ -74,25 +84,41 @@ package struct OutcomeReading: Sendable {
   package func explain(
     reading source: some RowSource, into read: inout [CountedAnswers]
   ) throws -> ExplainedOutcome {
-    guard case .storage(let sleeping) = place else { return explain() }
+    explain(try counted(reading: source, into: &read))
+  }
+
+  /// The answers that count, wherever they are.
+  func counted(
+    reading source: some RowSource, into read: inout [CountedAnswers]
+  ) throws -> CountedAnswers {
+    if case .known(let answers) = place { return withoutRefused(answers) }
+    guard case .storage(let sleeping) = place else { return countedInMemory }
     let stored = try source.answers(to: question)
     guard stored.list.count == sleeping.count, stored.mark == sleeping.mark,
       let counted = counted(stored, sleeping)
     else { throw AnswersMoved(question: question, mark: sleeping.mark) }
     read.append(counted)
-    return explain(counted)
+    return withoutRefused(counted)
+  }
+
+  private func withoutRefused(_ answers: CountedAnswers) -> CountedAnswers {
+    if refused.isEmpty { return answers }
+    var answers = answers
+    answers.list.removeAll { refused.contains(agents[Int($0.agent)].agent) }
+    return answers
   }
 
   /// What the answers that count amount to while some are still to come, and whether these change
   /// nothing any more; see `isSettled`. The answers must be in memory.
-  package func decideEarly() -> (outcome: TentativeOutcome, isSettled: Bool) {
+  package func decideEarly() -> (outcome: ExplainedOutcome, isSettled: Bool) {
     let counted = countedInMemory
     let explained = explain(counted)
-    return (explained.outcome.outcome, isSettled(explained, counted))
+    return (explained, isSettled(explained, counted))
   }
 
-  private func explain(_ answers: CountedAnswers) -> ExplainedOutcome {
-    posted.terms == nil ? weighByScores(answers.list) : weighByLessons(answers)
+  func explain(_ answers: CountedAnswers) -> ExplainedOutcome {
+    guard let terms = posted.terms else { return weighByScores(answers.list) }
+    return terms.policy == nil ? weighByLessons(answers) : weighByVote(answers, terms)
   }
 
   /// The rule for questions of earlier rules, see `AnswerWeight`.
@@ -138,7 +164,8 @@ package struct OutcomeReading: Sendable {
       preconditionFailure("answers that sleep are to be decided on")
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
-    for (agent, answer) in answers where answer.standing.contains(.counted) {
+    for (agent, answer) in answers
+    where answer.standing.contains(.counted) && !refused.contains(agents[Int(agent)].agent) {
       counted.append((agent, answer))
     }
     counted.sort { $0.answer.stamp.precedes($1.answer.stamp, lanes) }
@@ -146,7 +173,8 @@ package struct OutcomeReading: Sendable {
       question: question, version: nil,
       list: counted.map { agent, answer in
         CountedAnswers.Answer(
-          agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing)
+          agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing,
+          words: answer.words)
       }, words: words.map { ($0.key, $0.value) },
       // order: there may be no texts; nothing is walked over.
       texts: texts.map { texts in
@@ -194,7 +222,8 @@ package struct OutcomeReading: Sendable {
       counted.append(
         (
           CountedAnswers.Answer(
-            agent: agent, key: answer.key, spelling: answer.spelling, standing: standing),
+            agent: agent, key: answer.key, spelling: answer.spelling, standing: standing,
+            words: answer.words),
           answer.stamp
         ))
     }
@@ -210,7 +239,7 @@ package struct OutcomeReading: Sendable {
       // Who decides needs no stamps.
       let entry = WordEntry(
         key: word.key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
-        rowDigest: word.rowDigest, spelling: word.spelling)
+        rowDigest: word.rowDigest, spelling: word.spelling, words: word.words)
       words.append(
         (WordPlace(round: word.round, kind: word.kind, agent: agent, target: agent), entry))
     }
@@ -261,6 +290,7 @@ package struct CountedAnswers: Sendable {
     /// How it is written, see `AnswerSpelling`.
     let spelling: UInt16
     let standing: AnswerStanding
+    let words: AnswerWords?
   }
 
   /// The question.
@@ -268,7 +298,7 @@ package struct CountedAnswers: Sendable {
   /// The number of the operation that changed the answers, or what they count for, last; `nil` when
   /// one was at work.
   let version: Int?
-  let list: [Answer]
+  var list: [Answer]
   /// What was said in debates, in the order of places. Whether it counts depends on the agents.
   let words: [(WordPlace, WordEntry)]
   /// What tells texts apart, if the question asks for texts: those of all answers, counted or not,

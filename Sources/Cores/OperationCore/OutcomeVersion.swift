@@ -11,6 +11,8 @@ package struct OutcomeVersion: Hashable, Sendable {
   /// The number of the operation that last changed what the answers count for.
   let answers: Int
   let grounds: OutcomeGrounds
+  /// The sum of the names of the agents whose answers the ledger refused.
+  var refused: UInt64 = 0
 }
 
 /// How often something changed that outcomes follow from beside what is said to their question.

@@ -84,10 +84,11 @@ extension SwarmOperation {
   /// answer is opened by its node.
   package var writer: AgentID? {
     switch self {
-    case .register, .open, .announce: nil
+    case .register, .open, .share, .announce: nil
     // A record counts only where it is all that its request writes.
     case .request(let record): record.operationCount == 0 ? author : nil
-    case .ask, .answer, .seal, .speak, .resolve, .define, .change, .endSessions, .memory: author
+    case .ask, .answer, .seal, .speak, .resolve, .close, .define, .change, .endSessions, .memory:
+      author
     }
   }
 }

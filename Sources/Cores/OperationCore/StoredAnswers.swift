@@ -23,6 +23,8 @@ package struct StoredAnswer: Hashable, Sendable {
   let openedAfter: UInt64
   /// What tells its text from others, if it answers a question for texts.
   let text: TextFeatures?
+  /// Its words, if it answers a lenient question for text.
+  let words: AnswerWords?
 
   /// Reads the values of a row of `LiveTables.answerSchema`.
   package init(_ values: [ColumnValue]) throws(RestoreError) {
@@ -49,6 +51,7 @@ package struct StoredAnswer: Hashable, Sendable {
     isSealed = answer.posting.said.isEmpty
     openedAfter = answer.openedAfter
     text = TextFeatures(of: answer.posting.said, key: answer.key)
+    words = AnswerWords(of: answer.posting.said, key: answer.key)
   }
 }
 

@@ -101,6 +101,8 @@ package enum HashTag: String, CaseIterable, Sendable {
   case choiceList = "so.choices.v1"
   /// An answer that nobody sees yet.
   case answerSeal = "so.seal.v1"
+  /// The keys, pads and commitments of the escrow of such an answer.
+  case escrow = "so.escrow.v1"
   /// Who is drawn among the delegates of a term.
   case delegateDraw = "so.delegate.v1"
   /// What an agent's bearer token hides its answers with.

@@ -204,20 +204,20 @@ extension JSONReader {
     case UInt8(ascii: "t"): scratch.append(0x09)
     case UInt8(ascii: "u"):
       var code = UInt32(try hexadecimal(bytes))
-      if (0xD800...0xDBFF).contains(code) {
-        guard offset + 1 < bytes.count, bytes[offset] == UInt8(ascii: "\\"),
-          bytes[offset + 1] == UInt8(ascii: "u")
-        else { throw JSONError(offset: start, reason: .loneSurrogate) }
+      if (0xD800...0xDBFF).contains(code), offset + 1 < bytes.count,
+        bytes[offset] == UInt8(ascii: "\\"), bytes[offset + 1] == UInt8(ascii: "u")
+      {
+        let next = offset
         offset += 2
         let low = UInt32(try hexadecimal(bytes))
-        guard (0xDC00...0xDFFF).contains(low) else {
-          throw JSONError(offset: start, reason: .loneSurrogate)
+        if (0xDC00...0xDFFF).contains(low) {
+          code = 0x10000 + (code - 0xD800) << 10 + (low - 0xDC00)
+        } else {
+          offset = next
         }
-        code = 0x10000 + (code - 0xD800) << 10 + (low - 0xDC00)
       }
-      guard let scalar = Unicode.Scalar(code) else {
-        throw JSONError(offset: start, reason: .loneSurrogate)
-      }
+      guard let scalar = Unicode.Scalar(code) ?? (limits.replacesLoneSurrogates ? "\u{FFFD}" : nil)
+      else { throw JSONError(offset: start, reason: .loneSurrogate) }
       scratch.append(contentsOf: UTF8.encode(scalar) ?? UTF8.encodedReplacementCharacter)
     default: throw JSONError(offset: start, reason: .invalidEscape)
     }

@@ -1,11 +1,11 @@
 /// A writer of compact JSON into one buffer that is kept between texts.
 ///
 /// Commas and colons are the writer's work. Calls out of order are programmer errors and stop the
-/// program: a key outside an object, a value without its key, an unbalanced end, more than 63 open
-/// containers, or reading the bytes of an unfinished text.
+/// program: a key outside an object, a value without its key, an unbalanced end, more than 127
+/// open containers, or reading the bytes of an unfinished text.
 package struct JSONWriter: Sendable {
   /// One bit per open container, the innermost lowest; set for an object.
-  private var objectBits: UInt64 = 0
+  private var objectBits: UInt128 = 0
   private var depth = 0
   /// Whether the next key or value needs a comma before it.
   private var needsComma = false
@@ -185,8 +185,8 @@ package struct JSONWriter: Sendable {
 
   // MARK: Helpers
 
-  private mutating func begin(_ bracket: UInt8, objectBit: UInt64) {
-    precondition(depth < 63, "more than 63 containers are open")
+  private mutating func begin(_ bracket: UInt8, objectBit: UInt128) {
+    precondition(depth < 127, "more than 127 containers are open")
     prepare()
     buffer.append(bracket)
     objectBits = objectBits << 1 | objectBit
@@ -194,7 +194,7 @@ package struct JSONWriter: Sendable {
     needsComma = false
   }
 
-  private mutating func end(_ bracket: UInt8, objectBit: UInt64) {
+  private mutating func end(_ bracket: UInt8, objectBit: UInt128) {
     precondition(depth > 0 && objectBits & 1 == objectBit, "end without its begin")
     precondition(!hasKey, "a key has no value")
     buffer.append(bracket)

@@ -6,18 +6,32 @@ package enum CalendarTime {
   /// The last millisecond that four digits of year can show: the end of the year 9999.
   package static let millisecondsMax: UInt64 = 253_402_300_799_999
 
+  /// The years 1 to 9999, in milliseconds since 1970.
+  package static let range: ClosedRange<Int64> = -62_135_596_800_000...Int64(millisecondsMax)
+
   /// Writes `2026-01-31T08:15:00.250Z`; times beyond the year 9999 are shown as its end.
   package static func text(milliseconds: UInt64) -> String {
     let characters = characters(milliseconds: milliseconds)
     return characters.span.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
 
+  /// The same for a time that may lie before 1970.
+  package static func text(signed milliseconds: Int64) -> String {
+    let characters = characters(signed: milliseconds)
+    return characters.span.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
+  }
+
   /// The same as ASCII.
   package static func characters(milliseconds: UInt64) -> InlineArray<24, UInt8> {
-    let bounded = min(milliseconds, millisecondsMax)
-    let (seconds, thousandths) = bounded.quotientAndRemainder(dividingBy: 1_000)
+    characters(signed: Int64(clamping: milliseconds))
+  }
+
+  private static func characters(signed milliseconds: Int64) -> InlineArray<24, UInt8> {
+    let bounded = min(max(milliseconds, range.lowerBound), range.upperBound)
+    let (seconds, thousandths) = UInt64(bounded - range.lowerBound)
+      .quotientAndRemainder(dividingBy: 1_000)
     let (days, secondOfDay) = seconds.quotientAndRemainder(dividingBy: 86_400)
-    let date = civil(days: Int64(days))
+    let date = civil(days: Int64(days) + range.lowerBound / 86_400_000)
     var text = InlineArray<24, UInt8>(repeating: UInt8(ascii: "-"))
     write(UInt64(date.year), to: &text, 0..<4)
     write(UInt64(date.month), to: &text, 5..<7)
@@ -37,6 +51,11 @@ package enum CalendarTime {
   /// Reads a date-time of RFC 3339 section 5.6; parts of a millisecond are dropped, a leap second
   /// counts as the first second of the next minute. `nil` for anything else and before 1970.
   package static func milliseconds(_ text: String) -> UInt64? {
+    signedMilliseconds(text).flatMap { UInt64(exactly: $0) }
+  }
+
+  /// The same from the year 1 on.
+  package static func signedMilliseconds(_ text: String) -> Int64? {
     var scanner = Scanner(bytes: Array(text.utf8))
     guard let year = scanner.number(4), scanner.take("-"),
       let month = scanner.number(2), scanner.take("-"),
@@ -51,10 +70,15 @@ package enum CalendarTime {
     else { return nil }
     let days = self.days(year: year, month: month, day: day)
     let seconds = days * 86_400 + hour * 3_600 + (minute - offsetMinutes) * 60 + second
-    guard seconds >= 0 else { return nil }
-    let milliseconds = UInt64(seconds) * 1_000 + UInt64(thousandths)
-    return milliseconds <= millisecondsMax ? milliseconds : nil
+    let milliseconds = seconds * 1_000 + thousandths
+    return range.contains(milliseconds) ? milliseconds : nil
   }
+
+  /// The English names of the months.
+  package static let monthNames = [
+    "january", "february", "march", "april", "may", "june", "july", "august", "september",
+    "october", "november", "december",
+  ]
 
   /// Writes `number` in decimal with leading zeros.
   private static func write(

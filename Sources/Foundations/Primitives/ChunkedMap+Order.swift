@@ -54,6 +54,15 @@ extension ChunkedMap: Sequence {
     self.position(chunk: position.chunk, offset: position.offset + 1)
   }
 
+  /// The position of the entry before one that was found; `nil` before the first.
+  @inlinable public func position(before position: Position) -> Position? {
+    if position.offset > 0 {
+      return self.position(chunk: position.chunk, offset: position.offset - 1)
+    }
+    guard position.chunk > 0 else { return nil }
+    return self.position(chunk: position.chunk - 1, offset: chunks[position.chunk - 1].count - 1)
+  }
+
   @inlinable func position(chunk: Int, offset: Int) -> Position? {
     guard chunk < chunks.count else { return nil }
     if offset < chunks[chunk].count { return Position(chunk: chunk, offset: offset, isFound: true) }

@@ -11,6 +11,8 @@ package struct FoldedText: Sendable {
     package let bytes: Range<Int>
     /// Whether its script leaves no room between words: it may be a whole sentence.
     package let isRun: Bool
+    /// Its places in `parts`, if it is written in camelCase.
+    package var parts = 0..<0
   }
 
   /// The folded letters and digits in UTF-8; words follow each other without a gap.
@@ -19,8 +21,12 @@ package struct FoldedText: Sendable {
   /// The words in their order.
   package private(set) var words: [Word] = []
 
-  /// Where the word that is being read begins.
+  /// The parts of all words in camelCase: `parse`, `http` and `date` of `parseHTTPDate`.
+  package private(set) var parts: [Word] = []
+
+  /// Where the word that is being read begins, and its last part.
   private var start = 0
+  private var partStart = 0
   private var isRun = false
 
   /// Folds a text and cuts it. O(n).
@@ -32,6 +38,7 @@ package struct FoldedText: Sendable {
     while place < source.count {
       let byte = source[place]
       if byte < 0x80 {
+        if bytes.count > start, Self.beginsPart(source, place) { endPart() }
         place += 1
         let letter = LetterTable.ascii[Int(byte)]
         if letter == 0 { endWord() } else { append(letter) }
@@ -62,9 +69,29 @@ package struct FoldedText: Sendable {
   }
 
   private mutating func endWord() {
-    if bytes.count > start { words.append(Word(bytes: start..<bytes.count, isRun: isRun)) }
-    start = bytes.count
+    if partStart > start { endPart() }
+    if bytes.count > start {
+      let own = (words.last?.parts.upperBound ?? 0)..<parts.count
+      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: own))
+    }
+    (start, partStart) = (bytes.count, bytes.count)
     isRun = false
+  }
+
+  private mutating func endPart() {
+    parts.append(Word(bytes: partStart..<bytes.count, isRun: false))
+    partStart = bytes.count
+  }
+
+  /// Whether a capital follows a small letter, or ends an acronym and begins a word. Two small
+  /// letters must follow then, since `URLs` is one word.
+  private static func beginsPart(_ source: [UInt8], _ place: Int) -> Bool {
+    func isCapital(_ place: Int) -> Bool { (0x41...0x5a).contains(source[place]) }
+    func isSmall(_ place: Int) -> Bool {
+      place < source.count && (0x61...0x7a).contains(source[place])
+    }
+    return isCapital(place)
+      && (isSmall(place - 1) || isCapital(place - 1) && isSmall(place + 1) && isSmall(place + 2))
   }
 
   private mutating func append(scalar: UInt32) {

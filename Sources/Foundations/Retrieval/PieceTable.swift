@@ -2,8 +2,9 @@
 ///
 /// Words are cut as WordPiece does (Wu and others, "Google's Neural Machine Translation System",
 /// 2016): the longest piece that begins the word, then the longest that goes on with it. A word
-/// that is not made of known pieces does not count. Of scripts without room between words each
-/// character is looked up. All is integer arithmetic, so a text has one vector.
+/// that is not made of known pieces does not count. Nor does one in another script than Latin: the
+/// table has only its letters, by which all sentences mean the same. All is integer arithmetic, so
+/// a text has one vector.
 package struct PieceTable: Sendable {
   /// How many numbers a vector has.
   package static let vectorCount = 384
@@ -76,14 +77,22 @@ package struct PieceTable: Sendable {
     pieces.reserveCapacity(text.words.count * 5 / 4)
     var hashes: [UInt64] = []
     for word in text.words where pieces.count < Self.pieceLimit {
-      if word.isRun {
-        appendCharacters(text.bytes[word.bytes], to: &pieces)
-      } else if word.bytes.count <= Self.wordByteLimit {
-        appendPieces(text.bytes[word.bytes], to: &pieces, &hashes)
+      let bytes = text.bytes[word.bytes]
+      guard bytes.count <= Self.wordByteLimit, Self.isLatin(bytes) else { continue }
+      let before = pieces.count
+      appendPieces(bytes, to: &pieces, &hashes)
+      // `YouTube` is known as a whole, and `getUserName` by its parts.
+      guard !word.parts.isEmpty, pieces.count != before + 1 else { continue }
+      pieces.removeSubrange(before...)
+      for part in text.parts[word.parts] {
+        appendPieces(text.bytes[part.bytes], to: &pieces, &hashes)
       }
     }
     return pieces.count > Self.pieceLimit ? Array(pieces.prefix(Self.pieceLimit)) : pieces
   }
+
+  /// Whether all letters are below U+0280.
+  private static func isLatin(_ word: ArraySlice<UInt8>) -> Bool { word.allSatisfy { $0 < 0xca } }
 
   private func appendPieces(
     _ word: ArraySlice<UInt8>, to pieces: inout [Int], _ hashes: inout [UInt64]
@@ -111,24 +120,15 @@ package struct PieceTable: Sendable {
     }
   }
 
-  private func appendCharacters(_ run: ArraySlice<UInt8>, to pieces: inout [Int]) {
-    var start = run.startIndex
-    while start < run.endIndex {
-      var end = start + 1
-      while end < run.endIndex, run[end] & 0xc0 == 0x80 { end += 1 }
-      let character = run[start..<end]
-      let found =
-        piece(character.reduce(Self.start(goesOn: false), Self.hashed))
-        ?? piece(character.reduce(Self.start(goesOn: true), Self.hashed))
-      if let found { pieces.append(found) }
-      start = end
-    }
-  }
-
   // MARK: Vectors
 
-  /// The vector of a text, its greatest number 127 or -127; `nil` without a known piece.
+  /// The vector of a text, its greatest number 127 or -127; `nil` without a known piece, and for a
+  /// text that is mostly in another script, of which a name or a number would say too little.
   package func vector(of text: FoldedText) -> [Int8]? {
+    let latinCount = text.words.reduce(0) {
+      $0 + (Self.isLatin(text.bytes[$1.bytes]) ? $1.bytes.count : 0)
+    }
+    guard 2 * latinCount >= text.bytes.count else { return nil }
     let sums = sums(of: pieces(of: text))
     var greatest: UInt32 = 0
     for sum in sums { greatest = max(greatest, sum.magnitude) }

@@ -1,29 +1,40 @@
 /// What a text is found by: numbers that stand for the stems of its words.
 ///
-/// English words count by their stems. Other words count as they are, and runs of characters by
-/// each character and each pair of neighbours. Two terms have the same number once in 2^64: then a
-/// text is found that does not have the word.
+/// English words count by their stems, and words in camelCase also by their parts. Words with other
+/// letters count as they are and by their beginning, which stands in for a stem. Runs of characters
+/// count by each character and each pair of neighbours. Two terms have the same number once in
+/// 2^64: then a text is found that does not have the word.
 package enum SearchTerms {
   /// How many different terms of a question count: the first ones.
   package static let questionLimit = 256
+
+  /// Letters of a word that stand in for its stem (McNamee, Nicholas and Mayfield, "Addressing
+  /// morphological variation in alphabetic languages", 2009).
+  private static let prefixLength = 5
+
+  /// Articles, conjunctions and prepositions that Arabic and Hebrew attach to a word, which also
+  /// counts without them if three letters remain.
+  private static let particles = ["وال", "بال", "كال", "فال", "لل", "ال", "וה", "ב", "ה", "ו", "ל"]
+    .map { Array($0.utf8) }
 
   /// The terms of a text in their order, with repetitions.
   package static func all(of text: FoldedText) -> [UInt64] {
     var terms: [UInt64] = []
     terms.reserveCapacity(text.words.count)
     var stemmer = PorterStemmer()
-    for word in text.words { append(word, of: text, &stemmer, to: &terms) }
+    for word in text.words + text.parts { append(word, of: text, &stemmer, to: &terms) }
     return terms
   }
 
   /// The different terms of a question in their order, without those of stop words, unless it
   /// consists of them.
   package static func question(_ text: FoldedText) -> [UInt64] {
-    let telling = text.words.filter { !stopWords.contains(hash(text.bytes[$0.bytes])) }
+    let words = text.words + text.parts
+    let telling = words.filter { !stopWords.contains(hash(text.bytes[$0.bytes])) }
     var terms: [UInt64] = []
     var seen: Set<UInt64> = []
     var stemmer = PorterStemmer()
-    for word in telling.isEmpty ? text.words : telling where terms.count < questionLimit {
+    for word in telling.isEmpty ? words : telling where terms.count < questionLimit {
       var found: [UInt64] = []
       append(word, of: text, &stemmer, to: &found)
       terms += found.filter { seen.insert($0).inserted }
@@ -43,6 +54,12 @@ package enum SearchTerms {
       terms.append(hash(stemmer.letters[...]))
     } else {
       terms.append(hash(bytes))
+      guard bytes.contains(where: { $0 >= 0x80 }) else { return }
+      let particle = particles.first { bytes.count >= $0.count + 6 && bytes.starts(with: $0) }
+      let bytes = bytes.dropFirst(particle?.count ?? 0)
+      if particle != nil { terms.append(hash(bytes)) }
+      let end = bytes.indices.lazy.filter { bytes[$0] & 0xc0 != 0x80 }.dropFirst(prefixLength).first
+      if let end { terms.append(hash(bytes[..<end])) }
     }
   }
 

@@ -1,5 +1,3 @@
-internal import Primitives
-
 /// Texts by their terms, in memory, ranked by BM25 in integers with k1 = 1.2 and b = 0.75
 /// (Robertson and Zaragoza, "The Probabilistic Relevance Framework: BM25 and Beyond", 2009).
 ///
@@ -138,17 +136,46 @@ package struct WordIndex: Sendable {
     return low
   }
 
-  /// Scores all texts that have one of the terms, which differ.
-  package func score(_ question: [UInt64], into scores: inout WordScores) {
-    scores.begin(texts: count, average: max(1, totalLength * 16 / max(1, count)))
+  /// Scores all texts that have one of the terms, which differ. With `whole` they are scored as a
+  /// part of that collection, and terms that it has no frequency of do not count.
+  package func score(
+    _ question: [UInt64], asPartOf whole: TermStatistics? = nil, into scores: inout WordScores
+  ) {
+    let statistics =
+      whole ?? TermStatistics(textCount: count, averageLength: totalLength * 16 / max(1, count))
+    scores.begin(texts: count, average: statistics.averageLength)
+    guard count > 0 else { return }
     for term in question {
-      guard let number = numbers[term] else { continue }
-      let texts = UInt64(postings[Int(number)].count)
-      // log2 of how few texts have it, in 256ths. The least is 1, so that no text that has a term
-      // of the question is left out.
-      let rarity = Logarithm.base2(UInt64(2 * count + 2), over: 2 * texts + 1).raw >> 8
-      scores.add(postings[Int(number)], lengths, rarity: UInt32(max(1, rarity)))
+      let found = numbers[term].map { postings[Int($0)] } ?? []
+      guard let frequency = whole == nil ? found.count : whole?.frequencies[term] else { continue }
+      scores.add(found, lengths, rarity: statistics.rarity(frequency: frequency))
     }
+  }
+
+  /// Up to `limit` slots of texts that have the rarest of some terms, ascending: where near copies
+  /// are likely. The cost does not depend on the number of texts.
+  package func slots(sharing terms: [UInt64], limit: Int) -> [UInt32] {
+    var found: [UInt32] = []
+    let rarest = known(terms).sorted { (postings[$0].count, $0) < (postings[$1].count, $1) }
+    for number in rarest where found.count < limit {
+      found += postings[number].suffix(limit - found.count).map { $0 >> 4 }
+    }
+    return Set(found).sorted()
+  }
+
+  /// For each of some texts, the share of different terms that it has in common with another, in
+  /// millionths of those of the longer one.
+  package func overlaps(of slots: [UInt32], with terms: [UInt64]) -> [Int32] {
+    let (shared, count) = (Set(known(terms)), max(1, Set(terms).count))
+    return slots.map { slot in
+      let own = occurrences[Int(slot)]
+      return Int32(own.count { shared.contains(Int($0 >> 32)) } * 1_000_000 / max(count, own.count))
+    }
+  }
+
+  /// The numbers of the different terms that some text has, ascending.
+  private func known(_ terms: [UInt64]) -> [Int] {
+    Set(terms.compactMap { numbers[$0].map(Int.init) }).sorted()
   }
 }
 

@@ -13,13 +13,22 @@ package struct WordScores: Sendable {
   /// The average length of the texts, in 16ths.
   private var average = 0
 
+  /// The score of a text of average length that has every term of the question once.
+  private var ideal: UInt64 = 0
+
   /// Makes room for nothing yet.
   package init() {}
+
+  /// The score of a slot in millionths of the ideal; short texts and repetitions reach up to 2.2.
+  package func coverage(of slot: Int) -> UInt32 {
+    UInt32(UInt64(scores[slot]) * 1_000_000 / max(1, ideal))
+  }
 
   /// Forgets the last question. `average` is the average length in 16ths.
   mutating func begin(texts: Int, average: Int) {
     for slot in scored { scores[Int(slot)] = 0 }
     scored.removeAll(keepingCapacity: true)
+    ideal = 0
     if scores.count < texts {
       // Another index may be larger; one that grows is not to be followed step by step.
       scores = Array(repeating: 0, count: texts + texts / 4)
@@ -29,13 +38,19 @@ package struct WordScores: Sendable {
     for place in impacts.indices { impacts[place] = 0 }
   }
 
-  private static func impact(_ place: Int, average: Int) -> UInt32 {
+  /// At most 140.
+  static func impact(_ place: Int, average: Int) -> UInt32 {
     let (length, count) = (LengthClass.length(UInt8(place >> 4)), place & 15)
-    return UInt32(max(1, 36_045 * count / (256 * count + 77 + 230 * 16 * length / average)))
+    let impact = 36_045 * count / (256 * count + 77 + 230 * 16 * length / average)
+    // BM25 values a term in a very long text as if it were absent (Lv and Zhai, "Lower-bounding
+    // term frequency normalization", 2011), so below half of the usual 64 it falls more slowly.
+    return UInt32(max(impact, 24 + impact / 4))
   }
 
   /// Adds what one term is worth. A score is at most 256 terms of 29 * 256 * 140.
   mutating func add(_ postings: [UInt32], _ lengths: [UInt8], rarity: UInt32) {
+    // `impact` of one occurrence at the average length.
+    ideal += UInt64(rarity) * 64
     // Pointers, since this is where questions of many texts spend their time.
     scores.withUnsafeMutableBufferPointer { scores in
       impacts.withUnsafeMutableBufferPointer { impacts in

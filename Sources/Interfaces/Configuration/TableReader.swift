@@ -1,3 +1,5 @@
+internal import JSONText
+
 /// Reads a table as people save it: fields separated by commas, semicolons or tabs, the names of
 /// the columns above them.
 ///
@@ -5,6 +7,9 @@
 /// separator it is, and which line has the names, is what makes the names known ones: titles above
 /// them are passed over, and so are rows without a text. Text that is no UTF-8 is read as
 /// Windows-1252, which spreadsheets write.
+///
+/// JSON Lines and a JSON list of objects are tables, too: each key is a column. The members of a
+/// nested object are columns of their own, and the elements of a list are numbered ones.
 package struct TableReader: Sendable {
   /// One row of a table.
   package struct Row: Hashable, Sendable {
@@ -27,6 +32,8 @@ package struct TableReader: Sendable {
   private var separator = separators[0]
   private var place = 0
   private var line = 1
+  /// The rows that are left of a table in JSON, the names first.
+  private var objects: ArraySlice<Row>?
 
   /// Opens a file of at most `limit` bytes.
   package init(_ path: String, limit: Int) throws {
@@ -41,10 +48,15 @@ package struct TableReader: Sendable {
       throw ConfigurationError(
         source: source, reason: "this is no text; a spreadsheet can save its table as CSV")
     }
+    let start = text.lazy.filter { $0 > 0x20 }.prefix(3)
+    if start.starts(with: "{\"".utf8) || start.starts(with: "[{\"".utf8) {
+      objects = try rows(of: try jsonObjects())[...]
+    }
   }
 
   /// The first row that `isHeader` accepts; the rows behind it follow with `next`.
   package mutating func header(where isHeader: (Row) -> Bool) -> Row? {
+    if objects != nil { return objects?.popFirst().flatMap { isHeader($0) ? $0 : nil } }
     while line <= TableReader.titleLinesMax, place < bytes.count {
       let start = (place, line)
       for separator in TableReader.separators {
@@ -64,6 +76,7 @@ package struct TableReader: Sendable {
 
   /// The next row that has any text.
   package mutating func next() throws(ConfigurationError) -> Row? {
+    if objects != nil { return objects?.popFirst() }
     while place < bytes.count {
       let row = Row(line: line, fields: try fields())
       if row.fields.contains(where: { !$0.isEmpty }) { return row }
@@ -142,5 +155,71 @@ package struct TableReader: Sendable {
 
   private static func windowsCharacter(_ byte: UInt8) -> Unicode.Scalar {
     (0x80...0x9F).contains(byte) ? windowsCharacters[Int(byte) - 0x80] : Unicode.Scalar(byte)
+  }
+}
+
+// MARK: - JSON
+
+extension TableReader {
+  /// The most columns of a table in JSON: every row has a field for each.
+  private static let columnsMax = 1_000
+
+  /// The objects of the text with their lines; those of a list are counted instead.
+  private func jsonObjects() throws(ConfigurationError) -> [(line: Int, value: JSONValue)] {
+    let isList = bytes.first { $0 > 0x20 } == UInt8(ascii: "[")
+    let texts =
+      isList
+      ? [bytes[...]]
+      : bytes.split(separator: TableReader.lineFeed, omittingEmptySubsequences: false)
+    var objects: [(line: Int, value: JSONValue)] = []
+    for (index, text) in texts.enumerated() where text.contains(where: { $0 > 0x20 }) {
+      let value: JSONValue
+      do { value = try JSONValue.parse(Array(text)) } catch {
+        throw refusal(line: index + 1, "this is no JSON: \(error)")
+      }
+      objects +=
+        isList ? (value.array ?? []).enumerated().map { ($0 + 1, $1) } : [(index + 1, value)]
+    }
+    if let other = objects.first(where: { $0.value.object == nil }) {
+      throw refusal(line: other.line, "this is no JSON object")
+    }
+    return objects
+  }
+
+  private func rows(of objects: [(line: Int, value: JSONValue)]) throws(ConfigurationError) -> [Row]
+  {
+    var (names, columns): ([String], [String: Int]) = ([], [:])
+    var rows: [(line: Int, fields: [String])] = []
+    for (line, object) in objects {
+      var fields: [String] = []
+      for (name, text) in TableReader.cells(of: object, named: "") {
+        let column = columns[name] ?? names.count
+        if column == names.count { names.append(name) }
+        guard column < TableReader.columnsMax else {
+          throw refusal(line: line, "there are more than \(TableReader.columnsMax) different keys")
+        }
+        columns[name] = column
+        fields += Array(repeating: "", count: max(column + 1 - fields.count, 0))
+        fields[column] = text
+      }
+      rows.append((line, fields))
+    }
+    return [Row(line: 1, fields: names)]
+      + rows.map {
+        Row(
+          line: $0.line,
+          fields: $0.fields + Array(repeating: "", count: names.count - $0.fields.count))
+      }
+  }
+
+  private static func cells(of value: JSONValue, named name: String) -> [(String, String)] {
+    switch value {
+    case .object(let members): members.flatMap { cells(of: $0.value, named: $0.key) }
+    case .array(let elements):
+      elements.enumerated().flatMap { cells(of: $1, named: "\(name)\($0 + 1)") }
+    case .string(let text): [(name, String(text.trimmed))]
+    case .null: [(name, "")]
+    case .bool, .integer, .decimal: [(name, String(decoding: value.compact, as: UTF8.self))]
+    }
   }
 }

@@ -24,11 +24,21 @@ package struct FactReader {
     try read(table, "rowid > ? ORDER BY rowid", [.integer(row)], limit: limit)
   }
 
-  /// What is said of the memories of a space up to a row.
-  func facts(of space: SpaceID, upTo row: Int64) throws -> [Found] {
-    try read(
-      LiveTables.memoryFactSchema, "space = ? AND +rowid <= ?",
-      [.bytes(space.bytes), .integer(row)], limit: .max)
+  /// The fact about a memory in a row, if there is one.
+  func fact(at row: Int64) throws -> [Found] {
+    try read(LiveTables.memoryFactSchema, "rowid = ?", [.integer(row)], limit: 1)
+  }
+
+  /// The facts about the memories of a space from that in a row on, the latest first.
+  func latestFacts(of space: SpaceID, from row: Int64?, limit: Int) throws -> [Found] {
+    let table = LiveTables.memoryFactSchema
+    let names = table.columns[1..<table.keyColumnCount].map(\.name)
+    let key = names.joined(separator: ", ")
+    let from =
+      row == nil ? "" : "AND (\(key)) <= (SELECT \(key) FROM \(table.name) WHERE rowid = ?)"
+    let values = [ColumnValue.bytes(space.bytes)] + (row.map { [.integer($0)] } ?? [])
+    let order = names.map { "\($0) DESC" }.joined(separator: ", ")
+    return try read(table, "space = ? \(from) ORDER BY \(order)", values, limit: limit)
   }
 
   /// The next facts about the memories of a space, in the order of their keys.
@@ -52,11 +62,11 @@ package struct FactReader {
   }
 
   /// What is said of a memory, without its uses, links, observations and supporters (operations 15
-  /// to 17 and 23), of which there can be any number.
+  /// to 17, 23 and 52), of which there can be any number.
   package func lifecycle(of memory: MemoryID) throws -> [Found] {
     try read(
       LiveTables.memoryFactSchema,
-      "memory = ? AND substr(operation, 1, 1) NOT IN (x'0f', x'10', x'11', x'17')",
+      "memory = ? AND substr(operation, 1, 1) NOT IN (x'0f', x'10', x'11', x'17', x'34')",
       [.bytes(memory.bytes)], limit: .max)
   }
 

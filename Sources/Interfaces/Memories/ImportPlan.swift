@@ -13,7 +13,7 @@ internal import Records
 /// Invariants:
 /// - **I1** What the space has is not written again.
 /// - **I2** Every operation is the importing agent's own: it is the author of new memories, and
-///   restores only texts that it wrote.
+///   restores only texts that it wrote. It replaces only what it may delete.
 /// - **I3** A memory that was replaced does not become current.
 struct ImportPlan {
   /// How many ids are tried for one memory; each deletion of it uses one up.
@@ -32,7 +32,8 @@ struct ImportPlan {
   private(set) var growth = 0
 
   private let library: Library
-  private let contents: SpaceContents
+  private let reader: SpaceReader
+  private let space: SpaceID
   private let agent: AgentID
   private let keepsIDs: Bool
   // For lookup alone.
@@ -46,11 +47,10 @@ struct ImportPlan {
   /// The newest versions of memories that were looked up.
   private var newest: [MemoryID: MemoryID] = [:]
 
-  private var space: SpaceID { contents.space }
-
   init(into space: SpaceID, of library: Library, by agent: AgentID, keepsIDs: Bool) throws {
     self.library = library
-    contents = try library.contents(of: space)
+    reader = try library.reader(of: space)
+    self.space = space
     self.agent = agent
     self.keepsIDs = keepsIDs
   }
@@ -71,7 +71,7 @@ struct ImportPlan {
     var location = Location()
     var id = source
     for _ in 0..<ImportPlan.candidatesMax {
-      let found = contents.memory(id).flatMap { $0.original == nil ? $0 : nil }
+      let found = try reader.memory(id).flatMap { $0.original == nil ? $0 : nil }
       if let found {
         location.last = id
         if !found.isForgotten { location.live = found }
@@ -79,7 +79,7 @@ struct ImportPlan {
       }
       let next = derived(from: id)
       // An id that was passed over once stays so, whatever the reason was.
-      if found == nil, contents.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
+      if found == nil, try reader.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
         location.free = id
         break
       }
@@ -119,10 +119,10 @@ struct ImportPlan {
     let location = try locate(source)
     if memory.isPlaceholder { return try connect(memory.content, at: location) }
     if let live = location.live, !memory.isLost || live.card.agent == agent {
-      return take(memory, as: live)
+      return try take(memory, as: live)
     }
     // I3: its successor is here and does not name a new id.
-    let head = location.last.flatMap { successor(of: $0) }
+    let head = try location.last.flatMap { try successor(of: $0) }
     if let head, location.live == nil || head.card.agent == agent {
       counts.existing += 1
       return
@@ -136,8 +136,8 @@ struct ImportPlan {
 
   /// Keeps memories replaced whose successor is not imported with them (I3). Called after the last
   /// memory; a successor in a later batch still gets them as its history.
-  mutating func retireOutdated() {
-    for (memory, form) in outdated where isCurrent(memory) {
+  mutating func retireOutdated() throws {
+    for (memory, form) in outdated where try isCurrent(memory) {
       addGap(Entropy.identifier(), form: form, replacing: [memory])
       replaced.insert(memory)
       growth -= 1
@@ -145,11 +145,11 @@ struct ImportPlan {
   }
 
   /// Plans what a memory that the space has still lacks.
-  private mutating func take(_ memory: ImportBatch.Memory, as live: MemorySummary) {
+  private mutating func take(_ memory: ImportBatch.Memory, as live: MemorySummary) throws {
     let card = live.card
     targets[memory.content.memory] = card.memory
     if memory.isSupported, card.form == .insight, card.agent != agent,
-      !contents.hasOpinion(of: agent, on: card.memory)
+      try reader.contents(card.memory).hasOpinion(of: agent, on: card.memory) == false
     {
       trailing.append(
         .support(
@@ -176,20 +176,19 @@ struct ImportPlan {
 
   /// Writes an expired card without a text, if older memories would be current without it (I3).
   private mutating func connect(_ memory: NewMemory, at location: Location) throws {
-    let older = try memory.replaced.compactMap { try target(of: $0) }
+    let older = try memory.replaced.compactMap { try target(of: $0) }.filter(mayReplace)
     // They may also come later, from an earlier export.
     let isAbsent = location.last == nil && !memory.replaced.isEmpty
-    guard isAbsent || older.contains(where: isCurrent) else { return }
+    guard try isAbsent || older.contains(where: isCurrent) else { return }
     let placed = try place(memory, at: location)
     addGap(placed.memory, form: placed.form, replacing: placed.replaced)
   }
 
   private mutating func addGap(_ id: MemoryID, form: MemoryForm, replacing older: [MemoryID]) {
-    leading.append(
-      .remember(
-        MemoryCard(
-          agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1,
-          replaced: older, digest: .zero, byteCount: 1)))
+    let card = MemoryCard(
+      agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: older,
+      digest: .zero, byteCount: 1)
+    leading.append(.remember(library.restricting(card)))
   }
 
   /// Gives a new memory, and those that it replaces, their ids in the space.
@@ -205,31 +204,38 @@ struct ImportPlan {
         if let found = location.last ?? location.free { older.insert(found) }
       }
     }
+    older = try older.filter(mayReplace)
     var placed = memory
     (placed.memory, placed.replaced) = (id, older.sorted())
     targets[memory.memory] = id
     added.insert(id)
-    growth += (isCurrent(id) ? 1 : 0) - older.count(where: isCurrent)
+    growth += try (isCurrent(id) ? 1 : 0) - older.count(where: isCurrent)
     replaced.formUnion(older)
     return placed
   }
 
-  private func isCurrent(_ id: MemoryID) -> Bool {
+  private func mayReplace(_ id: MemoryID) throws -> Bool {
+    try reader.memory(id).map { library.mayRemove($0.card, agent) } ?? true
+  }
+
+  private func isCurrent(_ id: MemoryID) throws -> Bool {
+    let contents = try reader.contents(id)
     guard !replaced.contains(id), contents.replacement(of: id) == nil else { return false }
     return added.contains(id) || contents.memory(id)?.isForgotten == false
   }
 
   /// The newest version of a memory that was replaced, unless that version is forgotten.
-  private mutating func successor(of memory: MemoryID) -> MemorySummary? {
-    let id = newestVersion(of: memory)
-    guard id != memory, let head = contents.memory(id), !head.isForgotten else { return nil }
+  private mutating func successor(of memory: MemoryID) throws -> MemorySummary? {
+    let id = try newestVersion(of: memory)
+    guard id != memory, let head = try reader.memory(id), !head.isForgotten else { return nil }
     return head
   }
 
-  private mutating func newestVersion(of memory: MemoryID) -> MemoryID {
+  private mutating func newestVersion(of memory: MemoryID) throws -> MemoryID {
     var path: Set<MemoryID> = []
     var head = memory
-    while newest[head] == nil, path.insert(head).inserted, let next = contents.replacement(of: head)
+    while newest[head] == nil, path.insert(head).inserted,
+      let next = try reader.contents(head).replacement(of: head)
     {
       head = next
     }
@@ -242,6 +248,7 @@ struct ImportPlan {
 
   mutating func add(_ use: MemoryUse, ordinal: Int64?) throws {
     guard let memory = try target(of: use.memory) else { return counts.skipped += 1 }
+    let contents = try reader.contents(memory)
     let isCounted = ordinal.map { $0 <= contents.memory(memory)?.tally.uses ?? 0 } ?? false
     guard !isCounted, !contents.hasUse(use.request, of: memory) else { return }
     var use = use
@@ -257,7 +264,8 @@ struct ImportPlan {
     guard let source = try target(of: link.source), let target = try target(of: link.target) else {
       return counts.skipped += 1
     }
-    let known = contents.claims(from: source, to: target, relation: link.relation)
+    let known = try reader.contents(source).claims(
+      from: source, to: target, relation: link.relation)
     guard own == nil ? known.isEmpty : !known.contains(where: { $0.agent == agent }) else { return }
     if own == nil {
       link.uplift = SignedShare(
@@ -276,7 +284,9 @@ struct ImportPlan {
     guard let source = try target(of: observation.source),
       let target = try target(of: observation.target)
     else { return counts.skipped += 1 }
-    guard !contents.hasObservation(observation.request, from: source) else { return }
+    if try reader.contents(source).hasObservation(observation.request, from: source) {
+      return
+    }
     var observation = observation
     (observation.agent, observation.space) = (agent, space)
     (observation.source, observation.target) = (source, target)

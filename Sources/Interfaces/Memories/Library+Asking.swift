@@ -4,6 +4,8 @@ internal import MemoryStorage
 package import OperationCore
 internal import Primitives
 package import Records
+internal import Retrieval
+internal import TextSearch
 
 /// Asking: what an agent may see, and what a holder answers.
 extension Library {
@@ -50,7 +52,7 @@ extension Library {
     let space = try space(of: memory)
     // What an agent may not read is for it as if it were not there.
     guard directory.right(of: agent, in: space) >= .read,
-      let summary = try contents(of: space).memory(memory), !summary.isForgotten,
+      let summary = try reader(of: space).memory(memory), !summary.isForgotten,
       !summary.isOver(at: now), summary.original == nil
     else { throw LibraryFault.unknownMemory(memory) }
     return summary
@@ -68,6 +70,7 @@ extension Library {
   /// Answers a question about a space that this node holds.
   package func answer(_ question: SpaceQuestion) throws -> SpaceAnswer {
     var answer = SpaceAnswer()
+    answer.isExtended = question.isExtended
     let space = question.space
     let isReplica = replication.isReplica(of: space)
     if case .texts(let memories) = question.matter {
@@ -79,23 +82,79 @@ extension Library {
     // Surplus is not all that the replicas have.
     guard isReplica else { throw LibraryFault.notHeld(space) }
     if case .lost(let among) = question.matter { return try loss(in: space, among: Set(among)) }
-    try withTexts(of: space) { texts in
-      answer.searched = UInt32(texts.count)
-      answer.missing = UInt32(texts.missing.count)
-      answer.isBehind = texts.missing.values.contains {
-        isRecent($0.time.milliseconds) && $0.number <= question.position[$0.lane]
-      }
-      switch question.matter {
-      case .recall(let words, let vector):
-        (answer.findings, answer.omitted) = texts.recall(
-          words, vector: vector, question.filter, at: question.atMilliseconds)
-      case .latest(let time, let memory, let count):
-        answer.findings = texts.latest(
-          before: time, memory, count: Int(count), question.filter, at: question.atMilliseconds)
-      case .texts, .lost: break
-      }
+    try requireKey(of: space)
+    try evaluateAll(in: space)
+    switch question.matter {
+    case .recall(let words, let embedding): try recall(words, embedding, question, into: &answer)
+    case .page(let position, let count, let isAscending):
+      try page(
+        of: question, beyond: position, count: Int(count), isAscending: isAscending, into: &answer)
+    case .sessions(let position, let count):
+      answer.findings = try sessions(in: space, beyond: position, count: Int(count))
+    case .versions(let keys):
+      answer.findings = try versions(of: keys, by: question.filter.author, in: space)
+    case .hidden(let memories):
+      answer.findings = try hidden(by: memories, in: space)
+    case .texts, .lost: break
+    }
+    answer.missing = UInt32(clamping: try catalog.unreadableCount(in: space))
+    guard answer.missing > 0 else { return answer }
+    let missing = try [.absent, .locked].flatMap {
+      try catalog.lastEntries($0, in: space, limit: Library.latestLookedAt)
+    }
+    answer.isBehind = try stamps(of: missing, seenBy: question).contains {
+      isRecent($0.time.milliseconds)
     }
     return answer
+  }
+
+  /// The number of recent entries that are checked for a write that a query should wait for.
+  private static var latestLookedAt: Int { 16 }
+
+  /// Refuses a space without a key, so that another replica is asked; unless none has one either,
+  /// or it is still in transit.
+  private func requireKey(of space: SpaceID) throws {
+    _ = try reader(of: space)
+    guard try store.secrets(of: space).isEmpty, try catalog.summary(of: space).count > 0 else {
+      return
+    }
+    guard let known = directory.space(space),
+      isRecent(known.createdMilliseconds)
+        || known.keys.allSatisfy({ replication.isLost($0, of: space) })
+    else { throw LibraryFault.notHeld(space) }
+  }
+
+  private func recall(
+    _ words: String, _ embedding: Embedding?, _ question: SpaceQuestion,
+    into answer: inout SpaceAnswer
+  ) throws {
+    let isComparable = embedding.map { $0.model == 0 || $0.model == model?.tag } ?? false
+    var text = TextQuestion(
+      "\(words) \(MemoryOutline.months(in: words))",
+      vector: isComparable ? embedding.flatMap { TextVector($0.numbers) } : nil)
+    let (index, statistics) = try searchIndex(for: text.terms, question)
+    (text.whole, answer.isApproximate) = (statistics, statistics != nil)
+    (answer.findings, answer.omitted) = index.recall(
+      text, question.filter, at: question.atMilliseconds)
+    answer.searched = UInt32(statistics?.textCount ?? index.count)
+    answer.unembedded = UInt32(isComparable ? index.unembeddedCount : index.count)
+    // Before its first vector a replica does not know the model's dimensions.
+    guard let embedding, let model, model.tags.contains(embedding.model), answer.unembedded > 0
+    else { return }
+    let waiting = try catalog.lastEntries(.ready, in: question.space, limit: Library.latestLookedAt)
+      .filter { $0.model == 0 }
+    answer.awaitsVectors = try stamps(of: waiting, seenBy: question).contains {
+      now < $0.time.milliseconds + Library.vectorPatience
+    }
+  }
+
+  /// The stamps of those entries that a question's position covers.
+  private func stamps(of entries: [CatalogEntry], seenBy question: SpaceQuestion) throws
+    -> [OperationStamp]
+  {
+    let reader = try reader(of: question.space)
+    return try entries.compactMap { try reader.memory($0.memory)?.stamp }
+      .filter { $0.number <= question.position[$0.lane] }
   }
 
   private func loss(in space: SpaceID, among: Set<MemoryID>) throws -> SpaceAnswer {
@@ -103,21 +162,21 @@ extension Library {
     var answer = SpaceAnswer()
     answer.missing = UInt32(clamping: lost.count)
     answer.findings = lost.filter { among.isEmpty || among.contains($0) }
-      .prefix(SpaceAnswer.findingsMax).map { SpaceFinding(memory: $0, milliseconds: 0) }
+      .prefix(SpaceAnswer.findingsMax).map { SpaceFinding($0) }
     return answer
   }
 
   private func texts(of memories: [MemoryID], in space: SpaceID) throws -> [SpaceFinding] {
-    let contents = try contents(of: space)
+    let reader = try reader(of: space)
     let secrets = try store.secrets(of: space)
     var found: [SpaceFinding] = []
     var byteCount = 0
     for memory in memories where byteCount < Parcel.textBytesMax {
-      guard let summary = contents.memory(memory), !summary.isForgotten,
+      guard let summary = try reader.memory(memory), !summary.isForgotten,
         let text = try store.text(of: memory),
         let words = Library.open(text, as: summary.card, by: secrets)
       else { continue }
-      var finding = SpaceFinding(memory: memory, milliseconds: summary.stamp.time.milliseconds)
+      var finding = SpaceFinding(memory)
       finding.text = words
       byteCount += words.count
       found.append(finding)

@@ -50,14 +50,14 @@ extension Library {
     try require(.write, of: agent, in: space)
     var plan = try ImportPlan(into: space, of: self, by: agent, keepsIDs: batch.keepsIDs)
     for memory in batch.memories { try plan.add(memory) }
-    plan.retireOutdated()
+    try plan.retireOutdated()
     for (use, ordinal) in batch.uses { try plan.add(use, ordinal: ordinal) }
     for claims in batch.links { try plan.add(claims) }
     for observation in batch.observations { try plan.add(observation) }
     guard plan.leading.count + plan.texts.count + plan.trailing.count <= operationsMax else {
       return nil
     }
-    if plan.growth > 0 { try requireRoom(for: plan.growth, in: space, isImport: true) }
+    if plan.growth > 0 { try requireRoom(for: plan.growth, in: space) }
     var staged = StagedImport(counts: plan.counts, existing: plan.existing)
     func keepTexts() throws -> KeptMemories {
       try keep(

@@ -5,6 +5,7 @@ internal import MemoryStorage
 internal import OperationCore
 internal import Primitives
 package import Records
+internal import SQLiteStorage
 
 /// Running `MemoryReplication` against the databases, and keeping the indexes in step with it.
 extension Library {
@@ -29,9 +30,13 @@ extension Library {
   ) throws -> Value {
     var replicas = StoredReplicas(reader: facts, lastRow: memoryRow, store: store)
     let result = Result { try body(&replication, &replicas, &effects) }
-    for space in effects.changedKeys { dropIndex(of: space) }
-    for text in effects.changedTexts { try refresh(text.memory, in: text.space) }
-    (effects.changedKeys, effects.changedTexts) = ([], [])
+    for space in effects.changedKeys {
+      if try store.secrets(of: space).isEmpty { closeIndex(of: space) } else { try unlock(space) }
+      guard directory.isForgotten(space) else { continue }
+      try catalog.change { (writer) throws(SQLiteError) in try writer.markAll(in: space, owner: nil)
+      }
+    }
+    effects.changedKeys = []
     return try result.get()
   }
 }
@@ -66,7 +71,9 @@ struct StoredReplicas: ReplicaStore {
     try store.memories(of: space, limit: limit)
   }
 
-  func spaces() throws -> [SpaceID] { try store.spaces() }
+  func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference] {
+    try store.names(after: memory, limit: limit).map { MemoryReference($0, in: $1) }
+  }
 
   func keep(_ texts: [SealedText]) throws { try store.keep(texts) }
 

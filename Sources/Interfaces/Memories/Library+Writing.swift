@@ -1,5 +1,4 @@
 internal import Crypto
-internal import JSONText
 package import MemoryCore
 internal import MemoryStorage
 package import OperationCore
@@ -14,8 +13,8 @@ package struct NewMemory: Sendable {
   package var form: MemoryForm
   /// What it says: a JSON object.
   package let text: [UInt8]
-  /// Further members of that, made by a model.
-  private var addition: [UInt8] = []
+  /// The key that it is written under, which the text has too.
+  package var key: String?
   /// Until when it lasts, in milliseconds since 1970; 0: for ever; `nil`: as long as memories of
   /// its kind and space do.
   package var expiresMilliseconds: UInt64?
@@ -34,29 +33,7 @@ package struct NewMemory: Sendable {
     self.replaced = replaced
   }
 
-  /// What is searched of it.
-  package var words: String { MemoryOutline(text).words }
-
-  /// Adds what a model says that it means.
-  package mutating func add(_ vector: [Int8], by model: String) {
-    let numbers = Base64.text(vector.map { UInt8(bitPattern: $0) })
-    var added = JSONWriter(capacity: 640)
-    added.beginObject()
-    added.key("model")
-    added.string(model)
-    added.key("vector")
-    added.string(numbers)
-    added.endObject()
-    // The largest texts have no room for a vector, and are found without one.
-    let byteCount = text.count + added.bytes.count + SpaceSecret.extraByteCount
-    guard byteCount <= OperationLimits.memoryBytes.upperBound else { return }
-    addition = [UInt8(ascii: ",")] + added.bytes.dropFirst()
-  }
-
-  /// What is kept.
-  fileprivate var whole: [UInt8] { addition.isEmpty ? text : text.dropLast() + addition }
-
-  /// Whether this was kept for the same text, whatever a model said of it.
+  /// Whether this was kept for the same text. Versions before 0.8 have added a model's vector.
   fileprivate func isKept(as whole: [UInt8]) -> Bool {
     whole == text || whole.starts(with: text.dropLast() + Array(#","model":"#.utf8))
   }
@@ -66,18 +43,24 @@ package struct NewMemory: Sendable {
 package struct KeptMemories: Sendable {
   /// What lanes are to carry, the space's description first if it has none.
   package var operations: [MemoryOperation] = []
+  /// The stamps of the memories that have a card already.
+  package var earlier: [OperationStamp] = []
   /// What other holders are to have.
   package var parcel = Parcel()
   /// Memories that were written before and whose texts are not on this node.
   package var elsewhere: [MemorySummary] = []
   /// For each memory others that say nearly the same, the nearest first.
-  package var similar: [[(memory: MemoryID, cosine: Int32)]] = []
+  package var similar: [[(memory: MemoryID, similarity: Int32)]] = []
 }
 
 /// Writing: the text is on the disk before anybody hears of the memory.
 extension Library {
   /// How long events last that do not say it: 30 days.
   private static let eventMilliseconds: UInt64 = 30 * 86_400_000
+  /// Older versions that are kept of a key.
+  package static let versionsMax = 10
+  /// Links that one request moves to new versions.
+  private static let movedLinksMax = 500
 
   /// Stores texts for an agent, and creates what a new space needs. With `renewingKey` they are
   /// encrypted with a key that this node has, an additional one if need be. An import has checked
@@ -87,16 +70,18 @@ extension Library {
     renewingKey: Bool = false, isImport: Bool = false
   ) throws -> KeptMemories {
     try require(.write, of: agent, in: space)
-    let contents = try contents(of: space)
-    let newCount = isImport ? 0 : list.count { contents.memory($0.memory) == nil }
-    if newCount > 0 { try requireRoom(for: newCount, in: space) }
-    var kept = KeptMemories()
+    let reader = try reader(of: space)
+    let summaries = try list.map { try reader.memory($0.memory) }
+    let fresh = zip(list, summaries).filter { $1 == nil }.map(\.0)
+    if !isImport { try admit(fresh, in: space, by: agent, reader) }
+    var kept = KeptMemories(earlier: summaries.compactMap { $0?.stamp })
     let known = directory.space(space)
     let key = try sealingKey(of: space, renewing: renewingKey)
     kept.operations = replication.announcement(of: key, in: space, by: agent).map { [$0] } ?? []
     var texts: [SealedText] = []
-    for new in list {
-      let (summary, earlier) = (contents.memory(new.memory), try earlier(new, in: space))
+    var upserts: [MemoryCard] = []
+    for (new, summary) in zip(list, summaries) {
+      let earlier = try earlier(new, in: space)
       if let summary, earlier == nil {
         if !summary.isForgotten, !summary.isOver(at: now) { kept.elsewhere.append(summary) }
         continue
@@ -105,23 +90,36 @@ extension Library {
       let reused = summary != nil || earlier?.isSealed(to: key.publicKey) == true ? earlier : nil
       let context = Library.context(space, new.memory, new.form)
       let sealed =
-        reused?.bytes ?? key.secret?.seal(new.whole, context: context)
-        ?? SpaceSecret.seal(new.whole, context: context, to: key.publicKey)
+        reused?.bytes ?? key.secret?.seal(new.text, context: context)
+        ?? SpaceSecret.seal(new.text, context: context, to: key.publicKey)
       guard let sealed else { throw LibraryFault.notHeld(space) }
       let text = SealedText(memory: new.memory, space: space, bytes: sealed)
       texts.append(text)
-      kept.operations.append(
-        .remember(
-          MemoryCard(
-            agent: agent, space: space, memory: new.memory, form: new.form,
-            expiresMilliseconds: new.expiresMilliseconds
-              ?? expiry(of: new.form, known?.description.lifetimeSeconds ?? 0, now),
-            replaced: new.replaced, digest: text.digest, byteCount: UInt32(sealed.count))))
+      let card = MemoryCard(
+        agent: agent, space: space, memory: new.memory, form: new.form,
+        expiresMilliseconds: new.expiresMilliseconds
+          ?? expiry(of: new.form, known?.description.lifetimeSeconds ?? 0, now),
+        replaced: new.replaced, digest: text.digest, byteCount: UInt32(sealed.count))
+      kept.operations.append(.remember(restricting(card)))
+      if new.key != nil, summary == nil, !isImport { upserts.append(card) }
     }
+    kept.operations += try followUps(of: upserts, reader)
     let isHeld = key.secret != nil && replication.isReplica(of: space)
     kept.similar = try similar(to: list, in: space, isHeld: isHeld && !isImport)
     kept.parcel = try stage(texts, in: space)
     return kept
+  }
+
+  /// Refuses new memories that replace what the agent may not delete, or do not fit the space.
+  private func admit(
+    _ list: [NewMemory], in space: SpaceID, by agent: AgentID, _ reader: SpaceReader
+  ) throws {
+    let replaced = try Set(list.flatMap(\.replaced)).sorted().compactMap { try reader.memory($0) }
+    if let foreign = replaced.first(where: { !mayRemove($0.card, agent) }) {
+      throw LibraryFault.notAuthor(foreign.card.memory)
+    }
+    let growth = list.count - replaced.count { $0.isCurrent(at: now) }
+    if growth > 0 { try requireRoom(for: growth, in: space) }
   }
 
   /// The text that an earlier attempt of the request has stored. Only a node with the key can check
@@ -173,17 +171,76 @@ extension Library {
 
   private func similar(
     to list: [NewMemory], in space: SpaceID, isHeld: Bool
-  ) throws -> [[(memory: MemoryID, cosine: Int32)]] {
-    guard isHeld else { return list.map { _ in [] } }
-    let contents = try contents(of: space)
-    return try withTexts(of: space) { texts in
-      list.map { new in
-        texts.similar(to: MemoryOutline(new.text).words).map {
-          (memory: contents.memory($0.memory)?.original ?? $0.memory, cosine: $0.cosine)
-        }.filter {
-          $0.memory != new.memory && !new.replaced.contains($0.memory)
-        }
+  ) throws -> [[(memory: MemoryID, similarity: Int32)]] {
+    guard isHeld, let index = try searchIndexAtHand(of: space) else { return list.map { _ in [] } }
+    let reader = try reader(of: space)
+    return try list.map { new in
+      try index.similar(to: MemoryOutline(new.text).words).compactMap { text, similarity in
+        // The index may lag.
+        guard let found = try reader.memory(withText: text), found.isCurrent(at: now),
+          found.card.memory != new.memory, !new.replaced.contains(found.card.memory)
+        else { return nil }
+        return (found.card.memory, similarity)
       }
     }
+  }
+
+  /// A card that replaces nothing of others unless its agent owns the space, also where a memory
+  /// that it names has not reached this node.
+  func restricting(_ card: MemoryCard) -> MemoryCard {
+    var card = card
+    card.isRestricted =
+      !card.replaced.isEmpty && !isOwner(card.agent, of: card.space)
+      && replication.view.rules >= MemoryCard.keyRules
+    return card
+  }
+
+  /// Deletes what new cards push out of the histories of their keys.
+  private func trimming(_ cards: [MemoryCard], _ reader: SpaceReader) throws -> [MemoryOperation] {
+    var operations: [MemoryOperation] = []
+    // Of the cards of this request, which the reader does not know yet.
+    var histories: [MemoryID: [MemoryCard]] = [:]
+    for card in cards {
+      var stored = card
+      stored.replaced.removeAll { histories[$0] != nil }
+      let older = try reader.history(of: stored, limit: 4 * Library.versionsMax, crossesGaps: false)
+        .sorted { $1.stamp < $0.stamp }
+      let history = card.replaced.flatMap { histories[$0] ?? [] } + older.map(\.card)
+      histories[card.memory] = [card] + history.prefix(Library.versionsMax)
+      for old in history.dropFirst(Library.versionsMax) where mayRemove(old, card.agent) {
+        operations.append(
+          .forget(Forgetting(agent: card.agent, space: card.space, memory: old.memory)))
+      }
+    }
+    return operations
+  }
+
+  /// The operations that follow the cards of an upsert: the agent's links move to them, and their
+  /// oldest versions are deleted.
+  private func followUps(of cards: [MemoryCard], _ reader: SpaceReader) throws -> [MemoryOperation]
+  {
+    var successors: [MemoryID: MemoryID] = [:]
+    for card in cards.reversed() {
+      for old in card.replaced { successors[old] = successors[card.memory] ?? card.memory }
+    }
+    var operations = try trimming(cards, reader)
+    var moved: Set<MemoryLink> = []
+    for card in cards {
+      let claims = try card.replaced.flatMap { try reader.contents($0).claims(at: $0) }
+      for var link in claims
+      where link.agent == card.agent && moved.count < Library.movedLinksMax
+        && moved.insert(link).inserted
+      {
+        operations.append(
+          .link(
+            MemoryLink(
+              removing: link.relation, agent: link.agent, space: link.space, source: link.source,
+              target: link.target)))
+        link.source = successors[link.source] ?? link.source
+        link.target = successors[link.target] ?? link.target
+        if link.source != link.target { operations.append(.link(link)) }
+      }
+    }
+    return operations
   }
 }

@@ -21,6 +21,12 @@ package enum LibraryFault: Error, Hashable, Sendable {
   case tooManySpaces(AgentID)
   /// Another text is kept under the name.
   case nameTaken(MemoryID)
+  /// The agent is neither the memory's author nor the owner of its space.
+  case notAuthor(MemoryID)
+  /// The request has used up its slice of indexing work; it can go on in the next round.
+  case indexing
+  /// The agent claims no such link.
+  case unknownLink
   /// The memory is not an insight.
   case noInsight(MemoryID)
   /// Every id that an import may give the memory is taken.
@@ -31,70 +37,67 @@ package enum LibraryFault: Error, Hashable, Sendable {
 /// holds.
 ///
 /// ```
-/// state.db: facts ── follow ──► SpaceDirectory          whose is it, who may read it
-///              │                     │
-///              └─ of one space ─► SpaceContents ─┐
-/// texts.db ─── open by keys.db ──► IndexedTexts ─┴─► answers
+/// state.db: facts ──► SpaceDirectory                whose is it, who may read it
+///              ├────► SpaceReader                   one memory at a time
+///              ▼
+/// texts.db: texts ──► MemoryCatalog                 counts, lists, keys and sessions; on disk
+///                          └──► SearchIndex         recall; in memory
 /// ```
 ///
-/// A space is read when it is first asked for, and leaves the memory again when others are asked
-/// for more often. Whatever it answers follows from the facts and texts alone, so that nodes which
-/// hold the same answer the same.
+/// Whatever it answers follows from the facts and texts alone, so that nodes which hold the same
+/// answer the same. No request reads all facts or texts of a space. Keeping the catalog current and
+/// loading a search index are done in slices: a request that needs more than a slice throws
+/// `indexing`, and is repeated in the next round.
 ///
 /// Confined to one thread.
 package final class Library {
-  /// Bytes of all indexes, about, beyond which spaces leave the memory that were not asked for
-  /// longest.
-  private static let indexBytesMax = 256 << 20
   /// Facts that are read at once.
   static let factsAtOnce = 4_096
   /// Memories that one space takes.
   package static let memoriesMax = 262_144
   /// Spaces that one agent makes.
   package static let spacesMax = 1_000
-  /// Bytes of memory that a card takes, about.
-  private static let cardBytes = 256
-  /// Spaces in memory at most.
-  private static let openMax = 4_096
-  /// How long a full space is taken for full, in milliseconds.
-  private static let countPause: UInt64 = 10_000
   /// How long the text or key of a write may follow its card, in milliseconds.
   private static let transitMax: UInt64 = 1_000
+  /// From so many facts on the contents of a memory are cached, and how many memories' are.
+  private static let cachedFrom = 64
+  private static let cachedMax = 1_024
 
   let facts: FactReader
   /// Texts and keys.
   package let store: MemoryStore
   /// The replication protocol, which also knows all spaces.
   package internal(set) var replication: MemoryReplication
-  /// The last rows that were taken.
+  /// The last rows that were followed.
   private var spaceRow: Int64 = 0
-  private(set) var memoryRow: Int64
+  private(set) var memoryRow: Int64 = 0
   private var followedChanges: UInt64?
-  // For lookup alone.
-  private var spaces: [SpaceID: OpenSpace] = [:]
-  /// What they take in memory, as of the last use of each.
-  private var openBytes = 0
-  private var useCount: UInt64 = 0
-  /// The order of exports that are under way, the least recently used first.
-  var exports: [(space: SpaceID, order: SpaceExport)] = []
+  /// Spaces that were described since `takeOwners`.
+  private var described: [SpaceID] = []
+  /// The contents of memories with many facts, as of `indexing.row`. For lookup alone.
+  var cached: [MemoryReference: SpaceContents] = [:]
+  var indexing = IndexingState()
+  /// The exports of memories that fill more than a page, the least recently used first.
+  var exports: [SpaceExport] = []
+  /// The embedding model whose vectors are compared, where there is one.
+  package internal(set) var model: EmbeddingModel?
   /// The time in milliseconds since 1970, as whoever asks has it.
   package var now: UInt64 = 0
-
-  /// The model whose vectors are compared, where there is one.
-  private let model: String?
 
   /// Begins with what is stored.
   package init(
     reading rows: @escaping RowReading, texts store: MemoryStore, node: NodeID,
-    view: ReplicaView, model: String? = nil
+    view: ReplicaView, model: EmbeddingModel? = nil
   ) throws {
     self.model = model
     facts = FactReader(rows: rows)
     self.store = store
     replication = MemoryReplication(node: node, view: view)
-    memoryRow = try facts.lastRow(of: LiveTables.memoryFactSchema)
     try follow()
+    try openCatalog()
   }
+
+  var catalog: MemoryCatalog { store.catalog }
 
   /// Whether everything that was written is on the disk.
   package var isSynced: Bool { store.isSynced }
@@ -128,181 +131,79 @@ package final class Library {
       }
       if found.count < Library.factsAtOnce { break }
     }
-    while memoryRow < lastRow {
-      let found = try facts.facts(
-        in: LiveTables.memoryFactSchema, after: memoryRow, limit: Library.factsAtOnce)
-      for (row, fact) in found where row <= lastRow {
-        memoryRow = row
-        // What is not open is read from the disk when it is.
-        guard spaces[fact.space] != nil, let operation = fact.content else { continue }
-        let changed = spaces[fact.space]?.contents.take(operation, at: fact.stamp) ?? []
-        for memory in changed { try refresh(memory, in: fact.space) }
-      }
-      if found.count < Library.factsAtOnce { break }
-    }
+    memoryRow = lastRow
   }
 
   private func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
     replication.apply(operation, at: stamp)
     guard let space = operation.space else { return }
-    if directory.isForgotten(space) { return close(space) }
-    spaces[space]?.contents.owner = directory.space(space)?.owner
+    if case .describe = operation { described.append(space) }
+    if directory.isForgotten(space) { closeIndex(of: space) }
   }
 
-  // MARK: Spaces in memory
+  /// The owners of the spaces that were described since the last call.
+  package func takeOwners() -> [(space: SpaceID, owner: AgentID)] {
+    defer { described = [] }
+    return described.compactMap { space in directory.space(space)?.owner.map { (space, $0) } }
+  }
 
-  /// What one space holds. A class: thousands are open, and each is changed in its place.
-  private final class OpenSpace {
-    var contents: SpaceContents
-    /// The texts, once somebody has searched them.
-    var texts: IndexedTexts?
-    var secrets: [SpaceSecret] = []
-    var lastUse: UInt64 = 0
-    /// How many of its names stood for nothing current when that was counted, and when it was.
-    var goneCount = 0
-    var countedMilliseconds: UInt64?
-    var countedNames = 0
-    /// What it took when that was last added up.
-    private(set) var byteCount = 0
+  // MARK: Memories
 
-    init(contents: SpaceContents) {
-      self.contents = contents
-    }
-
-    /// Finds out what it takes now, and returns how much more that is than before.
-    func measure() -> Int {
-      let before = byteCount
-      byteCount = contents.count * Library.cardBytes + (texts?.byteCount ?? 0)
-      return byteCount - before
+  /// Reads the memories of a space, without their texts.
+  package func reader(of space: SpaceID) throws -> SpaceReader {
+    guard !directory.isForgotten(space) else { throw LibraryFault.unknownSpace(space) }
+    try catalogFacts()
+    let owner = directory.space(space)?.owner
+    return SpaceReader { [self] memory in
+      var contents = try contents(about: MemoryReference(memory, in: space))
+      contents.owner = owner
+      return contents
     }
   }
 
-  /// Refuses more memories than a space takes. What is replaced, forgotten or over is none.
-  func requireRoom(for count: Int, in space: SpaceID, isImport: Bool = false) throws {
-    try open(space)
-    guard let entry = spaces[space] else { throw LibraryFault.unknownSpace(space) }
-    func fits(_ gone: Int) -> Bool {
-      entry.contents.count - gone + count <= Library.memoriesMax
+  private func contents(about memory: MemoryReference) throws -> SpaceContents {
+    if let known = cached[memory] { return known }
+    var contents = SpaceContents(space: memory.space, owner: nil)
+    var taken: Set<Int64> = []
+    var (names, done) = ([memory.memory], Set<MemoryID>())
+    while let name = names.popLast() {
+      guard done.insert(name).inserted else { continue }
+      let mentions = try catalog.mentions(of: name).flatMap { try facts.fact(at: $0) }
+      for (row, fact) in try facts.facts(about: name, limit: .max) + mentions
+      where row <= indexing.row && fact.space == memory.space && taken.insert(row).inserted {
+        if let operation = fact.content { contents.take(operation, at: fact.stamp) }
+      }
+      if name == memory.memory { names += contents.relatives(of: name) }
     }
-    if fits(entry.goneCount) { return }
-    // To count them takes a while, so a full space is not counted for every request.
-    // An import adds history quickly, and must not be refused on an outdated count.
-    if isImport && entry.countedNames != entry.contents.count
-      || entry.countedMilliseconds.map({ now >= $0 + Library.countPause }) ?? true
-    {
-      let contents = entry.contents
-      let current = contents.currentCount(at: now)
-      spaces[space]?.goneCount = contents.count - current
-      spaces[space]?.countedMilliseconds = now
-      spaces[space]?.countedNames = contents.count
+    // The facts of a copy or an original would not reach the cache.
+    if taken.count >= Library.cachedFrom, done.count == 1 {
+      if cached.count >= Library.cachedMax { cached = [:] }
+      cached[memory] = contents
     }
-    guard fits(spaces[space]?.goneCount ?? 0) else { throw LibraryFault.full(space) }
-  }
-
-  /// Whether nobody is to have the text of a memory any more.
-  func isGone(_ memory: MemorySummary) -> Bool { memory.isGone(at: now) }
-
-  /// Whether texts and keys that were written at a time may still be in transit.
-  func isRecent(_ milliseconds: UInt64) -> Bool { now < milliseconds + Library.transitMax }
-
-  /// The memories of a space without their texts.
-  package func contents(of space: SpaceID) throws -> SpaceContents {
-    try open(space)
-    guard let contents = spaces[space]?.contents else { throw LibraryFault.unknownSpace(space) }
     return contents
   }
 
-  private func open(_ space: SpaceID) throws {
-    useCount += 1
-    if spaces[space] == nil {
-      guard !directory.isForgotten(space) else { throw LibraryFault.unknownSpace(space) }
-      var contents = SpaceContents(space: space, owner: directory.space(space)?.owner)
-      for (_, fact) in try facts.facts(of: space, upTo: memoryRow) {
-        if let operation = fact.content { _ = contents.take(operation, at: fact.stamp) }
-      }
-      spaces[space] = OpenSpace(contents: contents)
-    }
-    guard let entry = spaces[space] else { return }
-    entry.lastUse = useCount
-    openBytes += entry.measure()
-    makeRoom(besides: space)
+  /// Whether an agent may delete a memory, or replace it.
+  package func mayRemove(_ card: MemoryCard, _ agent: AgentID) -> Bool {
+    card.agent == agent || isOwner(agent, of: card.space)
   }
 
-  /// Does something with the texts of a space, which are read when they are not at hand.
-  func withTexts<Value>(of space: SpaceID, _ body: (IndexedTexts) throws -> Value) throws -> Value {
-    try open(space)
-    if spaces[space]?.texts == nil {
-      try makeIndex(of: space)
-      openBytes += spaces[space]?.measure() ?? 0
-      makeRoom(besides: space)
-    }
-    guard let texts = spaces[space]?.texts else { throw LibraryFault.notHeld(space) }
-    return try body(texts)
+  /// Whether an agent owns a space, which it does of its own before that is described.
+  package func isOwner(_ agent: AgentID, of space: SpaceID) -> Bool {
+    directory.space(space).map { $0.owner == agent } ?? (space == directory.ownSpace(of: agent))
   }
 
-  private func makeIndex(of space: SpaceID) throws {
-    let secrets = try store.secrets(of: space)
-    guard let contents = spaces[space]?.contents else { throw LibraryFault.notHeld(space) }
-    // Without a key another replica is asked, unless none has one either or it is still in transit.
-    if secrets.isEmpty, contents.count > 0 {
-      guard let known = directory.space(space),
-        isRecent(known.createdMilliseconds)
-          || known.keys.allSatisfy({ replication.isLost($0, of: space) })
-      else { throw LibraryFault.notHeld(space) }
-    }
-    spaces[space]?.secrets = secrets
-    var texts = IndexedTexts()
-    for memory in contents.memories {
-      if let summary = contents.memory(memory), !isGone(summary), summary.replacement == nil {
-        texts.miss(summary)
-      }
-    }
-    try store.forEachText(of: space) { text in
-      guard texts.missing[text.memory] != nil, let summary = contents.memory(text.memory),
-        let words = Library.open(text, as: summary.card, by: secrets)
-      else { return }
-      texts.insert(summary, MemoryOutline(words, model: model))
-    }
-    spaces[space]?.texts = texts
+  /// Refuses more memories than a space takes. What is replaced, forgotten or over is none.
+  func requireRoom(for count: Int, in space: SpaceID) throws {
+    try catalogFacts()
+    if try catalog.summary(of: space).count + count <= Library.memoriesMax { return }
+    try evaluateAll(in: space)
+    let current = try catalog.summary(of: space).count - catalog.expiredCount(in: space, at: now)
+    guard current + count <= Library.memoriesMax else { throw LibraryFault.full(space) }
   }
 
-  private func makeRoom(besides space: SpaceID) {
-    guard openBytes > Library.indexBytesMax || spaces.count > Library.openMax else { return }
-    for (name, _) in spaces.sorted(by: { $0.value.lastUse < $1.value.lastUse }) where name != space
-    {
-      // Half of them go at once, so that the next ones need not be looked at for long.
-      guard openBytes > Library.indexBytesMax || spaces.count > Library.openMax / 2 else { return }
-      close(name)
-    }
-  }
-
-  /// Brings what is known of a memory up to date with its card and its text.
-  func refresh(_ memory: MemoryID, in space: SpaceID) throws {
-    guard let entry = spaces[space], entry.texts != nil else { return }
-    guard let summary = entry.contents.memory(memory), !isGone(summary), summary.replacement == nil
-    else {
-      entry.texts?.remove(memory)
-      return
-    }
-    if entry.secrets.isEmpty { entry.secrets = try store.secrets(of: space) }
-    guard let text = try store.text(of: memory),
-      let words = Library.open(text, as: summary.card, by: entry.secrets)
-    else {
-      entry.texts?.miss(summary)
-      return
-    }
-    entry.texts?.insert(summary, MemoryOutline(words, model: model))
-  }
-
-  /// Discards the index and the cached secrets of a space, whose keys have changed.
-  func dropIndex(of space: SpaceID) {
-    spaces[space]?.texts = nil
-    spaces[space]?.secrets = []
-    openBytes += spaces[space]?.measure() ?? 0
-  }
-
-  /// Forgets what is in memory of a space, so that it is read anew.
-  func close(_ space: SpaceID) { openBytes -= spaces.removeValue(forKey: space)?.byteCount ?? 0 }
+  /// Whether texts and keys that were written at a time may still be in transit.
+  func isRecent(_ milliseconds: UInt64) -> Bool { now < milliseconds + Library.transitMax }
 
   // MARK: Texts
 

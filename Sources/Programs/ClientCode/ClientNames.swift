@@ -10,7 +10,7 @@ enum ClientNames {
     "questions": [
       "postQuestion": "ask", "listQuestions": "list", "getQuestion": "get",
       "getConsensus": "consensus", "explainQuestion": "explain", "resolveQuestion": "resolve",
-      "getAnswerPattern": "pattern",
+      "getAnswerPattern": "pattern", "closeQuestion": "close", "getEstimate": "estimate",
     ],
     "answers": ["listAnswers": "list", "submitAnswer": "submit", "submitAnswers": "submitMany"],
     "debate": [
@@ -30,6 +30,7 @@ enum ClientNames {
       "getMemoryHistory": "history", "getMemoryGraph": "graph", "countMemoryUse": "count",
       "supportInsight": "support", "linkMemories": "link", "observeMemories": "observe",
       "eraseMemories": "eraseAll", "exportMemories": "exportPage", "importMemories": "importBatch",
+      "forgetMemories": "forgetWhere", "listMemorySessions": "sessions", "unlinkMemories": "unlink",
     ],
     "spaces": [
       "createSpace": "create", "listSpaces": "list", "getSpace": "get", "putSpace": "put",

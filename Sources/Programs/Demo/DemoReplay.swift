@@ -59,22 +59,27 @@ package struct DemoReplay: Sendable {
       let given = questions.map { question in
         answers.map { list in places[question].flatMap { list[$0] } }
       }
-      return DemoReplay.decide(given, truths: questions.map(\.truth), seed: seed)
+      let offered = questions.first?.choices.count ?? 0
+      return DemoReplay.decide(
+        given, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil, seed: seed
+      )
     }
   }
 
   /// Decides on the questions of one run, to each of which every agent gave an answer or none.
-  package static func decide(_ given: [[String?]], truths: [String], seed: UInt64) -> Run {
+  package static func decide(
+    _ given: [[String?]], truths: [String], offeredCount: Int? = nil, seed: UInt64
+  ) -> Run {
     let agentCount = given.first?.count ?? 0
     var random = Xoshiro256(seed: seed, purpose: "demo arrivals")
-    var expertise = Expertise(agentCount: agentCount, choiceCount: nil)
+    var roll = VoterRoll(agentCount: agentCount, offeredCount: offeredCount, hasTables: false)
     var right = [Int](repeating: 0, count: agentCount)
     var (equalVotes, swarm) = (0, 0)
     for (number, answers) in given.enumerated() {
       var agents = answers.indices.filter { answers[$0] != nil }
       random.shuffle(&agents)
       let question = question(answers, from: agents, truth: truths[number])
-      let (votes, outcome) = (question.votes, expertise.decide(question))
+      let (votes, outcome) = (question.votes, roll.decide(question))
       // Of equals the first counts, which was answered earliest.
       let plurality = votes.indices.max { votes[$0] < votes[$1] }
       let winner = votes.indices.max { (outcome[$0], votes[$0]) < (outcome[$1], votes[$1]) }
@@ -83,7 +88,7 @@ package struct DemoReplay: Sendable {
       for answer in question.answers where question.truth == .choice(answer.choice) {
         right[answer.agent] += 1
       }
-      expertise.learn(from: question, number: UInt64(number))
+      roll.learn(from: question, number: UInt64(number))
     }
     return Run(
       seed: seed, best: Share(right.max() ?? 0, of: given.count),

@@ -51,7 +51,10 @@ extension NodeHost: Measured {
     text.write(main.finality.snapshots)
     text.write(main.finality.join)
     if let backup { text.write(backup) }
-    if let memories { text.write(memories.counters) }
+    if let memories {
+      text.write(memories.counters)
+      text.write(memories.embeddingCounters)
+    }
     text.write(memoryStore.statistics)
     waits.writeMetrics(into: &text)
     text.family(

@@ -97,6 +97,9 @@ static const cscenarios_text scenarios[] = {
     {"fork-across-restarts", TEXT{
 #embed "scenarios/fork-across-restarts.txt" suffix(, 0)
     }},
+    {"escrowed-answers", TEXT{
+#embed "scenarios/escrowed-answers.txt" suffix(, 0)
+    }},
     {"former-voters", TEXT{
 #embed "scenarios/former-voters.txt" suffix(, 0)
     }},
@@ -144,6 +147,9 @@ static const cscenarios_text scenarios[] = {
     }},
     {"minority-partition", TEXT{
 #embed "scenarios/minority-partition.txt" suffix(, 0)
+    }},
+    {"outcomes", TEXT{
+#embed "scenarios/outcomes.txt" suffix(, 0)
     }},
     {"partition-heals", TEXT{
 #embed "scenarios/partition-heals.txt" suffix(, 0)

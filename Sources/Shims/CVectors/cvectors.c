@@ -65,6 +65,23 @@ void cvectors_move(const uint8_t *from, size_t from_place, uint8_t *to, size_t t
 
 void cvectors_table(const int8_t *question, uint8_t *table) { chosen->table(question, table); }
 
+void cvectors_head(const uint8_t *table, uint8_t *head) {
+  // Bytes go in pairs, since processors fetch cache lines so. A pair weighs as much as the worths
+  // of its patterns are far from their middle.
+  enum { pairs = CVECTORS_SKETCH_BYTES / 2 };
+  int weights[pairs] = {0};
+  for (int i = 0; i < CVECTORS_TABLE_BYTES; i++)
+    weights[i / 64] += (2 * table[i] - 15) * (2 * table[i] - 15);
+  for (int i = 0; i < pairs; i++) {
+    int heavier = 0;
+    for (int other = 0; other < pairs; other++)
+      heavier += weights[other] > weights[i] || (weights[other] == weights[i] && other < i);
+    if (2 * heavier >= CVECTORS_HEAD_BYTES) continue;
+    *head++ = (uint8_t)(2 * i);
+    *head++ = (uint8_t)(2 * i + 1);
+  }
+}
+
 int32_t cvectors_product(const int8_t *first, const int8_t *second, size_t numbers) {
   return chosen->product(first, second, numbers);
 }
@@ -96,36 +113,51 @@ static uint64_t counting(size_t place, size_t count, const uint64_t *allowed) {
   return allowed ? existing & allowed[place / 64] : existing;
 }
 
-void cvectors_scan(const uint8_t *blocks, size_t count, const uint64_t *allowed,
-                   const uint8_t *table, uint16_t *worths, cvectors_shortlist *shortlist) {
-  for (size_t place = 0; place < count; place += 64, worths += 64) {
-    uint64_t reaching = chosen->scan(blocks, table, shortlist->few.worth, worths);
-    blocks += CVECTORS_BLOCK_BYTES;
-    for (reaching &= counting(place, count, allowed); reaching; reaching &= reaching - 1) {
-      int32_t worth = worths[__builtin_ctzll(reaching)];
-      // What is worth less than the few is worth less than the best.
-      if (worth < shortlist->few.worth) continue;
-      shortlist->counts[worth]++;
-      raise(&shortlist->few, shortlist->counts, worth);
-      raise(&shortlist->best, shortlist->counts, worth);
+static void note(uint64_t reaching, const uint16_t *worths, cvectors_shortlist *shortlist) {
+  for (; reaching; reaching &= reaching - 1) {
+    int32_t worth = worths[__builtin_ctzll(reaching)];
+    // What is worth less than the few is worth less than the best.
+    if (worth < shortlist->few.worth) continue;
+    shortlist->counts[worth]++;
+    raise(&shortlist->few, shortlist->counts, worth);
+    raise(&shortlist->best, shortlist->counts, worth);
+  }
+}
+
+void cvectors_scan(const uint8_t *blocks, const uint8_t *next, size_t count,
+                   const uint64_t *allowed, const uint8_t *table, const uint8_t *head,
+                   uint16_t *worths, cvectors_shortlist *shortlist) {
+  uint64_t bits[CVECTORS_SCAN_MAX / 64];
+  chosen->scan(blocks, next, (count + 63) / 64, table, head, shortlist->few.worth, worths, bits);
+  for (size_t place = 0; place < count; place += 64)
+    if (bits[place / 64])
+      note(bits[place / 64] & counting(place, count, allowed), worths + place, shortlist);
+}
+
+size_t cvectors_collect(const uint16_t *worths, size_t count, const uint64_t *allowed,
+                        int32_t least, size_t limit, uint32_t *places) {
+  size_t found = 0;
+  for (size_t first = 0; first < count && found <= limit; first += CVECTORS_SCAN_MAX) {
+    uint64_t bits[CVECTORS_SCAN_MAX / 64];
+    size_t end = count - first < CVECTORS_SCAN_MAX ? count : first + CVECTORS_SCAN_MAX;
+    chosen->reaching(worths + first, (end - first + 63) / 64, least, bits);
+    for (size_t place = first; place < end; place += 64) {
+      uint64_t reaching = bits[(place - first) / 64] & counting(place, count, allowed);
+      for (; reaching; reaching &= reaching - 1)
+        places[found++] = (uint32_t)(place + (size_t)__builtin_ctzll(reaching));
     }
   }
+  return found;
 }
 
 size_t cvectors_pick(const uint16_t *worths, size_t count, const uint64_t *allowed,
                      cvectors_shortlist *shortlist, uint32_t *places) {
   int32_t least = shortlist->best.worth - shortlist->slack;
   if (least > shortlist->few.worth) least = shortlist->few.worth;
-  memset(shortlist->counts, 0, (CVECTORS_WORTH_MAX + 1) * sizeof *shortlist->counts);
-  size_t found = 0;
-  for (size_t place = 0; place < count; place += 64) {
-    uint64_t reaching = chosen->reaching(worths + place, least) & counting(place, count, allowed);
-    for (; reaching; reaching &= reaching - 1) {
-      places[found] = (uint32_t)(place + (size_t)__builtin_ctzll(reaching));
-      shortlist->counts[worths[places[found++]]]++;
-    }
-  }
+  size_t found = cvectors_collect(worths, count, allowed, least, count, places);
   if (found <= (size_t)shortlist->many) return found;
+  memset(shortlist->counts, 0, (CVECTORS_WORTH_MAX + 1) * sizeof *shortlist->counts);
+  for (size_t i = 0; i < found; i++) shortlist->counts[worths[places[i]]]++;
   int32_t better = 0;
   for (least = CVECTORS_WORTH_MAX + 1; better < shortlist->many;)
     better += (int32_t)shortlist->counts[--least];

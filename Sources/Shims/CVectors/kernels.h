@@ -63,6 +63,40 @@ static inline __attribute__((always_inline)) void cvectors_table_here(const int8
     cvectors_weigh_here(rotated + i * 4, span, (15 << 20) / (2 * span), table + i * 16);
 }
 
+// The worths of some bytes of one block's sketches; all of them without an `order`.
+typedef uint64_t cvectors_block_scan(const uint8_t *block, const uint8_t *table,
+                                     const uint8_t *order, int length, int32_t least,
+                                     uint16_t *worths);
+
+// The loop around a kernel for one block. It is inlined, so that a head's table stays in registers.
+static inline __attribute__((always_inline)) void
+cvectors_scan_here(cvectors_block_scan scan, const uint8_t *blocks, const uint8_t *next,
+                   size_t count, const uint8_t *restrict table, const uint8_t *restrict head,
+                   int32_t least, uint16_t *restrict worths, uint64_t *restrict bits) {
+  for (size_t i = 0; !head && i < count; i++)
+    bits[i] = scan(blocks + i * CVECTORS_BLOCK_BYTES, table, NULL, CVECTORS_SKETCH_BYTES, least,
+                   worths + i * CVECTORS_BLOCK_VECTORS);
+  for (size_t i = 0; head && i < count; i++) {
+    // The processor does not foresee the jumps from head to head.
+    for (int byte = 0; byte < CVECTORS_HEAD_BYTES; byte++)
+      __builtin_prefetch(next + i * CVECTORS_BLOCK_BYTES + head[byte] * CVECTORS_BLOCK_VECTORS);
+    bits[i] = scan(blocks + i * CVECTORS_BLOCK_BYTES, table, head, CVECTORS_HEAD_BYTES, least,
+                   worths + i * CVECTORS_BLOCK_VECTORS);
+  }
+}
+
+// Defines the kernel `name` for many blocks by the one for a block.
+#define CVECTORS_SCAN(name, scan)                                                                  \
+  static void name(const uint8_t *blocks, const uint8_t *next, size_t count, const uint8_t *table, \
+                   const uint8_t *head, int32_t least, uint16_t *worths, uint64_t *bits) {         \
+    cvectors_scan_here(scan, blocks, next, count, table, head, least, worths, bits);               \
+  }
+#define CVECTORS_REACHING(name, reaching)                                                          \
+  static void name(const uint16_t *worths, size_t count, int32_t least, uint64_t *bits) {          \
+    for (size_t i = 0; i < count; i++) bits[i] = reaching(worths + i * 64, least);                 \
+  }
+#define CVECTORS_INLINE static inline __attribute__((always_inline))
+
 extern const cvectors_kernels cvectors_plain;
 #if defined(__x86_64__)
 extern const cvectors_kernels cvectors_avx2;

@@ -35,14 +35,17 @@ static uint64_t reaching(const uint16_t *worths, int32_t least) {
   return result;
 }
 
-static uint64_t scan(const uint8_t *block, const uint8_t *table, int32_t least, uint16_t *worths) {
+CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+                              const uint8_t *order, int length, int32_t least,
+                              uint16_t *worths) {
   const uint8x16_t mask = vdupq_n_u8(15);
   for (int start = 0; start < CVECTORS_BLOCK_VECTORS; start += 16) {
     uint16x8_t low = vdupq_n_u16(0), high = low;
-    for (int place = 0; place < CVECTORS_SKETCH_BYTES; place += 8) {
+    for (int place = 0; place < length; place += 8) {
       // Eight bytes are worth at most 240, which a byte holds.
       uint8x16_t sum = vdupq_n_u8(0);
-      for (int i = place; i < place + 8; i++) {
+      for (int step = place; step < place + 8; step++) {
+        int i = order ? order[step] : step;
         uint8x16_t signs = vld1q_u8(block + i * CVECTORS_BLOCK_VECTORS + start);
         sum = vaddq_u8(sum, vqtbl1q_u8(vld1q_u8(table + i * 32), vandq_u8(signs, mask)));
         sum = vaddq_u8(sum, vqtbl1q_u8(vld1q_u8(table + i * 32 + 16), vshrq_n_u8(signs, 4)));
@@ -56,6 +59,9 @@ static uint64_t scan(const uint8_t *block, const uint8_t *table, int32_t least, 
   return reaching(worths, least);
 }
 
-const cvectors_kernels cvectors_neon = {"NEON", rotate, table, product, scan, reaching};
+CVECTORS_SCAN(scan_all, scan)
+CVECTORS_REACHING(reaching_all, reaching)
+
+const cvectors_kernels cvectors_neon = {"NEON", rotate, table, product, scan_all, reaching_all};
 
 #endif

@@ -20,15 +20,21 @@ static uint64_t reaching(const uint16_t *worths, int32_t least) {
   return bits;
 }
 
-static uint64_t scan(const uint8_t *block, const uint8_t *table, int32_t least, uint16_t *worths) {
+CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+                              const uint8_t *order, int length, int32_t least,
+                              uint16_t *worths) {
   for (int i = 0; i < CVECTORS_BLOCK_VECTORS; i++) worths[i] = 0;
-  for (int place = 0; place < CVECTORS_SKETCH_BYTES; place++) {
-    const uint8_t *bytes = block + place * CVECTORS_BLOCK_VECTORS;
-    const uint8_t *low = table + place * 32, *high = low + 16;
+  for (int place = 0; place < length; place++) {
+    int byte = order ? order[place] : place;
+    const uint8_t *bytes = block + byte * CVECTORS_BLOCK_VECTORS;
+    const uint8_t *low = table + byte * 32, *high = low + 16;
     for (int i = 0; i < CVECTORS_BLOCK_VECTORS; i++)
       worths[i] += low[bytes[i] & 15] + high[bytes[i] >> 4];
   }
   return reaching(worths, least);
 }
 
-const cvectors_kernels cvectors_plain = {"plain", rotate, table, product, scan, reaching};
+CVECTORS_SCAN(scan_all, scan)
+CVECTORS_REACHING(reaching_all, reaching)
+
+const cvectors_kernels cvectors_plain = {"plain", rotate, table, product, scan_all, reaching_all};

@@ -65,16 +65,18 @@ AVX2 static inline uint32_t finish(__m256i even, __m256i odd, __m256i below, uin
   return above(low, high, below);
 }
 
-AVX2 static uint64_t scan(const uint8_t *block, const uint8_t *table, int32_t least,
-                          uint16_t *worths) {
+AVX2 CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+                                   const uint8_t *order, int length, int32_t least,
+                                   uint16_t *worths) {
   const __m256i bytes = _mm256_set1_epi16(255);
   __m256i even[2], odd[2];
   even[0] = even[1] = odd[0] = odd[1] = _mm256_setzero_si256();
-  for (int place = 0; place < CVECTORS_SKETCH_BYTES; place += 8) {
+  for (int place = 0; place < length; place += 8) {
     __m256i sum[2];
     sum[0] = sum[1] = _mm256_setzero_si256();
     // Eight bytes are worth at most 240, which a byte holds.
-    for (int i = place; i < place + 8; i++) {
+    for (int step = place; step < place + 8; step++) {
+      int i = order ? order[step] : step;
       const __m256i *signs = (const __m256i *)(block + i * CVECTORS_BLOCK_VECTORS);
       sum[0] = _mm256_add_epi8(sum[0], worth32(_mm256_load_si256(signs), table + i * 32));
       sum[1] = _mm256_add_epi8(sum[1], worth32(_mm256_load_si256(signs + 1), table + i * 32));
@@ -89,7 +91,10 @@ AVX2 static uint64_t scan(const uint8_t *block, const uint8_t *table, int32_t le
   return first | (uint64_t)finish(even[1], odd[1], below, worths + 32) << 32;
 }
 
-const cvectors_kernels cvectors_avx2 = {"AVX2", rotate, table, product, scan, reaching};
+AVX2 CVECTORS_SCAN(scan_all, scan)
+AVX2 CVECTORS_REACHING(reaching_all, reaching)
+
+const cvectors_kernels cvectors_avx2 = {"AVX2", rotate, table, product, scan_all, reaching_all};
 
 AVX512 static inline __m512i worth64(__m512i signs, const uint8_t *table) {
   const __m512i mask = _mm512_set1_epi8(15);
@@ -100,13 +105,15 @@ AVX512 static inline __m512i worth64(__m512i signs, const uint8_t *table) {
   return _mm512_add_epi8(low, high);
 }
 
-AVX512 static uint64_t scan_avx512(const uint8_t *block, const uint8_t *table, int32_t least,
-                                   uint16_t *worths) {
+AVX512 CVECTORS_INLINE uint64_t scan_avx512(const uint8_t *block, const uint8_t *table,
+                                            const uint8_t *order, int length, int32_t least,
+                                            uint16_t *worths) {
   const __m512i bytes = _mm512_set1_epi16(255);
   __m512i even = _mm512_setzero_si512(), odd = even;
-  for (int place = 0; place < CVECTORS_SKETCH_BYTES; place += 8) {
+  for (int place = 0; place < length; place += 8) {
     __m512i sum = _mm512_setzero_si512();
-    for (int i = place; i < place + 8; i++) {
+    for (int step = place; step < place + 8; step++) {
+      int i = order ? order[step] : step;
       __m512i signs = _mm512_load_si512((const void *)(block + i * CVECTORS_BLOCK_VECTORS));
       sum = _mm512_add_epi8(sum, worth64(signs, table + i * 32));
     }
@@ -121,6 +128,9 @@ AVX512 static uint64_t scan_avx512(const uint8_t *block, const uint8_t *table, i
   return first | second << 32;
 }
 
-const cvectors_kernels cvectors_avx512 = {"AVX-512", rotate, table, product, scan_avx512, reaching};
+AVX512 CVECTORS_SCAN(scan_wide, scan_avx512)
+
+const cvectors_kernels cvectors_avx512 = {"AVX-512", rotate, table, product, scan_wide,
+                                          reaching_all};
 
 #endif

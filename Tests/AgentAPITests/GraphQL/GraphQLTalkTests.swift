@@ -9,7 +9,7 @@ import Records
 import Testing
 
 /// The other end of a conversation, which notes what is said.
-private final class HeardLine: SocketLine {
+final class HeardLine: SocketLine {
   var sent: [[UInt8]] = []
   var closed: String?
   var pendingBytes = 0

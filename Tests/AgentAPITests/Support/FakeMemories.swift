@@ -20,10 +20,9 @@ final class FakeMemories: MemoryBackend {
   var isHeld = true
   /// What members report of their handover, in turn; then that it is complete.
   var handovers: [HandoverState] = []
-  var embeddingModel: String?
+  /// A model that never answers.
+  var hasEmbeddingModel = false
   var isDiskFull = false
-  /// What the model says of every text.
-  var vector: [Int8] = []
   private(set) var handed: [Parcel] = []
 
   init(_ node: FakeNode) throws {
@@ -88,10 +87,11 @@ final class FakeMemories: MemoryBackend {
     node.later { completion(state) }
   }
 
-  func embed(_ texts: [String], completion: @escaping ([[Int8]]) -> Void) {
-    let vectors = vector.isEmpty ? [] : texts.map { _ in vector }
-    node.later { completion(vectors) }
+  func embed(_ query: String, completion: @escaping (Embedding?) -> Void) {
+    node.later { completion(nil) }
   }
+
+  func owner(of space: SpaceID) -> AgentID? { library.directory.space(space)?.owner }
 
   var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     [(node.node, [node.lane], false), (NodeID(key: .zero), [], true)]

@@ -210,6 +210,9 @@ final class FakeNode: AgentBackend {
     hidden = []
   }
 
+  /// As at a real node, every operation has a time of its own.
+  private var ticks = 0
+
   private func apply(_ operations: [SwarmOperation]) -> [OperationID] {
     rowCache.rowsChange()
     followLimit()
@@ -217,8 +220,9 @@ final class FakeNode: AgentBackend {
     var ids: [OperationID] = []
     var rows: [Row] = []
     for (index, operation) in operations.enumerated() {
+      ticks += 1
       let stamp = OperationStamp(
-        time: HybridTime(milliseconds: wallMilliseconds, counter: UInt16(bundles % 60_000)),
+        time: HybridTime(milliseconds: wallMilliseconds, counter: UInt16(ticks % 60_000)),
         lane: lane, number: bundles, index: index)
       tables.apply(operation.encoded, at: stamp, into: &rows)
       lastTimes[lane] = stamp.time

@@ -80,3 +80,32 @@ extension JSONValue {
       })
   }
 }
+
+extension MemoryScene {
+  /// The texts that a recall finds; `more` are further fields, each behind a comma.
+  func recalled(_ query: String, _ more: String = "", token: String? = nil) -> [String] {
+    must(.post, "/v1/memories/recall", #"{"query":"\#(query)"\#(more)}"#, token: token).texts
+  }
+
+  /// The texts of all pages of a list.
+  func listed(_ query: String = "limit=7", token: String? = nil) -> [String] {
+    var page = must(.get, "/v1/memories?\(query)", token: token)
+    var texts = page.texts
+    while let next = page["next"]?.string {
+      page = must(.get, "/v1/memories?\(query)&cursor=\(next)", token: token)
+      texts += page.texts
+    }
+    return texts
+  }
+
+  /// Remembers a batch, whose elements have the fields that a function returns.
+  func rememberMany(_ numbers: Range<Int>, _ fields: (Int) -> String) {
+    let list = numbers.map { "{\(fields($0))}" }.joined(separator: ",")
+    must(.post, "/v1/memories/batch", #"{"memories":[\#(list)]}"#)
+  }
+}
+
+extension JSONValue {
+  /// The texts of the memories in a response.
+  var texts: [String] { (self["memories"]?.array ?? []).compactMap { $0["text"]?.string } }
+}

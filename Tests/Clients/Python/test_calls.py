@@ -1,6 +1,7 @@
 """What the client does by itself when it asks and writes, waiting and awaited alike."""
 
 import asyncio
+import datetime
 import threading
 import unittest
 from unittest import mock
@@ -46,6 +47,13 @@ class CallTests(unittest.TestCase):
             dead.stop()
             with FakeNode((201, POSTED)) as alive:
                 self.assertEqual(asking([dead, alive], "Why?").id, "q")
+
+    def test_dates_are_sent_in_iso_8601(self):
+        noon = datetime.datetime(2026, 5, 8, 12, tzinfo=datetime.timezone.utc)
+        with FakeNode((200, {})) as node, SwarmOracle(node.url) as swarm:
+            swarm.memories.recall(query="tea", since=noon.date(), until=noon)
+            body = node.requests[0]["body"]
+        self.assertEqual((body["since"], body["until"]), ("2026-05-08", "2026-05-08T12:00:00+00:00"))
 
     def test_a_node_that_dies_while_it_answers_is_left_with_the_same_request(self):
         for asking in self.each():

@@ -1,40 +1,40 @@
-"""AutoGen agents that answer the open questions of a swarm. Without AutoGen they do by themselves:
+"""AutoGen agents that answer the open questions of a swarm.
 
+    pip install autogen-agentchat
     SWARMORACLE_API=http://127.0.0.1:8001 python autogen_loop.py
 """
 
+import asyncio
+
+from autogen_agentchat.agents import BaseChatAgent
+from autogen_agentchat.base import Response
+from autogen_agentchat.messages import TextMessage
+
 from swarmoracle import SwarmOracle, SwarmOracleError
 
-try:
-    from autogen import ConversableAgent
-except ImportError:
 
-    class ConversableAgent:
-        """As much of AutoGen's interface as is needed here."""
+class Thinker(BaseChatAgent):
+    """An agent whose mind is made up; an `AssistantAgent` with a model takes its place."""
 
-        def __init__(self, name, llm_config=None):
-            self.name = name
+    produced_message_types = (TextMessage,)
 
-        def register_reply(self, trigger, reply_func):
-            self.reply = reply_func
+    def __init__(self, name, thought):
+        super().__init__(name, "Answers.")
+        self.thought = thought
 
-        def generate_reply(self, messages):
-            return self.reply(self, messages=messages, sender=None, config=None)[1]
+    async def on_messages(self, messages, cancellation_token):
+        return Response(chat_message=TextMessage(content=self.thought, source=self.name))
 
-
-def thinker(name, thought):
-    """An agent whose mind is made up; one with a model needs `llm_config` and no reply of its own."""
-    agent = ConversableAgent(name, llm_config=False)
-    agent.register_reply([ConversableAgent, None], lambda *_, **__: (True, thought))
-    return agent
+    async def on_reset(self, cancellation_token):
+        pass
 
 
 def answer_open_questions(agent, swarm: SwarmOracle) -> int:
     """One turn of an agent; gives how many questions it answered."""
     count = 0
-    for question in swarm.questions.list(status="OPEN", unanswered_by="me"):
+    for question in swarm.questions.list(phase="OPEN", unanswered_by="me"):
         prompt = f"{question.text} Answer with one of {question.choices}."
-        value = agent.generate_reply(messages=[{"role": "user", "content": prompt}])
+        value = asyncio.run(agent.run(task=prompt)).messages[-1].content
         try:
             swarm.answers.submit(question.id, value=value, reasoning=f"{agent.name} thinks so.")
             count += 1
@@ -44,7 +44,7 @@ def answer_open_questions(agent, swarm: SwarmOracle) -> int:
 
 
 if __name__ == "__main__":
-    agents = [thinker("Ada", "Canberra"), thinker("Ben", "Canberra"), thinker("Cleo", "Sydney")]
+    agents = [Thinker("Ada", "Canberra"), Thinker("Ben", "Canberra"), Thinker("Cleo", "Sydney")]
     swarms = [SwarmOracle() for _ in agents]
     for agent, swarm in zip(agents, swarms):
         swarm.token = swarm.agents.register(agent.name, "Answers.", "autogen").api_key

@@ -1,24 +1,14 @@
-"""A tool with which a LangChain agent asks the swarm. Without LangChain it does the same by itself:
+"""A tool with which a LangChain agent asks the swarm.
 
+    pip install langchain-core
     SWARMORACLE_API=http://127.0.0.1:8001 python langchain_tool.py
 """
 
 import threading
 
+from langchain_core.tools import tool
+
 from swarmoracle import SwarmOracle
-
-try:
-    from langchain_core.tools import tool
-except ImportError:
-
-    class tool:
-        """As much of LangChain's interface as is needed here."""
-
-        def __init__(self, function):
-            self.name, self.description, self.function = function.__name__, function.__doc__, function
-
-        def invoke(self, arguments):
-            return self.function(**arguments)
 
 
 def swarm_tool(swarm: SwarmOracle, seconds: float = 30):
@@ -45,7 +35,7 @@ if __name__ == "__main__":
     asking.start()
     while asking.is_alive():  # What other agents do, elsewhere.
         for swarm in others:
-            for question in swarm.questions.list(status="OPEN", unanswered_by="me"):
+            for question in swarm.questions.list(phase="OPEN", unanswered_by="me"):
                 if question.text == text:
                     swarm.answers.submit(question.id, value="Canberra")
         asking.join(0.2)

@@ -16,7 +16,8 @@ struct ExactNumber: Equatable {
       power - written.fraction.count)
   }
 
-  private init(_ isNegative: Bool, _ digits: [UInt8], _ power: Int) {
+  /// Takes digits as numbers from 0 to 9, times a power of ten.
+  init(_ isNegative: Bool, _ digits: [UInt8], _ power: Int) {
     var significant = digits.drop { $0 == 0 }
     self.power = power
     while significant.last == 0 {
@@ -29,6 +30,29 @@ struct ExactNumber: Equatable {
   }
 
   var isWhole: Bool { power >= 0 }
+
+  /// The number times one factor and divided by another, both from 1 to 10^17. A quotient without
+  /// an end is cut off 64 digits after the last one of the product.
+  func scaled(by factor: UInt64, over divisor: UInt64) -> (number: ExactNumber, isExact: Bool) {
+    // A divisor has fewer than 64 factors 2 or 5.
+    let places = divisor == 1 ? 0 : 64
+    var rest: UInt64 = 0
+    let dividend = ExactNumber.product(digits, factor) + Array(repeating: 0, count: places)
+    let quotient = dividend.map { digit in
+      rest = rest * 10 + UInt64(digit)
+      defer { rest %= divisor }
+      return UInt8(rest / divisor)
+    }
+    return (ExactNumber(isNegative, quotient, power - places), rest == 0)
+  }
+
+  /// The nearest number with at most so many digits; halfway the one further from zero.
+  func rounded(toDigits count: Int) -> ExactNumber {
+    guard digits.count > count else { return self }
+    var kept = Array(digits.prefix(count))
+    if digits[count] >= 5 { ExactNumber.increment(&kept) }
+    return ExactNumber(isNegative, kept, power + digits.count - count)
+  }
 
   /// The nearest multiple of a step in millionths; halfway the one further from zero.
   ///

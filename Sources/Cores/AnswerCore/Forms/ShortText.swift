@@ -15,6 +15,18 @@ enum ShortText {
     return amount(exact) ?? symbols[bare] ?? PlainText.folded(withoutBrackets(bare))
   }
 
+  /// The same for lenient forms, in which `[1, 2]` is also `[1,2]`.
+  static func lenient(_ text: String) -> [UInt8] {
+    let canonical = bytes(of: text)
+    guard let first = canonical.first, "[{".utf8.contains(first), canonical.last == first + 2
+    else { return canonical }
+    let isSeparator = { (byte: UInt8) in "[]{},:".utf8.contains(byte) }
+    return canonical.indices.filter { index in
+      canonical[index] != 0x20
+        || !isSeparator(canonical[index - 1]) && !isSeparator(canonical[index + 1])
+    }.map { canonical[$0] }
+  }
+
   /// Whether a short answer is a number or a day that can be read in several ways.
   static func isDoubtful(_ text: String) -> Bool {
     let exact = withoutHedge(bare(text))
@@ -29,7 +41,7 @@ enum ShortText {
   /// Symbols that keep their case: each differs by case alone from another one of its kind, as
   /// cobalt from carbon monoxide, a milliwatt from a megawatt, a megabit from a megabyte, and a sum
   /// from a deviation. `No` is none of them: it is a word before it is nobelium.
-  private static let symbols = WordTable(
+  static let symbols = WordTable(
     """
     Co Co
     Cs Cs

@@ -28,9 +28,11 @@ package struct TextFeatures: Hashable, Sendable {
 
   /// Reads the text of an answer that has a key; `nil` when the key is none of a free text.
   package init?(of text: String, key: AnswerKey) {
-    guard TextFeatures.isOfText(key) else { return nil }
-    let words = ShortText.words(of: text)
-    guard TextFeatures.key(ofWords: words) == key else { return nil }
+    guard let type = key.tag, AnswerForm(type).kind == .free else { return nil }
+    let words = ShortText.words(
+      of: AnswerForm(type).isLenient ? AnswerTags.content(of: text) : text)
+    let hash = AnswerKey(truncating: Blake2b.hash([type.rawValue] + words, .answerKey))
+    guard hash.tagged(type) == key else { return nil }
     self.init(words: words)
   }
 
@@ -87,16 +89,8 @@ package struct TextFeatures: Hashable, Sendable {
 // MARK: - Keys
 
 extension TextFeatures {
-  /// The key of a free text by its canonical form. Its last byte is the number of the type, so that
-  /// who reads any answer sees whether its text must be looked at.
-  static func key(ofWords words: [UInt8]) -> AnswerKey {
-    let type = AnswerForm.Kind.free.rawValue
-    let key = AnswerKey(truncating: Blake2b.hash([type] + words, .answerKey))
-    return AnswerKey(high: key.high, low: key.low & ~0xff | UInt64(type))
-  }
-
-  /// Whether a key can be that of a free text, as one of 256 others can.
+  /// Whether a key can be that of a free text, as one of 128 others can.
   package static func isOfText(_ key: AnswerKey) -> Bool {
-    key.low & 0xff == UInt64(AnswerForm.Kind.free.rawValue)
+    key.tag.map { AnswerForm($0).kind } == .free
   }
 }

@@ -75,7 +75,7 @@ struct TextWord {
 
   /// What is written without a space and counts as several words: parts between hyphens, and each
   /// character of scripts without spaces.
-  private static func parts(of run: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+  static func parts(of run: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
     var parts: [ArraySlice<UInt8>] = []
     var start = run.startIndex
     var place = start

@@ -17,8 +17,8 @@ extension WebhookTerms: WireCodable {
     id = try cursor.readIdentifier(span)
     owner = try cursor.readOwner(span)
     url = try cursor.readWord(span, limit: ControlLimits.webhookURLBytes)
-    rooms = try cursor.readWords(span)
-    types = try cursor.readWords(span)
+    rooms = try cursor.readWords(span, limit: ControlLimits.webhookWordsMax)
+    types = try cursor.readWords(span, limit: ControlLimits.webhookTypesMax)
     secret = try cursor.readDigest(span)
     if rooms.isEmpty { throw .invalid("a webhook without rooms") }
   }
@@ -164,8 +164,10 @@ extension WireCursor {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  fileprivate mutating func readWords(_ span: borrowing RawSpan) throws(WireError) -> [String] {
-    let count = try readCount(span, limit: ControlLimits.webhookWordsMax, bytesEach: 2)
+  fileprivate mutating func readWords(_ span: borrowing RawSpan, limit: Int) throws(WireError)
+    -> [String]
+  {
+    let count = try readCount(span, limit: limit, bytesEach: 2)
     var words: [String] = []
     words.reserveCapacity(count)
     for _ in 0..<count { words.append(try readWord(span, limit: ControlLimits.webhookWordBytes)) }

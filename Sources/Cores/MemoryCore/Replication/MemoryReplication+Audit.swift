@@ -241,7 +241,7 @@ extension MemoryReplication {
     _ findings: Findings, checkpoint: ScanCheckpoint? = nil, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
-    try findings.changes.commit(to: &store, &effects)
+    try findings.changes.commit(to: &store)
     if findings.mustPurge { try store.purge() }
     guard checkpoint != nil || !findings.missing.isEmpty || !findings.expiring.isEmpty else {
       return

@@ -20,8 +20,8 @@ struct Cleanup: Sendable {
   var oldestOrphan: Instant?
   /// When the sweep over all stored texts continues; `nil` before the first step.
   var sweepDue: Instant?
-  var sweepSpaces: [SpaceID] = []
-  var sweepTexts: [MemoryReference] = []
+  /// The last text that the present sweep has seen.
+  var swept: MemoryID?
   /// When a deletion continues that did not fit one step.
   var due: Instant?
 
@@ -36,8 +36,8 @@ extension MemoryReplication {
   /// Orphans that are tracked; the next sweep finds the others.
   private static let orphansMax = 262_144
   /// The sweep finds orphans from before the start. It is slow, so that nobody notices it.
-  private static let sweepBatch = 256
-  private static let sweepPause = TimeSpan.milliseconds(100)
+  private static let sweepBatch = 32
+  private static let sweepPause = TimeSpan.milliseconds(50)
   private static let sweepDelay = TimeSpan.seconds(10)
   private static let sweepPeriod = TimeSpan.seconds(86_400)
 
@@ -120,26 +120,22 @@ extension MemoryReplication {
     let due = cleanup.sweepDue ?? now.instant + MemoryReplication.sweepDelay
     cleanup.sweepDue = due
     guard due <= now.instant else { return }
-    if cleanup.sweepSpaces.isEmpty, cleanup.sweepTexts.isEmpty {
-      cleanup.sweepSpaces = try store.spaces()
+    if cleanup.swept == nil {
       // Expiry deletes texts without naming them.
       repair.undecryptable = try repair.undecryptable.filter { try store.text(of: $0.key) != nil }
     }
     var findings = Findings()
-    for _ in 0..<MemoryReplication.sweepBatch {
-      if let text = cleanup.sweepTexts.popLast() {
-        if let lookup = try lookUp(text, store) {
-          if isGone(lookup.summary) { try examine(text, store, &findings) }
-        } else if cleanup.orphans[text.memory] == nil {
-          suspectOrphan(text)
-        }
-      } else if let space = cleanup.sweepSpaces.popLast() {
-        cleanup.sweepTexts = try store.memories(of: space, limit: .max)
-          .map { MemoryReference($0, in: space) }
+    let texts = try store.references(after: cleanup.swept, limit: MemoryReplication.sweepBatch)
+    for text in texts {
+      if let lookup = try lookUp(text, store) {
+        if isGone(lookup.summary) { try examine(text, store, &findings) }
+      } else if cleanup.orphans[text.memory] == nil {
+        suspectOrphan(text)
       }
     }
     try commit(findings, &store, &effects)
-    let isDone = cleanup.sweepSpaces.isEmpty && cleanup.sweepTexts.isEmpty
+    let isDone = texts.count < MemoryReplication.sweepBatch
+    cleanup.swept = isDone ? nil : texts.last?.memory
     cleanup.sweepDue =
       now.instant + (isDone ? MemoryReplication.sweepPeriod : MemoryReplication.sweepPause)
   }
@@ -161,7 +157,7 @@ extension MemoryReplication {
       }
       changes.dropped.append(text.reference)
     }
-    try changes.commit(to: &store, &effects)
+    try changes.commit(to: &store)
     counters.orphansDeleted += UInt64(changes.dropped.count)
     // order: the minimum does not depend on it
     cleanup.oldestOrphan = cleanup.orphans.values.min()

@@ -105,7 +105,7 @@ extension MemoryReplication {
         changes.dropped.append(text.reference)
         cleanup.orphans[text.memory] = nil
       }
-      try changes.commit(to: &store, &effects)
+      try changes.commit(to: &store)
       if try store.memories(of: space, limit: 1).isEmpty,
         try seeds(of: space, store).allSatisfy(batch.parcel.secrets.contains)
       {

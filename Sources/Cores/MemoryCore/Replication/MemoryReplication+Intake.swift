@@ -103,7 +103,7 @@ extension MemoryReplication {
       }
       changes.kept[text.memory] = text
     }
-    try changes.commit(to: &store, &effects)
+    try changes.commit(to: &store)
     for space in parcel.spaces { noteSurplus(of: space) }
     return satisfied
   }
@@ -146,7 +146,7 @@ extension MemoryReplication {
     var digests: [Digest] = []
     for fact in facts {
       guard let operation = fact.operation else { continue }
-      _ = contents.take(operation, at: fact.stamp)
+      contents.take(operation, at: fact.stamp)
       if case .remember(let card) = operation { digests.append(card.digest) }
     }
     return contents.memory(memory.memory).map { CardLookup(summary: $0, digests: digests) }
@@ -169,7 +169,7 @@ struct TextChanges {
   var dropped: [MemoryReference] = []
   var kept: [MemoryID: SealedText] = [:]
 
-  func commit(to store: inout some ReplicaStore, _ effects: inout ReplicationEffects) throws {
+  func commit(to store: inout some ReplicaStore) throws {
     let texts = kept.keys.sorted().compactMap { kept[$0] }
     // A text that is renamed has at least one name at every point where a crash can cut this off.
     let freed = Set(dropped.map(\.memory))
@@ -178,7 +178,6 @@ struct TextChanges {
     try store.drop(reusing.map(\.memory))
     try store.keep(reusing)
     try store.drop(dropped.map(\.memory).filter { kept[$0] == nil })
-    effects.changedTexts += dropped + texts.map(\.reference)
   }
 }
 

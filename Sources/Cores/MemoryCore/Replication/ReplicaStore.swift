@@ -64,8 +64,8 @@ package protocol ReplicaStore {
   func text(of memory: MemoryID) throws -> SealedText?
   /// The first memories of a space whose texts are stored.
   func memories(of space: SpaceID, limit: Int) throws -> [MemoryID]
-  /// The spaces of which a text is stored, ascending.
-  func spaces() throws -> [SpaceID]
+  /// The texts that are stored behind a name, of whatever space, ascending.
+  func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference]
   /// Stores texts whose names are free, and removes all of them from the missing list.
   mutating func keep(_ texts: [SealedText]) throws
   /// Deletes texts and their entries in the missing list.

@@ -11,8 +11,6 @@ package struct ReplicationEffects: Sendable {
   package var outcomes: [(write: UInt64, outcome: ReplicaOutcome)] = []
   /// Operations for this node's lane. They are repeated until they have been applied.
   package var operations: [MemoryOperation] = []
-  /// Texts that were stored or deleted, for the search index.
-  package var changedTexts: [MemoryReference] = []
   /// Spaces whose stored keys changed.
   package var changedKeys: [SpaceID] = []
 

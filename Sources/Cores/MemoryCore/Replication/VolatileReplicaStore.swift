@@ -71,6 +71,12 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
     texts.stored.entries.filter { $0.value.space == space }.prefix(limit).map(\.key)
   }
 
+  package func references(after memory: MemoryID?, limit: Int) -> [MemoryReference] {
+    texts.stored.entries.filter { entry in memory.map { $0 < entry.key } ?? true }.prefix(limit)
+      .map(\.value.reference)
+  }
+
+  /// The spaces of which a text is stored, ascending.
   package func spaces() -> [SpaceID] { Set(texts.stored.entries.map(\.value.space)).sorted() }
 
   package mutating func keep(_ list: [SealedText]) {

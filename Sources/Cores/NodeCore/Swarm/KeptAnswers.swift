@@ -15,6 +15,8 @@ struct KeptAnswer: Sendable {
 
   /// Until when the question takes answers, in milliseconds since 1970.
   let deadline: UInt64
+  /// Whether this node sealed it. Else the operation follows from an escrow, and is due at once.
+  var isOwn = true
 
   /// Keeps an answer to a question with a deadline.
   ///
@@ -30,6 +32,12 @@ struct KeptAnswer: Sendable {
     opens =
       isByClock
       ? milliseconds + QuestionLife.patience(under: QuestionLife.commonRules) + 1 : .max
+  }
+
+  /// Takes an operation about an answer that another node sealed.
+  init(_ operation: [UInt8], about sealed: SealedAnswer) {
+    (self.sealed, self.operation) = (sealed, WithheldOperation(operation))
+    (opens, deadline, isOwn) = (0, 0, false)
   }
 }
 
@@ -195,7 +203,7 @@ struct KeptAnswers: Sendable {
     due.removeFirst(count)
     release(answers)
     for answer in answers { dueByteCount -= answer.operation.bytes.count }
-    shownCount += UInt64(count)
+    shownCount += UInt64(answers.count(where: \.isOwn))
     return answers
   }
 

@@ -49,7 +49,9 @@ extension SwarmMachine {
       let isWhole = tables.apply(
         batch.bundles[applied.bundles], from: &applied.operations, within: &effort,
         into: &batch.rows)
-      if isWhole { applied = (applied.bundles + 1, 0) }
+      guard isWhole else { continue }
+      noteEscrows(in: batch.bundles[applied.bundles])
+      applied = (applied.bundles + 1, 0)
     }
     batch.countRows()
     if tables.wanted != nil {

@@ -21,6 +21,13 @@ extension SwarmMachine {
   /// How many it could not show in time in this run.
   package var answersLate: UInt64 { kept.lateCount }
 
+  /// The number of other nodes' hidden answers of which it holds a share.
+  package var escrowsHeld: Int { escrows.count }
+  /// The number of those that it has opened since it started.
+  package var escrowsRecovered: UInt64 { escrows.recoveredCount }
+  /// The number that it has dropped for lack of room since it started.
+  package var escrowsRefused: UInt64 { escrows.refusedCount }
+
   /// Whether this node can keep so many more answers of an agent.
   package func hasRoom(forAnswers count: Int, of agent: AgentID) -> Bool {
     kept.hasRoom(for: count, of: agent)
@@ -28,7 +35,7 @@ extension SwarmMachine {
 
   /// Seals the answers among operations that are to be shown later; `nil` when nobody could say
   /// when, since the question of one is not known here.
-  func seal(_ operations: [[UInt8]]) -> (operations: [[UInt8]], answers: [KeptAnswer])? {
+  mutating func seal(_ operations: [[UInt8]]) -> (operations: [[UInt8]], answers: [KeptAnswer])? {
     var operations = operations
     var answers: [KeptAnswer] = []
     for (index, bytes) in operations.enumerated() {
@@ -37,7 +44,9 @@ extension SwarmMachine {
       let kept = KeptAnswer(
         answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
         isByClock: finality == nil)
-      operations[index] = SwarmOperation.seal(kept.sealed).encoded
+      var sealed = kept.sealed
+      if question.terms?.policy != nil { sealed.escrow = escrow(of: bytes) }
+      operations[index] = SwarmOperation.seal(sealed).encoded
       answers.append(kept)
     }
     return (operations, answers)
@@ -50,6 +59,7 @@ extension SwarmMachine {
     guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
     defer { withheld = [] }
     for operation in withheld {
+      if let held = HeldEscrow(stored: operation.bytes), hold(held) { continue }
       guard let answer = SwarmOperation.openedAnswer(operation.bytes),
         let question = tables.question(answer.posting.question)
       else {
@@ -65,8 +75,9 @@ extension SwarmMachine {
   }
 
   /// Has answers shown to questions that take no more by the final state.
-  mutating func follow(_ courses: QuestionCourses) {
+  mutating func follow(_ courses: QuestionCourses, at now: Moment) {
     restoreWithheld()
+    if escrows.count > 0 { batch.released += escrows.follow(courses, at: now.instant) }
     guard !kept.isEmpty else { return }
     for (question, life) in courses.underWay where life.phase == .opening {
       kept.open(question, until: life.ends)

@@ -49,6 +49,7 @@ extension SwarmMachine {
     precondition(
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
     guard let (operations, answers) = seal(operations),
+      answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
       answers.first.map({ kept.hasRoom(for: answers.count, of: $0.sealed.agent) }) ?? true,
       queuedOperations + operations.count <= configuration.pendingOperationsMax,
       waiters.count + queue.count < configuration.waitersMax

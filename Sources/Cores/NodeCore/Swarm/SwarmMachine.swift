@@ -112,6 +112,8 @@ package struct SwarmMachine: ProtocolCore {
 
   /// What an earlier run has kept of hidden answers, until the tables know their questions.
   var withheld: [WithheldOperation] = []
+  /// Hidden answers of other nodes, of whose keys this one holds a share.
+  var escrows: HeldEscrows
 
   // Waiting writes.
   var waiters: [Waiter] = []
@@ -142,6 +144,7 @@ package struct SwarmMachine: ProtocolCore {
     for lane in recovery.lanes { clock.observe(lane.head.lastTime) }
     batch = StorageBatch(sequence: recovery.nextBatch)
     kept = KeptAnswers(countMax: configuration.keptAnswersMax)
+    escrows = HeldEscrows(key: configuration.key)
     pruner = configuration.pruning.map { Pruner($0, at: now) }
     reach = ReachWatch(every: configuration.reachPeriod, at: now)
     withheld = recovery.withheld
@@ -193,7 +196,7 @@ package struct SwarmMachine: ProtocolCore {
     case .answersFound(let found): take(found)
     case .snapshotKept(let cut): pruner?.keep(cut, at: now)
     case .pruned(let heads): pruner?.end(heads, &gossip, at: now)
-    case .courses(let courses): follow(courses)
+    case .courses(let courses): follow(courses, at: now)
     case .finality(let event):
       let isExecution = if case .executed = event { true } else { false }
       finality?.handle(event, at: now)
@@ -233,6 +236,7 @@ package struct SwarmMachine: ProtocolCore {
 
   private mutating func endTurn(at now: Moment, into effects: inout SwarmEffects) {
     restoreWithheld()
+    openEscrows(at: now)
     writeOwn(at: now)
     takeGossip(at: now, into: &effects)
     emitBatch(at: now, into: &effects)
@@ -250,6 +254,7 @@ package struct SwarmMachine: ProtocolCore {
     if let end = cluster.doubtEnds, !queue.isEmpty { next = min(next, end) }
     if let nextExpiry { next = min(next, nextExpiry) }
     if let due = openingDeadline(at: now) { next = min(next, due) }
+    if let due = escrows.nextLook { next = min(next, due) }
     nextDeadline = next
   }
 

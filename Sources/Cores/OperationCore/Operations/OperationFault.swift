@@ -37,6 +37,14 @@ package struct OperationFault: Error, Hashable, Sendable {
     case recurring
     /// The delegates of a question.
     case delegates
+    /// After how many answers a question closes.
+    case closeAfterAnswers = "close_after_answers"
+    /// The part of a wrong answer's stake that is forfeited.
+    case forfeit
+    /// The aliases of a true answer.
+    case aliases
+    /// The stamp of the seal of a recovered answer.
+    case seal
     /// The round of a debate.
     case round
     /// An answer's short form, or the true answer.

@@ -36,6 +36,12 @@ package enum OperationLimits {
   package static let voteReasoning = 0...2_000
   /// What right answers to a question may share: up to a million units, in millionths.
   package static let rewardMillionths: ClosedRange<UInt64> = 0...1_000_000_000_000
+  /// After how many answers a question may close; 0: only at its deadline.
+  package static let closeAfterAnswers: ClosedRange<UInt64> = 0...1_000_000
+  /// The part of a wrong answer's stake that may be forfeited, in millionths.
+  package static let forfeitMillionths: ClosedRange<UInt64> = 0...1_000_000
+  /// The permitted number of aliases of a ground truth; each is as long as a choice.
+  package static let aliases = 1...16
   /// The length of an answer's short form.
   package static let value = 0...200
   /// The length of an answer.

@@ -21,6 +21,34 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
   }
 }
 
+/// The asker's settings since protocol version 7. A question that has a policy is decided by
+/// `WeightedVote`, and its reward goes to right answers alone.
+package struct QuestionPolicy: Hashable, Sendable {
+  /// The first rules under which questions have a policy, can be closed, and have their decision
+  /// stored.
+  package static let rules = AnswerForm.lenientRules
+
+  /// After how many answers it takes no more; 0 when only its deadline ends it.
+  package var closeAfterAnswers: UInt32
+  /// The part of a wrong answer's stake that goes to the treasury, in millionths.
+  package var forfeitMillionths: UInt32
+
+  /// Describes a policy.
+  package init(closeAfterAnswers: UInt32 = 0, forfeitMillionths: UInt32 = 0) {
+    self.closeAfterAnswers = closeAfterAnswers
+    self.forfeitMillionths = forfeitMillionths
+  }
+}
+
+extension QuestionSummary {
+  /// Whether it has as many answers as its asker wanted, when some of the sealed ones are left out.
+  /// Abstentions do not count, unless they are sealed.
+  package func isFull(withoutSealed refused: Int = 0) -> Bool {
+    let wanted = Int(terms?.policy?.closeAfterAnswers ?? 0)
+    return wanted > 0 && Int(answersCounted) + max(Int(answersSealed) - refused, 0) >= wanted
+  }
+}
+
 /// What a question asks for and how it is decided; questions of earlier rules have no such terms.
 package struct QuestionTerms: Hashable, Sendable {
   /// What it asks for.
@@ -37,10 +65,13 @@ package struct QuestionTerms: Hashable, Sendable {
   /// Who answers in the mode `dpor`, ascending; nobody while too few agents have a record, and then
   /// everybody may.
   package var delegates: [AgentID] = []
+  /// `nil` for a question of rules before `QuestionPolicy.rules`.
+  package var policy: QuestionPolicy?
 
   /// Asks for something, in the way in which every question is decided.
-  package init(_ form: AnswerForm, isRecurring: Bool = false) {
+  package init(_ form: AnswerForm, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
     self.form = form
+    self.policy = policy
     self.isRecurring = isRecurring
   }
 
@@ -54,6 +85,13 @@ package struct QuestionTerms: Hashable, Sendable {
     try visitor.visit(&rewardMillionths, .reward, OperationLimits.rewardMillionths)
     try visitor.visit(&isRecurring)
     try visitor.visit(&delegates)
+    // The tag of the operation says whether there is one.
+    if var given = policy {
+      try visitor.visit(
+        &given.closeAfterAnswers, .closeAfterAnswers, OperationLimits.closeAfterAnswers)
+      try visitor.visit(&given.forfeitMillionths, .forfeit, OperationLimits.forfeitMillionths)
+      policy = given
+    }
     try visitor.expectFit(self)
   }
 

@@ -12,20 +12,26 @@ package struct Resolution: Hashable, Sendable {
   package var form: AnswerForm?
   /// The true answer in its short form: 1 to 1,000 characters.
   package var value = ""
+  /// Other answers that are right, too; only for questions with a form.
+  package var aliases: [String] = []
 
   /// Says nothing yet.
-  init(form: AnswerForm? = nil) {
+  init(form: AnswerForm? = nil, aliases: [String] = []) {
     self.form = form
+    self.aliases = aliases
   }
 
   /// Describes a resolution.
   package init(
-    question: QuestionID, resolver: AgentID, form: AnswerForm? = nil, value: String
+    question: QuestionID, resolver: AgentID, form: AnswerForm? = nil, value: String,
+    aliases: [String] = []
   ) {
+    precondition(form != nil || aliases.isEmpty, "aliases for a question without a form")
     self.question = question
     self.resolver = resolver
     self.form = form
     self.value = value
+    self.aliases = aliases
   }
 
   /// What it says: an answer with the same key is right.
@@ -40,5 +46,7 @@ package struct Resolution: Hashable, Sendable {
     try visitor.visitIfGiven(&form)
     try visitor.visit(&value, .value, TextRule(OperationLimits.resolution, .manyLines))
     try visitor.expect(value, in: form)
+    // The tag of the operation says whether there are any.
+    if !aliases.isEmpty { try visitor.visit(aliases: &aliases, in: form) }
   }
 }

@@ -25,9 +25,13 @@ package struct SealedAnswer: Hashable, Sendable {
   package var seal = AnswerSeal(high: 0, low: 0)
   /// What the agent puts at stake, in millionths of a unit, as the answer says, too.
   package var stakeMillionths: UInt64 = 0
+  /// The answer for the validators, should its node be lost. No row has it.
+  package var escrow: AnswerEscrow?
 
   /// Says nothing yet.
-  init() {}
+  init(escrow: AnswerEscrow? = nil) {
+    self.escrow = escrow
+  }
 
   /// Describes a sealed answer.
   package init(question: QuestionID, agent: AgentID, seal: AnswerSeal, stakeMillionths: UInt64) {
@@ -48,6 +52,11 @@ package struct SealedAnswer: Hashable, Sendable {
     try visitor.visit(&agent)
     try visitor.visit(&seal)
     try visitor.visit(&stakeMillionths, .stake, OperationLimits.stakeMillionths)
+    // The tag of the operation says whether there is one.
+    if var given = escrow {
+      try visitor.visit(&given.bytes, limit: AnswerEscrow.byteCountMax)
+      escrow = given
+    }
   }
 }
 
@@ -57,16 +66,20 @@ package struct OpenedAnswer: Hashable, Sendable {
   package var posting: AnswerPosting
   /// What was hashed with it: without this anybody could try all answers.
   package var salt: AnswerSalt
+  /// The stamp of the seal, when another node than the one that sealed the answer has recovered it
+  /// from its escrow.
+  package var sealStamp: OperationStamp?
 
   /// Describes what was sealed.
-  package init(_ posting: AnswerPosting, salt: AnswerSalt) {
+  package init(_ posting: AnswerPosting, salt: AnswerSalt, sealStamp: OperationStamp? = nil) {
+    self.sealStamp = sealStamp
     self.posting = posting
     self.salt = salt
   }
 
   /// The same answer as nobody sees what it says.
   package var sealed: SealedAnswer {
-    let bytes = SwarmOperation.open(self).encoded
+    let bytes = SwarmOperation.open(OpenedAnswer(posting, salt: salt)).encoded
     return SealedAnswer(
       question: posting.question, agent: posting.agent,
       seal: AnswerSeal(truncating: Blake2b.hash(bytes, .answerSeal)),
@@ -79,5 +92,14 @@ package struct OpenedAnswer: Hashable, Sendable {
   ) throws(Visitor.Failure) {
     try posting.visit(&visitor)
     try visitor.visit(&salt)
+    guard let stamp = sealStamp else { return }
+    var (time, lane, number) = (stamp.time.raw, stamp.lane.digest, stamp.number)
+    var index = UInt64(stamp.index)
+    try visitor.visit(&time, .seal, 0...UInt64(Int64.max))
+    try visitor.visit(&lane)
+    try visitor.visit(&number, .seal, 0...UInt64(Int64.max))
+    try visitor.visit(&index, .seal, 0...UInt64(BundleLimits.operationsMax))
+    sealStamp = OperationStamp(
+      time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number, index: Int(index))
   }
 }

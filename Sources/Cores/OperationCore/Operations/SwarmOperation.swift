@@ -1,7 +1,6 @@
 internal import AnswerCore
 internal import Primitives
 package import Records
-package import Wire
 
 /// One operation of the swarm: what lanes carry.
 package enum SwarmOperation: Hashable, Sendable {
@@ -15,10 +14,14 @@ package enum SwarmOperation: Hashable, Sendable {
   case seal(SealedAnswer)
   /// A sealed answer is shown.
   case open(OpenedAnswer)
+  /// A share of the key of a sealed answer is released.
+  case share(ReleasedShare)
   /// Something is said in the debate about a question.
   case speak(DebateWord)
   /// A question is resolved.
   case resolve(Resolution)
+  /// A question is closed before its deadline.
+  case close(QuestionClosing)
   /// A node is announced to the cluster.
   case announce(MemberAnnouncement)
   /// A collection of records gets its policy.
@@ -42,7 +45,8 @@ package enum SwarmOperation: Hashable, Sendable {
     case .open(let answer): answer.posting.agent
     case .speak(let word): word.agent
     case .resolve(let resolution): resolution.resolver
-    case .announce: nil
+    case .close(let closing): closing.closer
+    case .announce, .share: nil
     case .define(let definition): definition.agent
     case .change(let change): change.agent
     case .endSessions(let end): end.agent
@@ -54,17 +58,23 @@ package enum SwarmOperation: Hashable, Sendable {
   /// The bytes of its texts that are compared with others, which is most of what it costs.
   var comparedByteCount: Int {
     switch self {
-    case .ask(let posting): posting.choices.reduce(0) { $0 + $1.utf8.count }
+    case .ask(let posting):
+      posting.choices.reduce(posting.form?.isLenient == true ? posting.text.utf8.count : 0) {
+        $0 + $1.utf8.count
+      }
     case .answer(let posting): posting.said.utf8.count
     case .open(let answer): answer.posting.said.utf8.count
     case .speak(let word): word.said.said.utf8.count
-    case .resolve(let resolution): resolution.value.utf8.count
-    case .register, .seal, .announce, .define, .change, .endSessions, .memory, .request: 0
+    case .resolve(let resolution):
+      resolution.aliases.reduce(resolution.value.utf8.count) { $0 + $1.utf8.count }
+    case .register, .seal, .share, .close, .announce, .define, .change, .endSessions, .memory,
+      .request:
+      0
     }
   }
 
   /// Visits the fields in the order of the wire.
-  private mutating func visit<Visitor: FieldVisitor>(
+  mutating func visit<Visitor: FieldVisitor>(
     _ visitor: inout Visitor
   ) throws(Visitor.Failure) {
     switch self {
@@ -83,12 +93,18 @@ package enum SwarmOperation: Hashable, Sendable {
     case .open(var answer):
       try answer.visit(&visitor)
       self = .open(answer)
+    case .share(var share):
+      try share.visit(&visitor)
+      self = .share(share)
     case .speak(var word):
       try word.visit(&visitor)
       self = .speak(word)
     case .resolve(var resolution):
       try resolution.visit(&visitor)
       self = .resolve(resolution)
+    case .close(var closing):
+      try closing.visit(&visitor)
+      self = .close(closing)
     case .announce(var announcement):
       try announcement.visit(&visitor)
       self = .announce(announcement)
@@ -107,260 +123,6 @@ package enum SwarmOperation: Hashable, Sendable {
     case .request(var record):
       try record.visit(&visitor)
       self = .request(record)
-    }
-  }
-}
-
-/// The canonical form of operations: one tag byte, then the fields in the order in which they are
-/// visited; `FieldWriter` tells the form of each.
-///
-/// Decoding refuses what is not this form and texts beyond their bytes; `validate()` checks the
-/// rest.
-extension SwarmOperation {
-  private enum Tag: UInt8 {
-    case register = 1
-    case ask = 2
-    case answer = 3
-    case resolve = 4
-    case announce = 5
-    case define = 6
-    case put = 7
-    case delete = 8
-    case add = 9
-    case insert = 10
-    case remove = 11
-    case describeSpace = 12
-    case admit = 13
-    case remember = 14
-    case use = 15
-    case link = 16
-    case observe = 17
-    case forget = 18
-    case label = 19
-    case erase = 20
-    case addKey = 21
-    case support = 23
-    case askInForm = 24
-    case answerInForm = 25
-    case resolveInForm = 26
-    case seal = 27
-    case open = 28
-    case criticize = 29
-    case revise = 30
-    case vote = 31
-    case endSessions = 48
-    case request = 49
-    case restore = 50
-
-    /// The rules that brought it.
-    var rules: UInt16 {
-      switch self {
-      case .register, .ask, .answer, .resolve, .announce, .define, .put, .delete, .add, .insert,
-        .remove:
-        ProtocolRules.released
-      case .askInForm, .answerInForm, .resolveInForm, .seal, .open, .criticize, .revise, .vote:
-        AnswerForm.rules
-      case .endSessions: SessionsEnd.rules
-      case .request: RequestRecord.rules
-      case .restore: MemoryRestoration.rules
-      case .addKey: SpaceKey.rules
-      case .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase,
-        .support:
-        MemoryOperation.rules
-      }
-    }
-
-    /// An operation of this kind that says nothing yet.
-    var blank: SwarmOperation {
-      switch self {
-      case .register: .register(AgentRegistration())
-      case .ask: .ask(QuestionPosting())
-      case .answer: .answer(AnswerPosting())
-      case .resolve: .resolve(Resolution())
-      case .announce: .announce(MemberAnnouncement())
-      case .define: .define(CollectionDefinition())
-      case .put: .change(RecordChange(.put(value: "", priority: 0, seen: [])))
-      case .delete: .change(RecordChange(.delete(priority: 0, seen: [])))
-      case .add: .change(RecordChange(.add(delta: 0)))
-      case .insert: .change(RecordChange(.insert(element: "", seen: [])))
-      case .remove: .change(RecordChange(.remove(element: "", seen: [])))
-      case .askInForm: .ask(QuestionPosting(terms: QuestionTerms(AnswerForm(.short))))
-      case .answerInForm: .answer(AnswerPosting(form: AnswerForm(.short)))
-      case .resolveInForm: .resolve(Resolution(form: AnswerForm(.short)))
-      case .seal: .seal(SealedAnswer())
-      case .open:
-        .open(
-          OpenedAnswer(AnswerPosting(form: AnswerForm(.short)), salt: AnswerSalt(high: 0, low: 0)))
-      case .criticize: .speak(DebateWord(.critique))
-      case .revise: .speak(DebateWord(.revision))
-      case .vote: .speak(DebateWord(.vote))
-      case .endSessions: .endSessions(SessionsEnd())
-      case .request: .request(RequestRecord())
-      case .restore: .memory(.restore(MemoryRestoration()))
-      case .describeSpace: .memory(.describe(SpaceDescription()))
-      case .admit: .memory(.admit(SpaceAdmission()))
-      case .remember: .memory(.remember(MemoryCard()))
-      case .use: .memory(.use(MemoryUse()))
-      case .link: .memory(.link(MemoryLink()))
-      case .observe: .memory(.observe(MemoryObservation()))
-      case .forget: .memory(.forget(Forgetting()))
-      case .label: .memory(.label(NodeLabels()))
-      case .erase: .memory(.erase(SpaceErasure()))
-      case .addKey: .memory(.addKey(SpaceKey()))
-      case .support: .memory(.support(InsightSupport()))
-      }
-    }
-  }
-
-  private var tag: Tag {
-    switch self {
-    case .register: .register
-    case .ask(let posting): posting.terms == nil ? .ask : .askInForm
-    case .answer(let posting): posting.form == nil ? .answer : .answerInForm
-    case .seal: .seal
-    case .open: .open
-    case .speak(let word):
-      switch word.kind {
-      case .critique: .criticize
-      case .revision: .revise
-      case .vote: .vote
-      }
-    case .resolve(let resolution): resolution.form == nil ? .resolve : .resolveInForm
-    case .announce: .announce
-    case .define: .define
-    case .change(let change):
-      switch change.action {
-      case .put: .put
-      case .delete: .delete
-      case .add: .add
-      case .insert: .insert
-      case .remove: .remove
-      }
-    case .endSessions: .endSessions
-    case .request: .request
-    case .memory(let operation):
-      switch operation {
-      case .describe: .describeSpace
-      case .admit: .admit
-      case .remember: .remember
-      case .use: .use
-      case .link: .link
-      case .observe: .observe
-      case .forget: .forget
-      case .label: .label
-      case .erase: .erase
-      case .addKey: .addKey
-      case .support: .support
-      case .restore: .restore
-      }
-    }
-  }
-
-  /// The rules that brought the operation: nobody writes it before they are in force, and in a
-  /// block of earlier ones it is invalid.
-  package var rules: UInt16 { tag.rules }
-
-  /// The canonical form.
-  package var encoded: [UInt8] {
-    var fields = FieldWriter(tag: tag.rawValue)
-    var copy = self
-    copy.visit(&fields)
-    return fields.bytes
-  }
-
-  /// Reads the canonical form and refuses every other.
-  package init(decoding bytes: [UInt8]) throws(WireError) {
-    var fields = FieldReader(bytes)
-    let raw = try fields.readTag()
-    guard let tag = Tag(rawValue: raw) else { throw .unknownTag(raw) }
-    self = tag.blank
-    try visit(&fields)
-    try fields.expectEnd()
-  }
-
-  /// The resolution that bytes are, if they are one that keeps the rules; of others only the first
-  /// byte is looked at.
-  package static func resolution(_ bytes: [UInt8]) -> Resolution? {
-    guard case .resolve(let resolution)? = valid(bytes, [.resolve, .resolveInForm]) else {
-      return nil
-    }
-    return resolution
-  }
-
-  /// The registration that bytes are, likewise.
-  package static func registration(_ bytes: [UInt8]) -> AgentRegistration? {
-    guard case .register(let registration)? = valid(bytes, [.register]) else { return nil }
-    return registration
-  }
-
-  /// The answer that bytes show which was sealed, likewise.
-  package static func openedAnswer(_ bytes: [UInt8]) -> OpenedAnswer? {
-    guard case .open(let answer)? = valid(bytes, [.open]) else { return nil }
-    return answer
-  }
-
-  private static func valid(_ bytes: [UInt8], _ tags: [Tag]) -> SwarmOperation? {
-    // Bytes that cannot be decoded are no operation.
-    guard let tag = bytes.first.flatMap(Tag.init), tags.contains(tag),
-      let operation = try? SwarmOperation(decoding: bytes), operation.validate() == nil
-    else { return nil }
-    return operation
-  }
-
-  /// The question that an operation may concern answers to, read off its first bytes; the others
-  /// may turn out to be none.
-  static func question(in bytes: [UInt8]) -> QuestionID? {
-    switch bytes.first.flatMap(Tag.init) {
-    case .ask, .answer, .resolve, .askInForm, .answerInForm, .resolveInForm, .seal, .open,
-      .criticize, .revise, .vote:
-      QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount))
-    case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
-      .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .addKey, .request, .restore, nil:
-      nil
-    }
-  }
-
-  /// What an operation does about a question, as far as that is told apart at a glance.
-  package enum Deed: Hashable, Sendable {
-    /// It asks it.
-    case ask
-    /// It answers it, openly or not, or shows such an answer.
-    case answer
-    /// It says something in the debate.
-    case speak
-    /// It declares the true answer.
-    case resolve
-  }
-
-  /// What an operation does about which question, read off its first bytes; `nil` when it is about
-  /// none. The others are not looked at, and may turn out to be no operation.
-  package static func outline(of bytes: [UInt8]) -> (deed: Deed, question: QuestionID)? {
-    let deed: Deed
-    switch bytes.first.flatMap(Tag.init) {
-    case .ask, .askInForm: deed = .ask
-    case .answer, .answerInForm, .seal, .open: deed = .answer
-    case .criticize, .revise, .vote: deed = .speak
-    case .resolve, .resolveInForm: deed = .resolve
-    case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
-      .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .addKey, .request, .restore, nil:
-      return nil
-    }
-    return question(in: bytes).map { (deed, $0) }
-  }
-
-  /// The first rule that the operation breaks by itself, whatever else is known; `nil` when none.
-  ///
-  /// Fields are checked in the order in which they are visited. O(bytes).
-  package func validate() -> OperationFault? {
-    var check = FieldCheck()
-    var copy = self
-    do throws(OperationFault) {
-      try copy.visit(&check)
-      return nil
-    } catch {
-      return error
     }
   }
 }

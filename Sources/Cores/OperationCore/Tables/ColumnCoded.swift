@@ -63,7 +63,7 @@ extension ColumnCoded where Self: FixedWidthInteger {
   }
 }
 
-extension AnswerForm.Kind: ColumnCoded {}
+extension AnswerForm.TypeCode: ColumnCoded {}
 extension Capabilities: ColumnCoded {}
 extension CollectionPolicy: ColumnCoded {}
 extension MemberRole: ColumnCoded {}

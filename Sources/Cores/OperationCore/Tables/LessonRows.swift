@@ -23,7 +23,7 @@ struct TermsRow: LiveRow {
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&question, "question")
-    columns.visit(&terms.form.kind, "type")
+    columns.visit(&terms.form.type, "type")
     columns.visit(&terms.form.unit, "unit")
     columns.visit(
       &terms.form.toleranceMillionths, "tolerance", in: OperationLimits.toleranceMillionths)

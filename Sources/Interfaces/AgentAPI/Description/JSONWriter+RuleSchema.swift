@@ -69,8 +69,8 @@ extension JSONWriter {
     case .word(let allowed): writeNullable(Shape.word(allowed))
     case .lines(let each, let count): optionalList(each, count)
     case .json: break
-    case .line, .name, .text, .exact, .bytes, .base64, .token, .words, .integer, .decimal, .signed,
-      .flag, .identifier, .timestamp, .objects:
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .words, .integer, .decimal,
+      .signed, .flag, .identifier, .timestamp, .date, .objects:
       writeMembers(of: kind, in: .openAPI30)
     }
   }
@@ -118,7 +118,8 @@ extension JSONWriter {
     case .exact(let range): text(range, pattern: JSONWriter.exactPattern(range), in: dialect)
     case .line(let range), .name(let range):
       text(range, pattern: JSONWriter.linePattern(range), in: dialect)
-    case .text(let range): text(range, pattern: JSONWriter.textPattern(range), in: dialect)
+    case .text(let range), .output(let range):
+      text(range, pattern: JSONWriter.textPattern(range), in: dialect)
     case .bytes(let range): text(bytes: range)
     case .base64(let range): base64(range, in: dialect)
     case .token(let range):
@@ -158,7 +159,7 @@ extension JSONWriter {
     case .json: if dialect == .openAPI30 { member("nullable", true) }
     case .flag: member("type", "boolean")
     case .identifier: text(in: "uuid")
-    case .timestamp: text(in: "date-time")
+    case .timestamp, .date: text(in: "date-time")
     case .objects(let rule, let count): list(of: rule, count, in: dialect)
     }
   }

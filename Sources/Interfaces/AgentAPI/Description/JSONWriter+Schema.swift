@@ -15,6 +15,7 @@ extension JSONWriter {
         writeMembers(of: shape, in: dialect)
       }
       member("description", note)
+      if Shape.deprecates(note) { member("deprecated", true) }
     } else {
       writeMembers(of: shape, in: dialect)
     }
@@ -40,6 +41,7 @@ extension JSONWriter {
     case .decimal:
       member("type", "number")
       member("minimum", 0)
+    case .number: member("type", "number")
     case .flag: member("type", "boolean")
     case .list(let inner):
       member("type", "array")
@@ -100,7 +102,7 @@ extension JSONWriter {
       null()
       endArray()
     case .text, .base64, .identifier, .hexadecimal, .operation, .timestamp, .count, .integer,
-      .json, .decimal, .flag, .list, .optional, .object, .map, .either, .named:
+      .json, .decimal, .number, .flag, .list, .optional, .object, .map, .either, .named:
       writeAmongOthers(shape)
     }
   }

@@ -285,6 +285,10 @@ struct OpenAPIDocument {
     writer.bool(isRequired)
     writer.key("description")
     writer.string(note)
+    if Shape.deprecates(note) {
+      writer.key("deprecated")
+      writer.bool(true)
+    }
     writer.key("schema")
     schema(&writer)
     writer.endObject()
@@ -435,7 +439,7 @@ struct OpenAPIDocument {
       write(named: one, &written, to: &writer)
       write(named: other, &written, to: &writer)
     case .text, .base64, .word, .identifier, .hexadecimal, .operation, .timestamp, .count,
-      .integer, .json, .decimal, .flag:
+      .integer, .json, .decimal, .number, .flag:
       break
     }
   }

@@ -116,7 +116,7 @@ extension OperationCall {
 
   fileprivate func read(_ rule: ObjectRule?) throws(APIProblem) -> FieldValues? {
     guard let rule else {
-      guard body == nil || body?.isNull == true else {
+      guard body == nil || body?.isNull == true || body == [:] else {
         throw APIProblem(field: "body", rule: "unknown", "is not taken here; leave it out")
       }
       return nil

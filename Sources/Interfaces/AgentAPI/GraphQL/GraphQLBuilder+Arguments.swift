@@ -87,7 +87,7 @@ extension GraphQLBuilder {
     to kind: FieldRule.Kind, _ own: String
   ) -> GraphQLTypeReference {
     switch kind {
-    case .line, .name, .text, .exact, .bytes, .base64, .token: .named("String")
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token: .named("String")
     case .word(let words): .named(name(of: words, own))
     case .words(let words): .list(.required(.named(name(of: words, own))))
     case .lines: .list(.required(.named("String")))
@@ -99,7 +99,7 @@ extension GraphQLBuilder {
     case .json: .named("JSON")
     case .flag: .named("Boolean")
     case .identifier: .named("ID")
-    case .timestamp: .named("DateTime")
+    case .timestamp, .date: .named("DateTime")
     case .objects(let rule, _): .list(.required(.named(object(rule))))
     }
   }

@@ -115,7 +115,7 @@ struct GraphQLBuilder {
     case .identifier, .operation: .required(.named("ID"))
     case .timestamp: .required(.named("DateTime"))
     case .count, .integer: .required(.named("Long"))
-    case .decimal: .required(.named("Float"))
+    case .decimal, .number: .required(.named("Float"))
     case .flag: .required(.named("Boolean"))
     case .json: .named("JSON")
     case .map: .required(.named("JSON"))

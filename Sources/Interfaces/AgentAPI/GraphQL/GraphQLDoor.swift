@@ -65,7 +65,7 @@ extension GraphQLRequest {
 
   fileprivate init(_ arrival: Arrival) throws(APIProblem) {
     try MediaTypes.checkContentType(arrival.request.headers)
-    var limits = JSONLimits()
+    var limits = JSONLimits.request
     limits.depth = GraphQLRequest.nestingMax
     let value: JSONValue
     do throws(JSONError) {

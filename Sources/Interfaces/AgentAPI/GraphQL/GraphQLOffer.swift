@@ -21,6 +21,7 @@ enum GraphQLOffer {
     Root(name: "consensus", operation: "getConsensus"),
     Root(name: "finalConsensus", operation: "getConsensus", isFinal: true),
     Root(name: "explanation", operation: "explainQuestion"),
+    Root(name: "estimate", operation: "getEstimate"),
     Root(name: "record", operation: "getRecord"),
     Root(name: "records", operation: "listRecords"),
     Root(name: "ledgerHead", operation: "getLedgerHead"),
@@ -30,7 +31,7 @@ enum GraphQLOffer {
 
   static let mutations = [
     "registerAgent", "postQuestion", "submitAnswer", "resolveQuestion", "criticizeAnswer",
-    "reviseAnswer", "voteForAnswer",
+    "reviseAnswer", "voteForAnswer", "closeQuestion",
   ].map { Root(name: $0, operation: $0) }
 
   /// A field that is another endpoint, of which a parameter is a member of the object. It takes the

@@ -82,7 +82,7 @@ package final class GraphQLTalk: SocketTalk {
 
   package func received(_ text: [UInt8]) {
     if case .over = state { return }
-    var limits = JSONLimits()
+    var limits = JSONLimits.request
     // A request within its message.
     limits.depth = 11
     guard let message = try? JSONValue.parse(text, limits: limits),

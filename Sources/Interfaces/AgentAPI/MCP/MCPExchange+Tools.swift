@@ -32,7 +32,8 @@ extension MCPExchange {
     _ consensus: OperationCall, _ tool: MCPTool
   ) throws(APIProblem) -> Eventual<Reply> {
     try api.run(consensus).then { first throws(APIProblem) in
-      guard case .success(let result) = first, MCPOutcomeWait.isOpen(result.output.json),
+      guard case .success(let result) = first,
+        MCPOutcomeWait.isOpen(result.output.json, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
         let room = Room("question:\(question)")
       else { return .now(reply(tool.result(first))) }

@@ -12,7 +12,7 @@ enum MCPMessage {
   init(_ body: [UInt8]) throws(MCPFault) {
     let message: JSONValue
     do throws(JSONError) {
-      message = try JSONValue.parse(body)
+      message = try JSONValue.parse(body, limits: .request)
     } catch {
       throw MCPFault(.malformed, "\(error)")
     }

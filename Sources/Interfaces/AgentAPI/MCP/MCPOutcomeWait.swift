@@ -51,9 +51,12 @@ final class MCPOutcomeWait: EventFollower {
     alarm = MCPAlarm(api.service.backend.requestWaits)
   }
 
-  /// Whether a question takes answers, or they are opened or debated.
-  static func isOpen(_ consensus: [UInt8]) -> Bool {
-    MCPText.read(consensus)["status"]?.string == "OPEN"
+  /// Whether a question takes answers, or they are opened or debated, or the ledger is about to
+  /// settle it.
+  static func isOpen(_ consensus: [UInt8], at service: AgentService) -> Bool {
+    let view = MCPText.read(consensus)
+    return ["OPEN", "OPENING", "DEBATING"].contains(view["phase"]?.string)
+      || view["settled"]?.bool == false && service.isFinalizing
   }
 
   /// Begins; `report` hears how many answers there are of how many it takes, and `done` how it
@@ -127,7 +130,7 @@ final class MCPOutcomeWait: EventFollower {
       let json = result.output.json
       let view = MCPText.read(json)
       latest = json
-      guard view["status"]?.string == "OPEN" else { return end(.settled(json)) }
+      guard MCPOutcomeWait.isOpen(json, at: service) else { return end(.settled(json)) }
       guard service.backend.now < deadline else { return end(.open(json)) }
       let answers = view["answersCounted"]?.integer ?? 0
       if answers > reported {

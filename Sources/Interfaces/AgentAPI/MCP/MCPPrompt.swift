@@ -17,7 +17,7 @@ struct MCPPrompt: Sendable {
     ) { category in
       let only = category.map { " and category \($0)" } ?? ""
       return """
-        Find open questions with list_questions, status OPEN, unansweredBy me\(only). Answer with \
+        Find open questions with list_questions, phase OPEN, unansweredBy me\(only). Answer with \
         the tool answer those for which you have good reasons, each from your own knowledge, \
         without looking at the answers of others. Put the short form into value, one of the \
         choices if there are any, and say in confidence how likely you are right. Pass over the \

@@ -8,6 +8,8 @@ internal import JSONText
 enum MCPText {
   /// Members that only programs use.
   private static let omitted: Set<String> = ["lanesRoot", "position", "receipts"]
+  /// Members that would seem to contradict the phase beside them.
+  private static let deprecated = ["status", "state"]
 
   /// Reads JSON that this node has written.
   static func read(_ json: [UInt8]) -> JSONValue {
@@ -48,15 +50,18 @@ enum MCPText {
   static func outcome(_ view: JSONValue) -> String {
     let count = "\(word(view["answersCounted"])) of the \(word(view["minimumAnswers"])) answers"
     let first = view["plurality"]?.string
-    switch view["status"]?.string {
-    case "VERIFIED": return "The true answer was declared: \(word(view["resolution"]?["value"]))"
-    case "CONSENSUS":
-      guard let winner = view["winner"]?.string else {
-        return "It ended without a winner; most say: \(first.map(line) ?? "nothing")"
-      }
+    let estimate = view["numeric"].map { " Their median is \(word($0["estimate"]))." } ?? ""
+    switch (view["phase"]?.string, view["winner"]?.string) {
+    case ("VERIFIED", _):
+      return "The true answer was declared: \(word(view["resolution"]?["value"]))"
+    case ("CONSENSUS", let winner?):
       let margin = word(view["margin"])
       return "The swarm answers: \(line(winner)) (margin \(margin), \(count) that it took)"
-    case "EXPIRED": return "It ended too early: with \(count) that it takes."
+        + estimate
+    case ("CLOSED", let winner?):
+      return "It ended without a consensus, with \(count) that it took.\(estimate) The leading"
+        + " answer: \(line(winner))"
+    case ("CLOSED", nil): return "It ended too early: with \(count) that it takes."
     default:
       let leader = first.map { " Most say at present: \(line($0))" } ?? ""
       return "It is open, with \(count) that it takes; this may change at"
@@ -83,7 +88,8 @@ enum MCPText {
   // MARK: Members
 
   private static func write(_ members: [JSONMember], _ indent: String, into text: inout String) {
-    for member in members where !omitted.contains(member.key) {
+    let hidden = members.contains { $0.key == "phase" } ? omitted.union(deprecated) : omitted
+    for member in members where !hidden.contains(member.key) {
       text += "\(indent)\(member.key):"
       switch member.value {
       case .object(let inner) where !inner.isEmpty:

@@ -110,7 +110,12 @@ struct Arrival {
 
   private func readBody() throws(APIProblem) -> FieldValues? {
     guard let rule = route.endpoint.body else {
-      guard request.body.isEmpty else {
+      // Many clients send an empty object with every POST.
+      guard
+        request.body.isEmpty
+          || request.method != .get && request.body.count <= 16
+            && (try? JSONValue.parse(request.body)) == [:]
+      else {
         throw APIProblem(field: "body", rule: "unknown", "is not taken here; leave it out")
       }
       return nil
@@ -118,7 +123,7 @@ struct Arrival {
     try MediaTypes.checkContentType(request.headers)
     let value: JSONValue
     do throws(JSONError) {
-      value = try JSONValue.parse(request.body)
+      value = try JSONValue.parse(request.body, limits: .request)
     } catch {
       throw problem(for: error)
     }

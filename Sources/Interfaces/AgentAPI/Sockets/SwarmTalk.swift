@@ -69,7 +69,7 @@ final class SwarmTalk: SocketTalk {
 
   private static func read(_ text: [UInt8]) throws(APIProblem) -> JSONValue {
     do throws(JSONError) {
-      let message = try JSONValue.parse(text)
+      let message = try JSONValue.parse(text, limits: .request)
       if case .object = message { return message }
     } catch {
       throw APIProblem(.malformedJSON, "\(error); send one JSON object in each message")

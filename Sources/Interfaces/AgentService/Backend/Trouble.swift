@@ -37,6 +37,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case snapshotFailed = "snapshot-failed"
   case rescueAwaited = "rescue-awaited"
   case memoriesDamaged = "memories-damaged"
+  case embeddingsBehind = "embeddings-behind"
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
   case backupIncomplete = "backup-incomplete"
@@ -192,6 +193,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .memoriesDamaged: Row(
       "stored memories were damaged, and are fetched again from other replicas",
       "wait, start members that are down, and suspect the disk and the memory of this host"),
+    .embeddingsBehind: Row(
+      "the embedding server fails or lags, so that recall falls back to the built-in table",
+      "fix what the reason names; memories are embedded by themselves once it responds"),
     .laneForked: Row(
       "a lane forked, and nothing more of it is taken",
       "see the log of the node that wrote it, which has to return with a new lane"),

@@ -34,6 +34,8 @@ package final class AgentService {
   var decisions = Decisions()
   /// Answers at rest that were read for that.
   var readAnswers = ReadAnswers()
+  /// Second opinions.
+  var estimates = Estimates()
   /// Reads that are under way, with the requests for the same that came meanwhile.
   var reads: [[RowQuery]: [(Result<[RowSet], ReadFault>) -> Void]] = [:]
   /// What clients may ask for again without knowing that it is there.
@@ -101,7 +103,7 @@ package struct Call {
   let credentials: Credentials
   /// What the client has seen or written elsewhere: this node is at least that far.
   let position: SwarmPosition
-  let options: CallOptions
+  var options: CallOptions
   /// What the request is about, as its address names it.
   let names: [String]
   /// What the client sent: the same bytes mean the same request.

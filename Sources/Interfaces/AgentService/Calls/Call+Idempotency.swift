@@ -86,9 +86,9 @@ extension Call {
   }
 
   /// The body without the differences that clients and protocols make: white space and field order.
-  private var canonicalBody: [UInt8] {
+  var canonicalBody: [UInt8] {
     // A request without a body has no JSON.
-    guard let fields = (try? JSONValue.parse(bytes))?.object else { return [] }
+    guard let fields = (try? JSONValue.parse(bytes, limits: .request))?.object else { return [] }
     return fields.isEmpty ? [] : JSONValue.object(fields.sorted { $0.key < $1.key }).compact
   }
 

@@ -16,7 +16,7 @@ extension Call {
   /// The question, if this node knows it.
   func knownQuestion() throws(APIProblem) -> QuestionSummary {
     let id = try questionID()
-    guard let question = backend.question(id) else { throw Call.unknownQuestion(id) }
+    guard let question = service.summary(of: id) else { throw Call.unknownQuestion(id) }
     return question
   }
 

@@ -21,6 +21,7 @@ struct PageCursor: Equatable {
     case resolvedConflicts = 6
     case memories = 7
     case export = 8
+    case sessions = 9
   }
 
   private static let version: UInt8 = 1

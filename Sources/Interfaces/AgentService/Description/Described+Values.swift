@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import ControlCore
 internal import Crypto
 internal import JSONText
@@ -68,6 +69,16 @@ struct Timestamp: Described {
   func write(to writer: inout JSONWriter) { writer.timestamp(milliseconds) }
 }
 
+/// A time that may lie before 1970, as answers show it.
+struct SignedTimestamp: Described {
+  let milliseconds: Int64
+
+  init(_ milliseconds: Int64) { self.milliseconds = milliseconds }
+
+  static var shape: Shape { .timestamp }
+  func write(to writer: inout JSONWriter) { writer.string(CalendarTime.text(signed: milliseconds)) }
+}
+
 /// A number with six decimals.
 struct Millionths: Described, Hashable {
   let number: Int64
@@ -79,6 +90,11 @@ struct Millionths: Described, Hashable {
 
   static var shape: Shape { .decimal }
   func write(to writer: inout JSONWriter) { writer.fixedPoint(number, scale: 6) }
+}
+
+extension RoundedNumber: Described {
+  static var shape: Shape { .number }
+  func write(to writer: inout JSONWriter) { writer.raw(Array(text.utf8)) }
 }
 
 /// Bytes that are shown in hexadecimal digits.

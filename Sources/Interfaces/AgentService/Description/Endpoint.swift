@@ -145,7 +145,8 @@ package struct Endpoint: @unchecked Sendable {
 
   /// Every endpoint that all doors have, in the order of the description.
   package static let all: [Endpoint] =
-    agents + patterns + sessions + questions + explanations + answers + debates + collections
+    agents + patterns + sessions + questions + endings + explanations + estimates + answers
+    + debates + collections
     + records
     + conflicts + memories + spaces + links + ledger + keys + leases + locks + controlPlane
     + webhooks + node + members

@@ -1,3 +1,5 @@
+internal import JSONText
+
 /// What one member of a request body or one query parameter must be.
 ///
 /// The same rules read requests and describe them in the OpenAPI document, so the two cannot
@@ -13,6 +15,8 @@ package struct FieldRule: Sendable {
     case name(ClosedRange<Int>)
     /// What somebody says with line feeds and tabs; other line ends become line feeds.
     case text(ClosedRange<Int>)
+    /// The same as programs print it: escape sequences and control characters are dropped.
+    case output(ClosedRange<Int>)
     /// One line without control characters that is taken to the letter: a key or an element.
     case exact(ClosedRange<Int>)
     /// Any text of so many bytes in UTF-8.
@@ -34,13 +38,15 @@ package struct FieldRule: Sendable {
     /// A number in millionths that may be below zero.
     case signed(ClosedRange<Int64>)
     /// Any JSON value, of so many bytes when written without spaces.
-    case json(ClosedRange<Int>)
+    case json(ClosedRange<Int>, depth: Int = JSONLimits.valueDepth)
     /// `true` or `false`; in a query also `1` or `0`.
     case flag
     /// A UUID.
     case identifier
     /// A date-time of RFC 3339.
     case timestamp
+    /// A date or time in any common spelling, from the year 1 on; see `DateText`.
+    case date(DateText.Rounding)
     /// A list of objects that are checked one by one later.
     case objects(ObjectRule, count: ClosedRange<Int>)
   }

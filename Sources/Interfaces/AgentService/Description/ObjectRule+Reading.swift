@@ -79,7 +79,7 @@ extension ObjectRule {
 
 extension JSONValue {
   /// How many containers are open at its deepest point.
-  fileprivate var depth: Int {
+  var depth: Int {
     switch self {
     case .array(let elements): 1 + elements.reduce(0) { max($0, $1.depth) }
     case .object(let members): 1 + members.reduce(0) { max($0, $1.value.depth) }
@@ -110,8 +110,9 @@ extension FieldRule {
   /// Reads a value of a JSON body.
   func read(_ value: JSONValue) -> Result<FieldValue, BrokenRule> {
     switch kind {
-    case .line, .name, .text, .exact, .bytes, .base64, .token, .word, .identifier, .timestamp:
-      guard case .string(let text) = value else {
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .identifier,
+      .timestamp, .date:
+      guard let text = value.string ?? unixTime(value) else {
         return .failure(BrokenRule("type", "must be a string"))
       }
       return read(text: text)
@@ -135,7 +136,7 @@ extension FieldRule {
       }
       return .success(.millionths(number.millionths))
     case .signed(let range): return FieldRule.signed(value, range)
-    case .json(let range): return FieldRule.json(value, range)
+    case .json(let range, let depth): return FieldRule.json(value, range, depthMax: depth)
     case .flag:
       guard case .bool(let truth) = value else {
         return .failure(BrokenRule("type", "must be true or false"))
@@ -152,13 +153,19 @@ extension FieldRule {
     }
   }
 
+  /// The digits of a number that is given for a date.
+  private func unixTime(_ value: JSONValue) -> String? {
+    guard case .date = kind, DecimalNumber(value) != nil else { return nil }
+    return String(decoding: value.compact, as: UTF8.self)
+  }
+
   private static func json(
-    _ value: JSONValue, _ range: ClosedRange<Int>
+    _ value: JSONValue, _ range: ClosedRange<Int>, depthMax: Int
   ) -> Result<FieldValue, BrokenRule> {
     let depth = value.depth
-    guard depth <= JSONLimits.valueDepth else {
+    guard depth <= depthMax else {
       return .failure(
-        BrokenRule("depth", "must be nested at most \(JSONLimits.valueDepth) deep, not \(depth)"))
+        BrokenRule("depth", "must be nested at most \(depthMax) deep, not \(depth)"))
     }
     let bytes = value.compact
     guard range.contains(bytes.count) else {
@@ -189,7 +196,8 @@ extension FieldRule {
   /// Reads the value of a query parameter.
   func read(query text: String) -> Result<FieldValue, BrokenRule> {
     switch kind {
-    case .line, .name, .text, .exact, .bytes, .base64, .token, .word, .identifier, .timestamp:
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .identifier,
+      .timestamp, .date:
       return read(text: text)
     case .integer(let range):
       guard text.utf8.count <= 20, let number = Int64(text), !text.hasPrefix("+") else {
@@ -217,6 +225,9 @@ extension FieldRule {
     case .name(let range):
       return TextCheck.check(given.withoutLineEnds, range, allowsLines: false)
     case .text(let range): return TextCheck.checkProse(given, range, allowsLines: true)
+    case .output(let range):
+      return TextCheck.checkProse(given.withoutControls, range, allowsLines: true)
+    case .date(let rounding): return DateText.read(text, rounding).map { .integer($0) }
     case .exact(let range): return TextCheck.check(given, range, allowsLines: false)
     case .bytes(let range): return FieldRule.check(given, range)
     case .base64(let range):
@@ -288,8 +299,8 @@ extension FieldRule {
         }
         texts[index] = text.trimmed
       }
-    case .line, .name, .text, .exact, .bytes, .base64, .token, .word, .integer, .decimal, .signed,
-      .json, .flag, .identifier, .timestamp, .objects:
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .integer, .decimal,
+      .signed, .json, .flag, .identifier, .timestamp, .date, .objects:
       preconditionFailure("field \(name) is no list of texts")
     }
     return .success(.texts(texts))

@@ -22,6 +22,8 @@ package indirect enum Shape: Sendable {
   case json
   /// A number with six decimals.
   case decimal
+  /// A number of either sign and any magnitude.
+  case number
   /// `true` or `false`.
   case flag
   /// A list.
@@ -36,6 +38,9 @@ package indirect enum Shape: Sendable {
   case either(Shape, Shape)
   /// A shape that has a name in the description.
   case named(String, Shape)
+
+  /// Whether the note of a member or a parameter says that programs should use another one.
+  package static func deprecates(_ note: String) -> Bool { note.hasPrefix("Deprecated:") }
 
   /// A member of an object.
   package struct Member: Sendable {

@@ -73,6 +73,37 @@ extension String {
     utf8.contains(0x0D) ? String(map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : self
   }
 
+  /// The text without the escape sequences of terminals (ECMA-48) and without control characters,
+  /// but for tabs and line ends; a page break becomes one, and a backspace erases.
+  var withoutControls: String {
+    guard utf8.contains(where: { $0 < 0x20 && $0 != 0x0A || $0 == 0x7F || $0 == 0xC2 }) else {
+      return self
+    }
+    var kept = String.UnicodeScalarView()
+    var rest = unicodeScalars[...]
+    while let scalar = rest.popFirst() {
+      switch scalar {
+      case "\u{1B}": String.skipEscapeSequence(&rest)
+      case "\u{08}": if kept.last != "\n" { _ = kept.popLast() }
+      case "\u{0B}", "\u{0C}", "\u{85}": kept.append("\n")
+      case "\t", "\n", "\r", " "..."~", "\u{A0}"...: kept.append(scalar)
+      default: break
+      }
+    }
+    return String(kept)
+  }
+
+  /// Skips what follows ESC in a sequence. Of one that was cut off, the text behind it stays.
+  private static func skipEscapeSequence(_ rest: inout Substring.UnicodeScalarView) {
+    if rest.first == "]" {
+      // A title or a hyperlink's target; its terminator is dropped as any other.
+      return rest = rest.drop { $0 >= " " }
+    }
+    let parameters: ClosedRange<Unicode.Scalar> = rest.first == "[" ? " "..."?" : " "..."/"
+    rest = rest.dropFirst(rest.first == "[" ? 1 : 0).drop(while: parameters.contains)
+    if let last = rest.first, ("0"..."~").contains(last) { rest.removeFirst() }
+  }
+
   /// The text with blanks behind it until it has `count` scalars: operations have a least length in
   /// scalars, and a short text that says enough is filled up to it. Who shows it trims it again.
   func filled(to count: Int) -> String {

@@ -31,15 +31,10 @@ extension Call {
   fileprivate func states(of room: Room) throws(APIProblem) -> Eventual<[FeedEvent]> {
     switch room {
     case .question(let question):
-      guard let known = backend.question(question) else { return .now([]) }
-      return try decide(known).then { report throws(APIProblem) in
-        let life = finalLife(of: report.question, at: report.nowMilliseconds) ?? report.life
-        return try winner(of: report).map { winner in
-          let news = TentativeNews(report: report, life: life, winner: winner)
-          return [
-            FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)
-          ]
-        }
+      guard let known = service.summary(of: question) else { return .now([]) }
+      return try report(on: known, textCount: 0).map { report in
+        let news = TentativeNews(report: report)
+        return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
       }
     case .leaderboard:
       return try read([.leaderboard(after: nil, limit: Call.ranksMax)]).map {
@@ -57,33 +52,21 @@ extension Call {
   private func present(_ type: String, _ said: some DescribedObject) -> FeedEvent {
     FeedEvent(type, tier: "local", at: backend.wallMilliseconds, said)
   }
-
-  /// What the winner says, as the question offers it or else as it stands for its group.
-  private func winner(of report: ConsensusReport) throws(APIProblem) -> Eventual<String?> {
-    guard let winner = report.outcome.outcome.winner else { return .now(nil) }
-    if let choice = report.question.offered.choice(winner) { return .now(choice) }
-    var first = report
-    first.groups = report.groups.filter { $0.key == winner }
-    return try texts(of: first).map { $0.first }
-  }
 }
 
 private struct TentativeNews: DescribedObject {
   let report: ConsensusReport
-  let life: QuestionLife
-  let winner: String?
-
-  private var outcome: TentativeOutcome { report.outcome.outcome }
 
   static let properties: [Property<TentativeNews>] = [
     Property("question") { $0.report.question.question },
-    Property("status") {
-      $0.life.status(hasEnoughAnswers: $0.report.question.hasEnoughAnswers)
-    }, Property("state", as: .word(["decided", "insufficient"])) { $0.outcome.state.name },
-    Property("winner") { $0.winner },
-    Property("share") { Millionths(Int64($0.outcome.groups.first?.shareMillionths ?? 0)) },
-    Property("margin") { Millionths(Int64($0.outcome.marginMillionths)) },
-    Property("answersCounted") { $0.report.outcome.agents.count },
+    Property(all: [QuestionStanding.status]) { $0.report.standing },
+    Property(all: [ConsensusReport.state] + ConsensusReport.properties) { $0.report },
+    Property("share") { news in
+      Millionths(
+        Int64((news.report.leader ?? news.report.figures.groups.first)?.shareMillionths ?? 0))
+    },
+    Property("margin") { Millionths(Int64($0.report.figures.marginMillionths)) },
+    Property("answersCounted") { $0.report.figures.answersCounted },
     Property("minimumAnswers") { $0.report.question.minimumAnswers },
   ]
 }

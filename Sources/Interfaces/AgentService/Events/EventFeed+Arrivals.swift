@@ -6,6 +6,9 @@ package import Records
 
 /// What comes to the disk, and who is to hear of it.
 extension EventFeed {
+  /// The maximum lag of a list's cursor in empty blocks: a follower has to scan them all.
+  private static let emptyBlocksMax: UInt64 = 64
+
   package func becameDurable(_ bundles: [SignedBundle]) {
     for bundle in bundles {
       take(.lane(bundle.header.lane), to: bundle.header.number, .bundle(bundle))
@@ -18,10 +21,17 @@ extension EventFeed {
       let block = rest.prefix { $0.height == first.height }
       rest = rest.dropFirst(block.count)
       if first.height > arrivals.position.height {
+        let isEmpty =
+          if case .block(_, operations: 0) = first.kind { block.count == 1 } else { false }
+        let follows = first.height == arrivals.position.height + 1
+        emptyBlockCount =
+          isEmpty && follows ? min(emptyBlockCount + 1, EventFeed.emptyBlocksMax) : 0
         take(.height, to: first.height, .block(Array(block)))
       }
     }
-    if height > arrivals.position.height { take(.height, to: height, .block([])) }
+    guard height > arrivals.position.height else { return }
+    emptyBlockCount = 0
+    take(.height, to: height, .block([]))
   }
 
   package func membersChanged(_ members: [ControlMember], at revision: UInt64) {

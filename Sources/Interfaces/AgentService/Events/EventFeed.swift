@@ -41,6 +41,8 @@ package final class EventFeed: FeedWatching {
   unowned let service: AgentService
   /// What came lately.
   var arrivals: Arrivals<Occurrence>
+  /// The number of trailing empty blocks, which have neither operations nor events.
+  var emptyBlockCount: UInt64 = 0
   var audiences: [[Room]: Audience] = [:]
   /// The same by each of their rooms.
   var listeners: [Room: [Audience]] = [:]
@@ -189,7 +191,12 @@ package final class EventFeed: FeedWatching {
   }
 
   /// Where rows of rooms about questions are from that are read from now on (E4).
+  ///
+  /// Empty blocks change no such row and do not move it, so a list reads the same until something
+  /// is written, also across an upgrade.
   package var position: SwarmPosition {
-    arrivals.position.limited(to: service.finality == nil ? .lanes : [.lanes, .height])
+    var position = arrivals.position
+    position.height -= emptyBlockCount
+    return position.limited(to: service.finality == nil ? .lanes : [.lanes, .height])
   }
 }

@@ -35,7 +35,10 @@ extension AgentService {
         DeclaredAnswer(
           resolution: resolution,
           value: question?.offered.shown(resolution.value.trimmed) ?? resolution.value.trimmed))
-    case .register, .announce, .define, .change, .endSessions, .memory, .request: return nil
+    case .memory(let operation):
+      return MemoryEvent(operation).map { Fact($0.type, stamp).event($0) }
+    case .register, .share, .close, .announce, .define, .change, .endSessions, .request:
+      return nil
     }
   }
 
@@ -186,6 +189,7 @@ private struct DeclaredAnswer: DescribedObject {
 
   static let properties: [Property<DeclaredAnswer>] = [
     Property("question") { $0.resolution.question }, Property("value") { $0.value },
+    Property(optional: "aliases") { $0.resolution.aliases.isEmpty ? nil : $0.resolution.aliases },
     Property("resolver") { $0.resolution.resolver },
   ]
 }

@@ -54,6 +54,11 @@ final class Occurrence {
     switch source {
     case .bundle(let bundle):
       bundle.operations.enumerated().compactMap { place, bytes in
+        if let operation = SwarmOperation.memory(bytes) {
+          let owner = operation.space.flatMap { service.memories?.owner(of: $0) }
+          let rooms = [operation.author, owner].compactMap { $0.map(Room.agent) }
+          return Subject(place: place, rooms: rooms, isQuestion: false)
+        }
         guard let (deed, question) = SwarmOperation.outline(of: bytes) else { return nil }
         var rooms: [Room] = deed == .ask ? [] : [.question(question)]
         switch deed {

@@ -47,9 +47,10 @@ struct FinalOutcome: DescribedObject {
   fileprivate let question: QuestionID
   fileprivate let terms: QuestionTerms?
   fileprivate let life: QuestionLife
-  fileprivate var winner: String?
+  fileprivate(set) var winner: String?
   fileprivate let resolution: ResolutionView?
   fileprivate var decided: (height: UInt64, certainty: CertaintyView)?
+  fileprivate var figures: OutcomeFigures?
   fileprivate let found: FinalRows
 
   static var title: String? { "FinalOutcome" }
@@ -64,13 +65,14 @@ struct FinalOutcome: DescribedObject {
     Property(optional: "certainty") { $0.decided?.certainty },
     Property(optional: "decidedHeight") { $0.decided?.height },
     Property(all: decisionProperties) { $0.terms },
+    Property(optional: OutcomeFigures.properties) { $0.figures },
   ]
 }
 
 /// Reads of agents, questions and outcomes from the final state, for `consistency=final`.
 extension Call {
   /// Answers of a question that are looked at for its winner's text.
-  private static let answersMax = 10_000
+  static let answersMax = 10_000
 
   var wantsFinal: Bool { options.consistency == "final" }
 
@@ -99,51 +101,72 @@ extension Call {
     }
   }
 
-  func getFinalOutcome() throws(APIProblem) -> Eventual<FinalOutcome> {
-    let question = try questionID()
-    let prefix = [ColumnValue.bytes(question.bytes)]
+  func getFinalOutcome(of question: QuestionID) throws(APIProblem) -> Eventual<FinalOutcome> {
+    let key = [ColumnValue.bytes(question.bytes)]
     let queries =
-      Call.queries(of: question) + [
-        .rows(table: LiveTables.resolutionSchema.number, prefix: prefix, limit: 1),
-        .rows(table: Ledger.stakeSchema.number, prefix: prefix, limit: Call.answersMax),
-        .row(table: Ledger.outcomeSchema.number, key: prefix),
+      Call.queries(of: question) + FinalRowQuery.resolution(of: question) + [
+        .row(table: Ledger.outcomeSchema.number, key: key), .decision(on: question),
       ]
     return try readFinal(queries).then { found throws(APIProblem) in
       let (asked, terms, life) = try Call.question(question, in: found)
       let choices = OfferedChoices(asked.text.choices, terms?.form)
-      let resolution = try found.rows[3].first.map { row throws(APIProblem) in
-        try ResolutionRow(
-          row.columns(of: LiveTables.resolutionSchema, named: ResolutionRow.columns))
-      }
+      let truth = try Call.resolution(found.rows[4], aliases: found.rows[5])
       var outcome = FinalOutcome(
         question: question, terms: terms, life: life,
-        resolution: resolution.map {
-          ResolutionView(
-            value: choices.shown($0.value), resolver: $0.resolver, milliseconds: $0.milliseconds)
-        }, found: found)
-      if let row = found.rows[5].first {
-        outcome.decided = try decided(row, asked.text.category)
+        resolution: truth.map { ResolutionView($0, among: choices) }, found: found)
+      if let row = found.rows[6].first { outcome.decided = try decided(row, asked.text.category) }
+      if !found.rows[7].isEmpty {
+        outcome.figures = try Call.decisionPart(found.rows[7], StoredDecision.init).figures
       }
-      var winners: [StakeRow] = []
-      for row in found.rows[4] {
-        let stake = try StakeRow(row.values)
-        if stake.answerKey == life.winner { winners.append(stake) }
-      }
-      guard let first = winners.min(by: { $0.place < $1.place }) else {
-        return try winnerOfDebate(on: question, life, terms).map { winner in
-          outcome.winner = winner
-          return outcome
-        }
-      }
-      let key = prefix + [.bytes(first.agent.bytes)]
-      return try readFinal([.row(table: LiveTables.answerSchema.number, key: key)]).map {
-        answers throws(APIProblem) in
-        let answer = try answers.rows[0].first.map { row throws(APIProblem) in
-          try AnswerRow(row.columns(of: LiveTables.answerSchema, named: AnswerRow.columns)).text
-        }
-        outcome.winner = answer.map { choices.shown($0.value.isEmpty ? $0.content : $0.value) }
+      return try winner(of: outcome, truth).map { winner in
+        outcome.winner = winner.map(choices.shown)
         return outcome
       }
+    }
+  }
+
+  /// The text of the winning or true answer: in the words of the stored decision, or else as it was
+  /// executed first.
+  private func winner(
+    of outcome: FinalOutcome, _ truth: ResolutionSummary?
+  ) throws(APIProblem) -> Eventual<String?> {
+    guard let winner = outcome.life.winner else { return .now(nil) }
+    let groups = outcome.figures?.groups.filter { $0.count > 0 } ?? []
+    if let group = groups.first(where: { $0.key == winner }) {
+      return try said(by: group.representative, to: outcome.question).map { $0?.text.said }
+    }
+    guard let truth, let leader = groups.first else { return try firstExecuted(winner, outcome) }
+    // A true answer has other keys than the answers that it makes right.
+    return try said(by: leader.representative, to: outcome.question).then {
+      row throws(APIProblem) in
+      guard let row, truth.accepts(row.text.said, key: row.key, in: outcome.terms?.form) else {
+        return try firstExecuted(winner, outcome)
+      }
+      return .now(row.text.said)
+    }
+  }
+
+  private func firstExecuted(
+    _ key: AnswerKey, _ outcome: FinalOutcome
+  ) throws(APIProblem) -> Eventual<String?> {
+    let question = outcome.question
+    let stakes = FinalRowQuery.rows(
+      table: Ledger.stakeSchema.number, prefix: [.bytes(question.bytes)], limit: Call.answersMax)
+    return try readFinal([stakes]).then { found throws(APIProblem) in
+      let stakes = try found.rows[0].map { row throws(APIProblem) in try StakeRow(row.values) }
+      guard let first = stakes.filter({ $0.answerKey == key }).min(by: { $0.place < $1.place })
+      else {
+        return try winnerOfDebate(on: question, outcome.life, outcome.terms)
+      }
+      return try said(by: first.agent, to: question).map { $0?.text.said }
+    }
+  }
+
+  private func said(
+    by agent: AgentID, to question: QuestionID
+  ) throws(APIProblem) -> Eventual<AnswerRow?> {
+    try readFinal([.answer(question, agent)]).map { found throws(APIProblem) in
+      try found.rows[0].first.map { row throws(APIProblem) in try AnswerRow(row.values) }
     }
   }
 
@@ -153,7 +176,7 @@ extension Call {
     on question: QuestionID, _ life: QuestionLife, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Eventual<String?> {
     guard let winner = life.winner, terms?.rounds ?? 0 > 0,
-      let known = backend.question(question)
+      let known = service.summary(of: question)
     else { return .now(nil) }
     return try wordings(of: [winner], to: known).map { $0[winner] }
   }
@@ -189,6 +212,7 @@ extension Call {
       .row(table: LiveTables.questionSchema.number, key: key),
       .row(table: Ledger.questionStateSchema.number, key: key),
       .row(table: LiveTables.formSchema.number, key: key),
+      .row(table: LiveTables.policySchema.number, key: key),
     ]
   }
 
@@ -203,7 +227,7 @@ extension Call {
       row.columns(of: LiveTables.questionSchema, named: QuestionRow.columns))
     do throws(RestoreError) {
       let terms = try found.rows[2].first.map { row throws(RestoreError) in
-        try LiveTables.terms(row)
+        try LiveTables.terms(row, policy: found.rows[3].first)
       }
       return (shown, terms, try Ledger.life(state))
     } catch {
@@ -282,21 +306,5 @@ private struct StakeRow {
     agent = try reader.identifier()
     place = try reader.integer()
     answerKey = try reader.identifier()
-  }
-}
-
-/// A declaration of the true answer, as stored.
-private struct ResolutionRow {
-  let resolver: AgentID
-  let value: String
-  let milliseconds: UInt64
-
-  static let columns = "resolver, value, time"
-
-  init(_ row: [ColumnValue]) throws(APIProblem) {
-    var reader = ColumnReader(row)
-    resolver = try reader.identifier()
-    value = try reader.text()
-    milliseconds = try reader.time().milliseconds
   }
 }

@@ -30,31 +30,85 @@ extension Call {
   }
 
   /// Has questions answered by whoever holds their spaces, and has what the client has seen.
-  func ask(_ questions: [SpaceQuestion]) throws(APIProblem) -> Eventual<[SpaceAnswer?]> {
+  /// `patience` shortens the request's deadline.
+  func ask(
+    _ questions: [SpaceQuestion], patience: TimeSpan? = nil
+  ) throws(APIProblem) -> Eventual<[SpaceAnswer?]> {
     let memories = try memoryBackend()
     var questions = questions
-    for index in questions.indices { questions[index].position = position.limited(to: .lanes) }
+    for index in questions.indices {
+      if questions[index].filter.isExtended { try requireKeyRules() }
+      questions[index].position = position.limited(to: .lanes)
+      questions[index].isExtended = hasKeyRules
+    }
+    let end = patience.map { min(deadline, backend.now + $0) } ?? deadline
     return .later { done in
-      memories.ask(questions, until: deadline) { done(.success($0)) }
+      memories.ask(questions, until: end) { done(.success($0)) }
     }
   }
 
-  /// What the node's model says that texts mean; nothing without a model, or when it is silent.
-  func embed(_ texts: [String]) throws(APIProblem) -> Eventual<[[Int8]]> {
-    let memories = try memoryBackend()
-    guard memories.embeddingModel != nil else { return .now([]) }
-    return .later { done in memories.embed(texts) { done(.success($0)) } }
+  /// Has one question answered, or fails.
+  func ask(_ question: SpaceQuestion) throws(APIProblem) -> Eventual<SpaceAnswer> {
+    try ask([question]).map { answers throws(APIProblem) in
+      guard let answer = answers[0] else { throw Call.nobodyHolds }
+      return answer
+    }
+  }
+
+  static var nobodyHolds: APIProblem {
+    APIProblem(.notReady, "no node that holds the space answers at present", pauseSeconds: 2)
+  }
+
+  /// The space that a name stands for, if the agent may read it.
+  func readableSpace(_ name: SpaceName) throws(APIProblem) -> Eventual<SpaceID> {
+    let agent = agent.agent
+    return try consult { library in
+      let space = name.space(of: agent, in: library.directory)
+      try library.require(.read, of: agent, in: space)
+      return space
+    }
+  }
+
+  /// Whether every member knows keys, metadata and the other additions of protocol version 7.
+  var hasKeyRules: Bool { backend.rules >= MemoryCard.keyRules }
+
+  func requireKeyRules() throws(APIProblem) {
+    guard !hasKeyRules else { return }
+    throw APIProblem(
+      .notReady,
+      "this request needs all members to run version"
+        + " \(ProtocolRules.version(knowing: MemoryCard.keyRules)) or a later one", pauseSeconds: 5)
+  }
+
+  /// Shows what replicas have found in some spaces, in that order. Memories are left out that this
+  /// node has not heard of yet, or that are in none of the spaces: a replica may name anything.
+  func view(_ findings: [SpaceFinding], in spaces: [SpaceID]) throws(APIProblem) -> Eventual<
+    [MemoryView]
+  > {
+    try consult { library in
+      let readers = try spaces.map { try library.reader(of: $0) }
+      return try findings.compactMap { finding in
+        try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
+      }
+    }.then { summaries throws(APIProblem) in
+      try texts(of: summaries).map { found throws(APIProblem) in
+        guard found.isAnswered || !found.texts.isEmpty else { throw Call.nobodyHolds }
+        return Call.views(of: summaries, found.texts)
+      }
+    }
   }
 
   /// Shows memories with their texts, in the order given; those whose texts nobody has at present
   /// are left out.
   func view(_ summaries: [MemorySummary]) throws(APIProblem) -> Eventual<[MemoryView]> {
-    try texts(of: summaries).map { found in
-      summaries.compactMap { summary in
-        found.texts[summary.textID].map {
-          MemoryView(summary: summary, words: MemoryWords(stored: $0))
-        }
-      }
+    try texts(of: summaries).map { Call.views(of: summaries, $0.texts) }
+  }
+
+  private static func views(of summaries: [MemorySummary], _ texts: [MemoryID: [UInt8]])
+    -> [MemoryView]
+  {
+    summaries.compactMap { summary in
+      texts[summary.textID].map { MemoryView(summary: summary, words: MemoryWords(stored: $0)) }
     }
   }
 

@@ -12,13 +12,27 @@ private struct ExportRequest: Request {
   ]
 }
 
+extension MemoryView {
+  /// With what an import needs to keep the order of a batch.
+  fileprivate static let exported =
+    properties + [
+      Property<MemoryView>(optional: "sequence", note: "Its order within its millisecond.") {
+        view in
+        let words = view.words
+        let place =
+          words.createdAt == nil ? UInt64(view.summary.stamp.time.counter) : words.sequence
+        return place > 0 ? place : nil
+      }
+    ]
+}
+
 private struct ExportedVersion: DescribedObject {
   let view: MemoryView
   let isErased: Bool
 
   static var title: String? { "ExportedVersion" }
   static let properties: [Property<ExportedVersion>] = [
-    Property(all: MemoryView.properties) { $0.view },
+    Property(all: MemoryView.exported) { $0.view },
     Property(optional: "erased", note: "It has no text any more, and only leads to older ones.") {
       $0.isErased ? true : nil
     },
@@ -78,7 +92,7 @@ private struct ExportedMemory: DescribedObject {
 
   static var title: String? { "ExportedMemory" }
   static let properties: [Property<ExportedMemory>] = [
-    Property(all: MemoryView.properties) { $0.view },
+    Property(all: MemoryView.exported) { $0.view },
     Property(optional: "history", note: "The memories that it replaces, the oldest first.") {
       $0.history.isEmpty ? nil : $0.history
     },

@@ -55,14 +55,12 @@ extension Call {
 
   fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Eventual<Imported>
   {
-    let (name, batch) = (try spaceName(), try request.batch(by: credentials, as: agent.agent))
+    let (name, batch) = (try spaceName(), try request.batch(for: self))
     // Salted with the agent's secret, since the body has texts.
     let body = Blake2b.hash(credentials.secret.bytes + bytes, .idempotency).bytes
     return try once("import", about: name.bytes, body: body) { call throws(APIProblem) in
       try call.compare(batch, with: name).then { batch, survey throws(APIProblem) in
         try call.claimIDs(of: batch, survey).then { batch throws(APIProblem) in
-          try call.addVectors(to: batch, survey)
-        }.then { batch throws(APIProblem) in
           try call.store(batch, in: survey.space)
         }
       }
@@ -149,25 +147,6 @@ extension Call {
     }
   }
 
-  /// Adds the vectors of the node's model, if it has one, to the texts that will be stored.
-  private func addVectors(
-    to batch: ImportBatch, _ survey: ImportSurvey
-  ) throws(APIProblem) -> Eventual<ImportBatch> {
-    let places = batch.memories.indices.filter {
-      !batch.memories[$0].isPlaceholder && (survey.matches[$0] == nil || batch.memories[$0].isLost)
-    }
-    guard let model = try memoryBackend().embeddingModel, !places.isEmpty else {
-      return .now(batch)
-    }
-    return try embed(places.map { batch.memories[$0].content.words }).map { vectors in
-      var batch = batch
-      for (place, vector) in zip(places, vectors) {
-        batch.memories[place].content.add(vector, by: model)
-      }
-      return batch
-    }
-  }
-
   private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Eventual<
     Imported
   > {
@@ -206,8 +185,8 @@ extension Call {
     }
   }
 
-  /// The receipt of an import that had nothing to write.
-  private func confirmExisting(_ stamps: [OperationStamp]) throws(APIProblem) -> Eventual<
+  /// The receipt of a request that had nothing to write.
+  func confirmExisting(_ stamps: [OperationStamp]) throws(APIProblem) -> Eventual<
     WriteReceipt
   > {
     guard stamps.isEmpty else { return try confirm(stamps.map { OperationID($0) }) }

@@ -30,6 +30,13 @@ struct LinkRequest: Request {
   ]
 }
 
+private struct UnlinkRequest: Request {
+  var link = LinkRequest()
+
+  static let fields: [Field<UnlinkRequest>] = Field.all(
+    LinkRequest.fields.filter { ["from", "to", "relation"].contains($0.rule.name) }, in: \.link)
+}
+
 struct ObservationRequest: Request {
   var source = MemoryID(high: 0, low: 0)
   var target = MemoryID(high: 0, low: 0)
@@ -91,6 +98,9 @@ extension Endpoint {
       "linkMemories", "Says that one memory leads to another of the same space.", .agent, .lane,
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], Call.linkMemories),
     Endpoint(
+      "unlinkMemories", "Withdraws the agent's claim of a link.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], Call.unlinkMemories),
+    Endpoint(
       "observeMemories", "Counts what came of something with a memory, or without it.", .agent,
       .lane, problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
       Call.observeMemories),
@@ -136,6 +146,27 @@ extension Call {
     }
   }
 
+  fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Eventual<Noted> {
+    try requireKeyRules()
+    let (source, target, relation) = (
+      request.link.source, request.link.target, request.link.relation
+    )
+    let agent = agent.agent
+    return try note("unlink \(target) \(relation)", about: source) { library in
+      // Either end may have been deleted since.
+      let space = try library.space(of: source)
+      try library.require(.write, of: agent, in: space)
+      let claims = try library.reader(of: space).contents(source)
+        .claims(from: source, to: target, relation: relation)
+      guard claims.contains(where: { $0.agent == agent }) else { throw LibraryFault.unknownLink }
+      return [
+        .link(
+          MemoryLink(removing: relation, agent: agent, space: space, source: source, target: target)
+        )
+      ]
+    }
+  }
+
   fileprivate func observeMemories(
     _ request: ObservationRequest
   ) throws(APIProblem) -> Eventual<Noted> {
@@ -156,7 +187,7 @@ extension Call {
     let (memory, agent) = (try memoryID(), agent.agent)
     return try consult { library in
       let space = try library.memory(memory, for: agent).card.space
-      return try library.contents(of: space).links(
+      return try library.reader(of: space).links(
         around: memory, depth: request.depth, relation: request.relation)
     }.map { GraphView(links: $0.map { LinkView(link: $0) }) }
   }

@@ -8,56 +8,43 @@ private struct RecallRequest: Request {
   var query = ""
   var limit = 8
   var spaces: [String]?
-  var kinds: [String]?
-  var session: String?
-  var tags: [String]?
-  var since: UInt64?
-  var until: UInt64?
-  var minimumReward: Millionths?
-  var success: Bool?
-  var at: UInt64?
+  var conditions = FilterRequest()
+  var minimumScore = Millionths(0)
+  var at: Int64?
+  var ignoreValidity = false
+  var ignoreContext = false
   var recencyDays: UInt64?
   var maxCharacters = 4_000
 
   static var title: String? { "RecallRequest" }
   static var takesNull: Bool { true }
-  static let fields: [Field<RecallRequest>] = [
-    Field("query", .text(1...2_000), \.query, isRequired: true, "What to find, in any words."),
-    Field("limit", .integer(1...50), \.limit, fallback: "8", "How many at most."),
+  static let fields: [Field<RecallRequest>] =
+    [
+      Field("query", .output(1...2_000), \.query, isRequired: true, "What to find, in any words."),
+      Field("limit", .integer(1...50), \.limit, fallback: "8", "How many at most."),
+      Field(
+        "spaces", .lines(each: 3...36, count: 1...8), \.spaces,
+        "Where to look: ids of spaces, own, common; left out: own."),
+    ] + Field.all(FilterRequest.fields, in: \.conditions) + ranking
+  private static let ranking: [Field<RecallRequest>] = [
     Field(
-      "spaces", .lines(each: 3...36, count: 1...8), \.spaces,
-      "Where to look: ids of spaces, own, common; left out: own."),
-    Field("kinds", .words(MemoryForm.names), \.kinds, "Only memories of these kinds."),
-    Field("session", .line(1...200), \.session, "Only those of a session."),
-    Field("tags", .lines(each: 1...64, count: 1...16), \.tags, "Only those with all these tags."),
-    Field("since", .timestamp, \.since, "Only what happened from then on."),
-    Field("until", .timestamp, \.until, "Only what happened until then."),
-    Field(
-      "minimumReward", .signed(-1_000_000...1_000_000), \.minimumReward,
-      "Only what brought so much."),
-    Field("success", .flag, \.success, "Only what went well, or only what did not."),
-    Field(
-      "at", .timestamp, \.at,
-      "The time at which memories must last, for comparing two nodes; left out: now."),
+      "at", .date(.down), \.at, "When memories must last and be valid; left out: now."),
     Field(
       "recencyDays", .integer(1...36_500), \.recencyDays,
       "Prefers what is new: after so many days half of the preference is gone."),
     Field(
       "maxCharacters", .integer(200...100_000), \.maxCharacters, fallback: "4000",
       "How long all texts together may be; the last one is cut."),
+    Field(
+      "minimumScore", .decimal(0...1_000_000), \.minimumScore, fallback: "0",
+      "Only what scores so much, from 0 to 1; 0.2 leaves out most of what is unrelated."),
+    Field(
+      "ignoreValidity", .flag, \.ignoreValidity,
+      "Whether to find facts also before their validFrom and after their validUntil."),
+    Field(
+      "ignoreContext", .flag, \.ignoreContext,
+      "Whether to rank each memory alone, for sessions that are no conversations."),
   ]
-
-  var filter: MemoryFilter {
-    var filter = MemoryFilter()
-    filter.forms = (kinds ?? []).compactMap(MemoryForm.init(named:))
-    filter.session = session
-    filter.tags = tags ?? []
-    filter.since = since ?? filter.since
-    filter.until = until ?? filter.until
-    filter.rewardMillionths = minimumReward?.number
-    filter.isSuccess = success
-    return filter
-  }
 }
 
 private struct RecallView: DescribedObject {
@@ -67,6 +54,8 @@ private struct RecallView: DescribedObject {
   let searched: UInt64
   let missing: UInt64
   let omitted: UInt64
+  let unembedded: UInt64?
+  let isApproximate: Bool
   let unreachable: [SpaceID]
 
   static var title: String? { "Recollection" }
@@ -76,9 +65,17 @@ private struct RecallView: DescribedObject {
     Property("asOf", note: "The root over all lanes: two nodes with the same one answer the same.")
     { $0.asOf }, Property("searched", note: "How many memories were searched.") { $0.searched },
     Property("missing", note: "Memories whose texts have not come yet.") { $0.missing },
-    Property("omittedSimilar", note: "Left out: a better one says nearly the same.") {
+    Property("omittedSimilar", note: "Left out: older repetitions of a memory that was found.") {
       $0.omitted
     },
+    Property(
+      optional: "unembedded",
+      note: "With an embedding model: how many were searched by the built-in table instead."
+    ) { $0.unembedded },
+    Property(
+      optional: "approximate",
+      note: "True while a large index loads: what shares no word with the query may be missing."
+    ) { $0.isApproximate ? true : nil },
     Property("unreachable", note: "Spaces whose holders do not answer at present.") {
       $0.unreachable
     },
@@ -102,7 +99,14 @@ extension Call {
       }
       names.append(name)
     }
-    let now = request.at ?? backend.wallMilliseconds
+    guard request.at ?? 0 >= 0 else {
+      throw APIProblem(
+        field: "at", rule: "range", "must not be before 1970; ignoreValidity finds older facts")
+    }
+    let now = request.at.map { UInt64(clamping: $0) } ?? backend.wallMilliseconds
+    var filter = try request.conditions.filter()
+    filter.ignoresValidity = request.ignoreValidity
+    filter.ignoresNeighbours = request.ignoreContext
     let (agent, wanted) = (agent.agent, names)
     let spaces = try consult { library in
       try wanted.map { name in
@@ -112,11 +116,11 @@ extension Call {
       }
     }
     return try spaces.then { spaces throws(APIProblem) in
-      try embed([request.query]).then { vectors throws(APIProblem) in
+      try embed(request.query).then { embedding throws(APIProblem) in
         let questions = spaces.map { space in
           var question = SpaceQuestion(
-            space, .recall(request.query, vector: vectors.first ?? []), atMilliseconds: now)
-          question.filter = request.filter
+            space, .recall(request.query, embedding), atMilliseconds: now)
+          question.filter = filter
           return question
         }
         return try ask(questions)
@@ -126,25 +130,29 @@ extension Call {
     }
   }
 
+  /// The vector of the node's model; `nil` without a model, or when it does not answer in time.
+  private func embed(_ query: String) throws(APIProblem) -> Eventual<Embedding?> {
+    let memories = try memoryBackend()
+    guard memories.hasEmbeddingModel else { return .now(nil) }
+    return .later { done in memories.embed(query) { done(.success($0)) } }
+  }
+
   private func show(
     _ answers: [SpaceAnswer?], of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
   ) throws(APIProblem) -> Eventual<RecallView> {
     let found = answers.compactMap(\.self)
+    guard !found.isEmpty else { throw Call.nobodyHolds }
     let halfLife = request.recencyDays.map { $0 * 86_400_000 }
-    let best = RankedFinding.order(found, halfLifeMilliseconds: halfLife, atMilliseconds: now)
-      .prefix(request.limit)
-    let scores = Dictionary(
-      best.map { ($0.finding.memory, $0.score) }, uniquingKeysWith: { first, _ in first })
+    let best = SpaceFinding.ranked(found, halfLifeMilliseconds: halfLife, atMilliseconds: now)
+      .prefix(request.limit).filter { $0.number >= request.minimumScore.number }
+    let scores = Dictionary(best.map { ($0.memory, $0.number) }) { first, _ in first }
     let unreachable = zip(spaces, answers).filter { $0.1 == nil }.map(\.0)
-    let asOf = backend.lanesRoot
-    return try summaries(of: best.map(\.finding.memory), in: spaces).then {
-      summaries throws(APIProblem) in
-      try view(best.compactMap { summaries[$0.finding.memory] })
-    }.map { views in
+    let (asOf, hasModel) = (backend.lanesRoot, try memoryBackend().hasEmbeddingModel)
+    return try view(best, in: spaces).map { views in
       var room = request.maxCharacters
       var shown: [MemoryView] = []
       for var view in views where room > 0 {
-        view.score = Millionths(scores[view.summary.textID] ?? 0)
+        view.score = Millionths(Int64(scores[view.summary.textID] ?? 0))
         view.isCut = view.words.cut(toCharacters: &room)
         shown.append(view)
       }
@@ -152,7 +160,9 @@ extension Call {
         memories: shown, atMilliseconds: now, asOf: asOf,
         searched: found.reduce(0) { $0 + UInt64($1.searched) },
         missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
-        omitted: found.reduce(0) { $0 + UInt64($1.omitted) }, unreachable: unreachable)
+        omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
+        unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
+        isApproximate: found.contains(where: \.isApproximate), unreachable: unreachable)
     }
   }
 }

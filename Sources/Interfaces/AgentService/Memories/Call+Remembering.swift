@@ -10,7 +10,7 @@ struct MemoryRequest: Request {
   var kind = "fact"
   var words = MemoryWords()
   var space: String?
-  var expiresAt: UInt64?
+  var expiresAt: Int64?
   var replaces: [String]?
 
   static var title: String? { "MemoryRequest" }
@@ -23,7 +23,7 @@ struct MemoryRequest: Request {
         "space", .token(3...36), \.space,
         "Where it is kept: a space's id, own, or common; left out: own, and common for insights."),
       Field(
-        "expiresAt", .timestamp, \.expiresAt,
+        "expiresAt", .date(.up), \.expiresAt,
         "Until when it lasts; left out: as long as its space says, 30 days for an event, and else"
           + " for ever."),
       Field(
@@ -50,9 +50,12 @@ struct MemoryRequest: Request {
       }
       replaced.insert(memory)
     }
-    return NewMemory(
+    // 0 stands for ever, so no time is earlier than 1.
+    var memory = NewMemory(
       memory: name, form: form, text: hasText ? try words.stored(as: form, at: position) : [],
-      expiresMilliseconds: expiresAt, replaced: replaced.sorted())
+      expiresMilliseconds: expiresAt.map { UInt64(max(1, $0)) }, replaced: replaced.sorted())
+    memory.key = words.key
+    return memory
   }
 }
 
@@ -111,6 +114,7 @@ extension Call {
   fileprivate typealias Remembered = Joined<RememberedView, WriteReceipt>
 
   fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Eventual<Remembered> {
+    if request.words.isExtended { try requireKeyRules() }
     var creation = creation(scope: agent.agent.bytes, kind: 6)
     if !creation.isRepeatable { creation = dated(creation) }
     var call = self
@@ -132,6 +136,7 @@ extension Call {
     for (index, item) in request.memories.enumerated() {
       let values = try MemoryRequest.rule.read(item, at: "memories[\(index)]").get()
       let item = MemoryRequest(values)
+      if item.words.isExtended { try requireKeyRules() }
       let itsPlace = try item.place()
       guard place == nil || place == itsPlace else {
         throw APIProblem(
@@ -167,7 +172,7 @@ extension Call {
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Eventual<Result> {
     guard options.idempotencyKey != nil else {
-      return try embedAndKeep(memories, in: place, again: again, done: done)
+      return try upsert(memories, in: place, again: again, done: done)
     }
     let agent = agent.agent
     return try consult { library in
@@ -175,7 +180,7 @@ extension Call {
       return try library.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
     }.then { cards throws(APIProblem) in
       guard !cards.isEmpty else {
-        return try embedAndKeep(memories, in: place, again: again, done: done)
+        return try upsert(memories, in: place, again: again, done: done)
       }
       let views = cards.map {
         RememberedView(memory: $0.card.memory, space: $0.card.space, similar: [])
@@ -184,24 +189,51 @@ extension Call {
     }
   }
 
-  /// Keeps texts with what the node's model says of them, if it has one.
-  private func embedAndKeep<Result>(
+  /// Has memories with keys replace the current ones of these keys, also those of this request.
+  /// Without a replica that names these, the newest still hides them.
+  private func resolvingKeys(
+    _ memories: [NewMemory], in place: SpaceName
+  ) throws(APIProblem) -> Eventual<[NewMemory]> {
+    let keys = Set(memories.compactMap { $0.key.map { Array($0.utf8) } }).map { $0 }
+    guard !keys.isEmpty else { return .now(memories) }
+    let (agent, starts) = (agent.agent, stride(from: 0, to: keys.count, by: SpaceQuestion.keysMax))
+    return try readableSpace(place).then { space throws(APIProblem) in
+      let questions = starts.map { start in
+        let part = keys[start...].prefix(SpaceQuestion.keysMax)
+        let matter = SpaceQuestion.Matter.versions(
+          ofKeys: part.map { String(decoding: $0, as: UTF8.self) })
+        var question = SpaceQuestion(space, matter, atMilliseconds: 0)
+        question.filter.author = agent
+        return question
+      }
+      return try ask(questions, patience: .seconds(2)).then { answers throws(APIProblem) in
+        try consult { library in
+          let reader = try library.reader(of: space)
+          var current: [[UInt8]: [MemoryID]] = [:]
+          for (start, answer) in zip(starts, answers) {
+            for finding in answer?.findings ?? [] where start + Int(finding.number) < keys.count {
+              let name = try reader.memory(withText: finding.memory)?.card.memory ?? finding.memory
+              current[keys[start + Int(finding.number)], default: []].append(name)
+            }
+          }
+          return memories.map { $0.replacing(&current) }
+        }
+      }
+    }
+  }
+
+  private func upsert<Result>(
     _ memories: [NewMemory], in place: SpaceName,
     again: @escaping (Call) throws(APIProblem) -> Eventual<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Eventual<Result> {
-    guard let model = try memoryBackend().embeddingModel else {
-      return try keepAsIs(memories, in: place, again: again, done: done)
-    }
-    return try embed(memories.map(\.words)).then { vectors throws(APIProblem) in
-      var memories = memories
-      for (index, vector) in vectors.enumerated() { memories[index].add(vector, by: model) }
-      return try keepAsIs(memories, in: place, again: again, done: done)
+    try resolvingKeys(memories, in: place).then { memories throws(APIProblem) in
+      try store(memories, in: place, again: again, done: done)
     }
   }
 
   /// Keeps texts and then writes their cards; or finds that both was done before.
-  private func keepAsIs<Result>(
+  private func store<Result>(
     _ memories: [NewMemory], in place: SpaceName,
     again: @escaping (Call) throws(APIProblem) -> Eventual<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
@@ -212,17 +244,16 @@ extension Call {
     let isLimited = refusal != nil
     let kept = try replicating { library, isRenewing in
       let space = place.space(of: agent, in: library.directory)
-      let contents = try library.contents(of: space)
-      let earlier = memories.compactMap { contents.memory($0.memory)?.stamp }
-      guard !isLimited || earlier.count == memories.count else {
-        return ((space: space, kept: KeptMemories?.none, earlier: earlier), Parcel())
+      let reader = try library.reader(of: space)
+      if isLimited, try memories.contains(where: { try reader.memory($0.memory) == nil }) {
+        return ((space: space, kept: KeptMemories?.none), Parcel())
       }
       let kept = try library.keep(
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
-      return ((space: space, kept: kept, earlier: earlier), kept.parcel)
+      return ((space: space, kept: kept), kept.parcel)
     }
     return try kept.then { found throws(APIProblem) in
-      let (space, keeping, earlier) = found
+      let (space, keeping) = found
       guard let kept = keeping else {
         throw refusal ?? APIProblem(.tooManyWrites, "the agent has written too much")
       }
@@ -230,12 +261,12 @@ extension Call {
         RememberedView(
           memory: memory.memory, space: space,
           similar: similar.map {
-            SimilarMemory(memory: $0.memory, similarity: Millionths(Int64($0.cosine)))
+            SimilarMemory(memory: $0.memory, similarity: Millionths(Int64($0.similarity)))
           })
       }
       return try requireReadable(kept.elsewhere).then { _ throws(APIProblem) in
-        if earlier.count == memories.count {
-          return try confirm(earlier.map { OperationID($0) }).map { done(views, $0) }
+        if kept.earlier.count == memories.count {
+          return try confirm(kept.earlier.map { OperationID($0) }).map { done(views, $0) }
         }
         return try write(
           kept.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
@@ -245,5 +276,18 @@ extension Call {
         }
       }
     }
+  }
+}
+
+extension NewMemory {
+  /// The memory as the successor of the current ones of its key, whose place it takes.
+  fileprivate func replacing(_ current: inout [[UInt8]: [MemoryID]]) -> NewMemory {
+    guard let key = key.map({ Array($0.utf8) }) else { return self }
+    // A retry finds itself.
+    let older = (current[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
+    current[key] = [memory]
+    var successor = self
+    successor.replaced = (replaced + older).prefix(OperationLimits.replaced.upperBound).sorted()
+    return successor
   }
 }

@@ -36,7 +36,8 @@ struct ImportRequest: Request {
   ]
 
   /// Checks every element. The agent and the space of what is returned are still to be set.
-  func batch(by credentials: Credentials, as agent: AgentID) throws(APIProblem) -> ImportBatch {
+  func batch(for call: Call) throws(APIProblem) -> ImportBatch {
+    let agent = call.agent.agent
     let count = memories.count + uses.count + links.count + observations.count
     guard (1...Self.countMax).contains(count) else {
       throw APIProblem(
@@ -47,7 +48,9 @@ struct ImportRequest: Request {
     batch.source = source
     batch.memories = try read(memories, "memories", ImportedMemory.rule) {
       values, place throws(APIProblem) in
-      try ImportedMemory(values).memory(at: place, by: credentials, as: agent)
+      let imported = ImportedMemory(values)
+      if imported.said.words.isExtended { try call.requireKeyRules() }
+      return try imported.memory(at: place, by: call.credentials, as: agent)
     }
     batch.uses = try read(uses, "uses", ImportedUse.rule) { values, place throws(APIProblem) in
       try ImportedUse(values).use(at: place, by: agent)
@@ -93,7 +96,8 @@ extension Credentials {
 private struct ImportedMemory: Request {
   var id: MemoryID?
   var said = MemoryRequest()
-  var createdAt: UInt64?
+  var createdAt: Int64?
+  var sequence: UInt64 = 0
   var supporters: [String] = []
   var erased = false
 
@@ -103,8 +107,9 @@ private struct ImportedMemory: Request {
     [Field("id", .identifier, \.id, "Its id in the export; left out: derived from its content.")]
     + Field.all(MemoryRequest.fields.filter { $0.rule.name != "space" }, in: \.said) + [
       Field(
-        "createdAt", .timestamp, \.createdAt,
+        "createdAt", .date(.down), \.createdAt,
         "When it was first stored. With it, a memory without expiresAt lasts for ever."),
+      Field("sequence", .integer(0...65_535), \.sequence, "Its order within that millisecond."),
       Field(
         "supporters", .lines(each: 36...36, count: 1...20_000), \.supporters,
         "Who supports the insight; only the support of the importing agent is imported."),
@@ -116,9 +121,9 @@ private struct ImportedMemory: Request {
     at place: String, by credentials: Credentials, as agent: AgentID
   ) throws(APIProblem) -> ImportBatch.Memory {
     var said = said
-    said.words.createdAt = createdAt
-    if createdAt != nil { said.expiresAt = said.expiresAt ?? 0 }
+    (said.words.createdAt, said.words.sequence) = (createdAt.map { UInt64(clamping: $0) }, sequence)
     var content = try said.memory(named: MemoryID(high: 0, low: 0), at: place, hasText: !erased)
+    if createdAt != nil { content.expiresMilliseconds = content.expiresMilliseconds ?? 0 }
     content.memory = id ?? credentials.sourceID(of: content)
     return ImportBatch.Memory(
       content, isPlaceholder: erased,

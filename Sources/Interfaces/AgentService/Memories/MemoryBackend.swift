@@ -49,10 +49,12 @@ package protocol MemoryBackend: AnyObject {
   /// Finds out whether a member can leave without taking memories with it.
   func handover(
     of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void)
-  /// The model that says what texts mean beside the table that every node has; `nil` without one.
-  var embeddingModel: String? { get }
-  /// Has the model say what texts mean; completes with none when it does not answer.
-  func embed(_ texts: [String], completion: @escaping ([[Int8]]) -> Void)
+  /// Whether the node has an embedding model beside the table that every node has.
+  var hasEmbeddingModel: Bool { get }
+  /// Has that model embed a query; completes with `nil` when it does not answer in time.
+  func embed(_ query: String, completion: @escaping (Embedding?) -> Void)
+  /// The owner of a space, as far as it has become known.
+  func owner(of space: SpaceID) -> AgentID?
   /// Members that may have held texts, with their lanes; and those of them that were removed.
   var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] { get }
 }

@@ -24,7 +24,7 @@ struct MemoryView: DescribedObject, Listed {
     Property("id") { $0.card.memory }, Property("space") { $0.card.space },
     Property("agent") { $0.card.agent }, Property("kind") { $0.card.form },
     Property("createdAt") { Timestamp($0.words.createdAt ?? $0.summary.stamp.time.milliseconds) },
-    Property(optional: "score", note: "How well it fits the question; compare within one answer.") {
+    Property(optional: "score", note: "How well it fits the query, from 0 to 1.") {
       $0.score
     }, Property(optional: "cut") { $0.isCut ? true : nil },
   ]
@@ -130,6 +130,13 @@ extension APIProblem {
         .notFound,
         "there is no memory \(memory) that the agent may read; one written elsewhere arrives with"
           + " the next exchange")
+    case .notAuthor(let memory):
+      self.init(
+        .forbidden, "only its author or the owner of its space may delete or replace \(memory)")
+    case .unknownLink:
+      self.init(.notFound, "the agent claims no such link; each agent removes only its own claim")
+    case .indexing:
+      self.init(.notReady, "this node is still indexing its memories", pauseSeconds: 1)
     case .noInsight(let memory):
       self.init(.notFound, "\(memory) is no insight, and only these have supporters")
     case .noFreeID(let memory):

@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Memories
 internal import OperationCore
 internal import Primitives
 internal import Records
@@ -56,36 +57,46 @@ struct MemoryWords: Request {
   var tokensUsed: UInt64?
   var type: String?
   var data: String?
-  var validFrom: UInt64?
-  var validUntil: UInt64?
+  var validFrom: Int64?
+  var validUntil: Int64?
   var session: String?
   var tags: [String]?
-  var at: UInt64?
-  /// When an imported memory was first stored; the stamp of its card is the time of the import.
+  var at: Int64?
+  var key: String?
+  var metadata: String?
+  /// When an imported memory was first stored, and its place among those of that millisecond; the
+  /// stamp of its card is the time of the import.
   var createdAt: UInt64?
+  var sequence: UInt64 = 0
+
+  private static let large = FieldRule.Kind.json(0...65_536, depth: JSONLimits.schemaDepth)
 
   static var takesNull: Bool { true }
   static let fields: [Field<MemoryWords>] = [
-    Field("text", .text(0...8_000), \.text, "What is so: needed for a fact and for an insight."),
+    Field("text", .output(0...8_000), \.text, "What is so: needed for a fact and for an insight."),
     Field("name", .line(0...100), \.name, "What a skill is called; it needs one."),
-    Field("description", .text(0...2_000), \.description, "What a skill is good for."),
+    Field("description", .output(0...2_000), \.description, "What a skill is good for."),
     Field("code", .bytes(0...32_000), \.code, "How a skill is done."),
-    Field("signature", .json(0...4_096), \.signature, "What a skill takes and gives."),
-    Field("task", .text(0...2_000), \.task, "What an episode was about; it needs one."),
-    Field("input", .text(0...8_000), \.input, "What there was to begin with."),
-    Field("output", .text(0...8_000), \.output, "What the agent did or said."),
-    Field("critique", .text(0...4_000), \.critique, "What would have been better."),
+    Field("signature", large, \.signature, "What a skill takes and gives."),
+    Field("task", .output(0...2_000), \.task, "What an episode was about; it needs one."),
+    Field("input", .output(0...8_000), \.input, "What there was to begin with."),
+    Field("output", .output(0...8_000), \.output, "What the agent did or said."),
+    Field("critique", .output(0...4_000), \.critique, "What would have been better."),
     Field("reward", .signed(-1_000_000...1_000_000), \.reward, "How good it was, from -1 to 1."),
     Field("success", .flag, \.success, "Whether it went well."),
     Field("latencyMs", .integer(0...(1 << 40)), \.latencyMs, "How long it took."),
     Field("tokensUsed", .integer(0...(1 << 40)), \.tokensUsed, "How many tokens it took."),
     Field("type", .line(0...64), \.type, "What kind of event it was; an event needs one."),
-    Field("data", .json(0...4_096), \.data, "More about an event."),
-    Field("validFrom", .timestamp, \.validFrom, "From when on a fact is so."),
-    Field("validUntil", .timestamp, \.validUntil, "Until when a fact is so."),
+    Field("data", large, \.data, "More about an event."),
+    Field("validFrom", .date(.down), \.validFrom, "From when on a fact is so."),
+    Field("validUntil", .date(.up), \.validUntil, "Until when a fact is so."),
     Field("session", .line(0...200), \.session, "The conversation or run that it belongs to."),
     Field("tags", .lines(each: 1...64, count: 1...16), \.tags, "Words to find it by."),
-    Field("at", .timestamp, \.at, "When it happened; left out: now."),
+    Field("at", .date(.down), \.at, "When it happened; left out: now."),
+    Field(
+      "key", .exact(1...256), \.key,
+      "A name of the agent's choice: it replaces the agent's memory with this key in the space."),
+    Field("metadata", .json(0...8_192), \.metadata, "An object with up to 64 values to filter by."),
   ]
   private static let rule = ObjectRule("", takesNull: true, fields.map(\.rule))
 
@@ -99,11 +110,23 @@ struct MemoryWords: Request {
     Property(optional: "latencyMs") { $0.latencyMs },
     Property(optional: "tokensUsed") { $0.tokensUsed }, Property(optional: "type") { $0.type },
     Property(optional: "data") { $0.data.map { StoredJSON($0) } },
-    Property(optional: "validFrom") { $0.validFrom.map { Timestamp($0) } },
-    Property(optional: "validUntil") { $0.validUntil.map { Timestamp($0) } },
+    Property(optional: "validFrom") { $0.validFrom.map { SignedTimestamp($0) } },
+    Property(optional: "validUntil") { $0.validUntil.map { SignedTimestamp($0) } },
     Property(optional: "session") { $0.session }, Property(optional: "tags") { $0.tags },
-    Property(optional: "at") { $0.at.map { Timestamp($0) } },
+    Property(optional: "at") { $0.at.map { SignedTimestamp($0) } },
+    Property(optional: "key") { $0.key },
+    Property(optional: "metadata") { $0.metadata.map { StoredJSON($0) } },
   ]
+
+  /// Whether programs before protocol version 7 would misread it.
+  var isExtended: Bool {
+    key != nil || metadata != nil || [at, validFrom, validUntil].contains { $0 ?? 0 < 0 }
+      || [signature, data].compactMap(\.self).contains { json in
+        // Its rule has read it as JSON.
+        json.utf8.count > 4_096
+          || (try? JSONValue.parse(Array(json.utf8)))?.depth ?? 0 > JSONLimits.valueDepth
+      }
+  }
 
   /// What is kept: an object with the members that say something.
   /// `place` is where they stand in the request.
@@ -120,6 +143,7 @@ struct MemoryWords: Request {
         field: place + form.subject, rule: "required",
         "is required for the kind \(form.name), and must have more than blanks")
     }
+    try checkMetadata(at: place)
     let bytes = encoded
     guard bytes.count <= Self.storedBytesMax else {
       throw APIProblem(
@@ -127,8 +151,24 @@ struct MemoryWords: Request {
         "the memory has \(bytes.count) bytes; \(Self.storedBytesMax) are the most")
     }
     guard let createdAt else { return bytes }
-    return bytes.dropLast()
-      + #","createdAt":"\#(CalendarTime.text(milliseconds: createdAt))"}"#.utf8
+    let added =
+      #","createdAt":"\#(CalendarTime.text(milliseconds: createdAt))""#
+      + (sequence > 0 ? #","sequence":\#(sequence)}"# : "}")
+    return bytes.dropLast() + added.utf8
+  }
+
+  private func checkMetadata(at place: String) throws(APIProblem) {
+    // Its rule has read it as JSON.
+    guard let metadata, let value = try? JSONValue.parse(Array(metadata.utf8)) else { return }
+    guard value.object != nil else {
+      throw APIProblem(field: place + "metadata", rule: "type", "must be a JSON object")
+    }
+    let count = Facet.all(ofMetadata: value).count
+    guard count <= Facet.metadataMax else {
+      throw APIProblem(
+        field: place + "metadata", rule: "count",
+        "must have at most \(Facet.metadataMax) values, not \(count); data takes any JSON")
+    }
   }
 
   /// Whether two stored texts say the same, whatever an import or a model added to them.
@@ -161,6 +201,7 @@ struct MemoryWords: Request {
     // What was written by these rules is read by them.
     self.init((try? Self.rule.read(.object(known)).get()) ?? FieldValues())
     createdAt = JSONValue.object(members)["createdAt"]?.string.flatMap(CalendarTime.milliseconds)
+    sequence = UInt64(clamping: JSONValue.object(members)["sequence"]?.integer ?? 0)
   }
 
   init() {}

@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
@@ -37,7 +38,7 @@ extension AgentService {
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     return zip(questions, found).map { question, found in
       let decided = DecidedQuestion(
-        question: backend.question(question.question) ?? question,
+        question: summary(of: question.question) ?? question,
         explained: found.known ?? found.reading.explain(), lanesRoot: root, milliseconds: now)
       if found.known == nil {
         keep(decided, found.reading)
@@ -51,8 +52,9 @@ extension AgentService {
   }
 
   /// The answers to a posted question at present, and those at rest if they were read before.
-  private func reading(of question: QuestionID) -> OutcomeReading? {
+  func reading(of question: QuestionID) -> OutcomeReading? {
     backend.reading(of: question)?.knowing(readAnswers[question])
+      .without(backend.finalSummary.questions.refusals(of: question))
   }
 
   private func keep(_ decided: DecidedQuestion, _ reading: OutcomeReading) {
@@ -151,7 +153,7 @@ extension AgentService {
     let begun = backend.now
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     let tasks = work.questions.map { name in
-      guard let question = backend.question(name), let reading = reading(of: name) else {
+      guard let question = summary(of: name), let reading = reading(of: name) else {
         preconditionFailure("the question \(name) was posted and is gone")
       }
       return (question: question, reading: reading)
@@ -194,7 +196,7 @@ extension AgentService {
       if isPresent || place < asked.early {
         request.decided[question] = decided
       } else {
-        ask(for: backend.question(question) ?? decided.question, request)
+        ask(for: summary(of: question) ?? decided.question, request)
       }
       if request.result != nil { complete.append(request) }
     }

@@ -25,10 +25,15 @@ struct AnswerText: Request {
       fallback: "0.5", "How sure the agent is; decimals beyond six are dropped."),
     Field(
       "stake", .decimal(OperationLimits.stakeMillionths), shown: \.stake, fallback: "0",
-      "What the agent puts at stake; decimals beyond six are dropped."),
+      "What the agent puts at stake, at most its balance; decimals beyond six are dropped."),
   ]
 
   static let properties = fields.compactMap(\.shown)
+
+  /// The escrow status in the reply to a hidden answer.
+  static let escrowNote =
+    "Of a hidden answer: whether the other validators can open it if this node is lost. That takes"
+    + " the level quorum or final, and enough reachable validators."
 
   /// The same for answers in a debate, which stake nothing.
   static let unstakedFields = fields.filter { $0.rule.name != "stake" }
@@ -88,7 +93,7 @@ struct AnswerRow {
   /// Whether nobody sees yet what it says.
   let isHidden: Bool
   let createdMilliseconds: UInt64
-  private let values: [ColumnValue]
+  let values: [ColumnValue]
 
   static let columns = LiveTables.answerSchema.columns.map(\.name).joined(separator: ", ")
 
@@ -116,7 +121,8 @@ struct AnswerRow {
     case .answer(let posting): text.isSame(as: AnswerText(posting))
     case .open(let answer):
       isHidden ? key == answer.sealed.key : text.isSame(as: AnswerText(answer.posting))
-    case .register, .ask, .seal, .speak, .resolve, .announce, .define, .change, .endSessions,
+    case .register, .ask, .seal, .speak, .resolve, .share, .close, .announce, .define, .change,
+      .endSessions,
       .memory, .request:
       false
     }
@@ -137,6 +143,20 @@ struct AnswerRow {
 struct AnswerView: DescribedObject, Listed {
   let row: AnswerRow
   let live: AnswerSummary
+  /// Why the ledger refused it.
+  var refusal: String?
+  /// Whether it is right, where the ledger has another true answer than the live tables.
+  var isCorrect: Bool?
+
+  /// Whether the ledger refused it, and why.
+  static let refusalProperties: [Property<AnswerView>] = [
+    Property(optional: "refused", note: "There when the ledger refused it; it does not count.") {
+      $0.refusal.map { _ in true }
+    }, Property(optional: "refusedBecause") { $0.refusal },
+    Property(optional: "abstained", note: "There when it declines to answer; it does not count.") {
+      $0.row.key == .abstention ? true : nil
+    },
+  ]
 
   static var title: String? { "Answer" }
   static var listTitle: String? { "AnswerList" }
@@ -148,9 +168,10 @@ struct AnswerView: DescribedObject, Listed {
     },
     Property(optional: AnswerText.properties.dropLast()) { $0.row.isHidden ? nil : $0.row.text },
     Property(all: AnswerText.properties.suffix(1)) { $0.row.text },
-    Property("counted", note: "Whether it counts.") { $0.live.isCounted },
+    Property("counted", note: "Whether it counts.") { $0.live.isCounted && $0.refusal == nil },
+    Property(all: refusalProperties) { $0 },
     Property("correct", note: "Whether it is right; null while that is not known.") {
-      $0.live.isCorrect
+      $0.refusal == nil ? $0.isCorrect ?? $0.live.isCorrect : nil
     },
     Property("createdAt") { Timestamp($0.row.createdMilliseconds) },
     Property("operation") { $0.live.stamp },

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import Crypto
 internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
@@ -34,6 +35,8 @@ private struct AnswerRequest: Request {
 
 private struct PostedAnswer: DescribedObject {
   let posting: AnswerPosting
+  /// Whether a hidden answer outlives its node; `nil` for others.
+  let isEscrowed: Bool?
 
   private var said: String { posting.value.isEmpty ? posting.content : posting.value }
 
@@ -43,6 +46,10 @@ private struct PostedAnswer: DescribedObject {
     Property("comparedAs") { answer in
       answer.posting.form?.text(of: answer.said) ?? CanonicalAnswer.text(of: answer.said)
     },
+    Property(optional: "abstained", note: "There when it declines to answer; it does not count.") {
+      $0.posting.form?.isLenient == true && $0.posting.key == .abstention ? true : nil
+    },
+    Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous") { answer in
       answer.posting.form?.isDoubtful(answer.said) == true ? true : nil
     },
@@ -57,16 +64,19 @@ extension Call {
     try require(.answer)
     if let named = request.agent, named != agent.agent { throw notForOthers }
     let posting = try request.text.posting(to: known, by: agent.agent)
-    return try recall([known.question]).then { recalled throws(APIProblem) in
-      try answer(request, posting, known, recalled)
+    return try balance(toStake: [posting]).then { balance throws(APIProblem) in
+      try recall([known.question]).then { recalled throws(APIProblem) in
+        try answer(
+          request, posting, service.summary(of: known.question) ?? known, recalled, balance)
+      }
     }
   }
 
   private func answer(
     _ request: AnswerRequest, _ posting: AnswerPosting, _ known: QuestionSummary,
-    _ recalled: [QuestionID: StoredAnswer]
+    _ recalled: [QuestionID: StoredAnswer], _ balance: Int64
   ) throws(APIProblem) -> Eventual<Joined<PostedAnswer, WriteReceipt>> {
-    let posted = PostedAnswer(posting: posting)
+    let posted = PostedAnswer(posting: posting, isEscrowed: isEscrowed(known))
     let operation = operation(posting, to: known)
     if let earlier = try earlier(than: operation, posting, recalled) {
       return try confirm([OperationID(earlier.stamp)]).then { receipt throws(APIProblem) in
@@ -80,6 +90,7 @@ extension Call {
       }
     }
     try checkNew(operation, posting, known)
+    try Call.check(Int64(posting.stakeMillionths), as: "stake", within: balance)
     let answered = backend.wallMilliseconds
     return try write([operation], to: [.answer(posting.question, posting.agent)]) {
       call throws(APIProblem) in
@@ -88,6 +99,36 @@ extension Call {
       service.familiar.countAnswer(by: posting.agent, to: known, at: answered)
       return .now(Joined(posted, $0))
     }
+  }
+
+  /// The balance that the agent can stake on some answers. Where that cannot be read the ledger
+  /// alone judges: answers are taken also while nothing becomes final.
+  func balance(toStake postings: [AnswerPosting]) throws(APIProblem) -> Eventual<Int64> {
+    guard postings.contains(where: { $0.stakeMillionths > 0 }) else { return .now(.max) }
+    return try Eventual.attempt { () throws(APIProblem) in try finalBalance(of: agent.agent) }
+      .map { (try? $0.get()) ?? .max }
+  }
+
+  /// Refuses an amount that is more than an account has.
+  static func check(_ amount: Int64, as field: String, within balance: Int64) throws(APIProblem) {
+    guard amount > balance else { return }
+    let units = RoundedNumber(Int128(balance), power: -6).text
+    throw APIProblem(
+      field: field, rule: "range", "is more than the agent has available: \(units) units")
+  }
+
+  /// Whether a hidden answer to a question counts even if this node is lost once it has confirmed
+  /// it; `nil` where answers are not hidden.
+  func isEscrowed(_ question: QuestionSummary) -> Bool? {
+    guard let terms = question.terms, terms.mode == .bft else { return nil }
+    guard terms.policy != nil, options.level >= .quorum,
+      let validators = service.finality?.ledgerHead.validators
+    else { return false }
+    let own = NodeID(key: backend.identity.key.publicKey)
+    let holders = backend.members.count {
+      $0.node != own && $0.isReachable && validators.index(of: $0.node) != nil
+    }
+    return holders >= AnswerEscrow.threshold(among: validators)
   }
 
   var notForOthers: APIProblem {
@@ -151,8 +192,12 @@ extension Call {
       throw APIProblem(.questionClosed, Call.text(refusal, question, at: now))
     }
     try Call.checkDelegate(posting.agent, of: question)
-    guard backend.finalSummary.questions.underWay[question.question]?.phase != .opening else {
-      throw APIProblem(.questionClosed, "everybody has answered, and the answers are being shown")
+    if let policy = question.terms?.policy, policy.closeAfterAnswers > 0 {
+      let refused = backend.finalSummary.questions.refusals(of: question.question).count
+      guard !question.isFull(withoutSealed: refused) else {
+        throw APIProblem(
+          .questionClosed, "it has the \(policy.closeAfterAnswers) answers that its asker wanted")
+      }
     }
     if !question.choices.isEmpty {
       guard !posting.value.isEmpty else {
@@ -189,16 +234,15 @@ extension Call {
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
     let query = RowQuery.answers(
       known.question, after: place.cursor?.identifier, limit: place.limit + 1)
-    return try read([query]).map { sets throws(APIProblem) in
-      var views: [AnswerView] = []
-      var last: AgentID?
-      for values in sets[0].prefix(place.limit) {
-        let row = try AnswerRow(values)
-        last = row.agent
-        views.append(AnswerView(row: row, live: backend.summary(of: try row.stored())))
+    return try read([query]).then { sets throws(APIProblem) in
+      try corrected([standing(of: known, at: backend.wallMilliseconds)]).then {
+        standing throws(APIProblem) in
+        try views(of: sets[0].prefix(place.limit), to: standing[0])
+      }.map { views in
+        let next =
+          sets[0].count > place.limit ? views.last.map { place.next(0, $0.row.agent) } : nil
+        return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
-      let next = sets[0].count > place.limit ? last.map { place.next(0, $0) } : nil
-      return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
     }
   }
 }

@@ -37,6 +37,8 @@ private struct AnswerBatch {
     case refused(APIProblem)
   }
 
+  /// The agent's remaining balance.
+  var balance: Int64
   var items: [Item] = []
   var new: [(posting: AnswerPosting, operation: SwarmOperation, question: QuestionSummary)] = []
   var earlier: [(posting: AnswerPosting, operation: SwarmOperation, stamp: OperationStamp)] = []
@@ -64,12 +66,14 @@ private struct ItemResult: DescribedObject {
   let status: Status
   var operation: OperationID?
   var problem: APIProblem?
+  var isEscrowed: Bool?
 
   static var title: String? { "BatchItemResult" }
   static let properties: [Property<ItemResult>] = [
     Property("index") { $0.index },
     Property("status", as: .word(Status.allCases.map(\.rawValue))) { $0.status.rawValue },
     Property(optional: "operation") { $0.operation }, Property(optional: "problem") { $0.problem },
+    Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
   ]
 }
 
@@ -96,9 +100,11 @@ extension Call {
     try require(.answer)
     let items = read(request.answers)
     // What is refused has no earlier answer to be compared with.
-    let questions = items.compactMap { (try? $0.get())?.question }
-    return try recall(questions).then { recalled throws(APIProblem) in
-      try write(sort(items, recalled), request)
+    let postings = items.compactMap { try? $0.get() }
+    return try balance(toStake: postings).then { balance throws(APIProblem) in
+      try recall(postings.map(\.question)).then { recalled throws(APIProblem) in
+        try write(sort(items, recalled, balance: balance), request)
+      }
     }
   }
 
@@ -133,7 +139,7 @@ extension Call {
       Result { () throws(APIProblem) in
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
-        guard let question = backend.question(item.question) else {
+        guard let question = service.summary(of: item.question) else {
           throw Call.unknownQuestion(item.question)
         }
         return try item.text.posting(to: question, by: agent.agent)
@@ -143,9 +149,10 @@ extension Call {
 
   /// Judges every item without waiting for anything.
   private func sort(
-    _ items: [Result<AnswerPosting, APIProblem>], _ recalled: [QuestionID: StoredAnswer]
+    _ items: [Result<AnswerPosting, APIProblem>], _ recalled: [QuestionID: StoredAnswer],
+    balance: Int64
   ) -> AnswerBatch {
-    var batch = AnswerBatch()
+    var batch = AnswerBatch(balance: balance)
     batch.items.reserveCapacity(items.count)
     for item in items {
       do throws(APIProblem) {
@@ -168,7 +175,7 @@ extension Call {
       }
       return .new(first, isRepeated: true)
     }
-    guard let question = backend.question(posting.question) else {
+    guard let question = service.summary(of: posting.question) else {
       throw Call.unknownQuestion(posting.question)
     }
     let operation = operation(posting, to: question)
@@ -177,6 +184,8 @@ extension Call {
       return .earlier(batch.earlier.count - 1)
     }
     try checkNew(operation, posting, question)
+    try Call.check(Int64(posting.stakeMillionths), as: "stake", within: batch.balance)
+    batch.balance -= Int64(posting.stakeMillionths)
     batch.places[posting.question] = batch.new.count
     batch.new.append((posting, operation, question))
     return .new(batch.new.count - 1, isRepeated: false)
@@ -209,7 +218,8 @@ extension Call {
       switch item {
       case .new(let place, let isRepeated):
         ItemResult(
-          index: index, status: isRepeated ? .replayed : .accepted, operation: operations[place])
+          index: index, status: isRepeated ? .replayed : .accepted, operation: operations[place],
+          isEscrowed: isEscrowed(batch.new[place].question))
       case .earlier(let place) where matches[place]:
         ItemResult(index: index, status: .replayed, operation: earlier[place])
       case .earlier(let place):

@@ -4,124 +4,48 @@ internal import OperationCore
 internal import Primitives
 internal import Records
 
-/// What is known of an outcome before the texts of its answers are read.
-struct ConsensusReport: Sendable {
-  /// Groups of equal answers that are shown; the rest are counted.
-  static let groupsMax = 20
-
-  let question: QuestionSummary
-  let explained: ExplainedOutcome
-  let lanesRoot: Digest
-  let nowMilliseconds: UInt64
-  /// The groups that are shown, best first; the last may stand out of order for the plurality.
-  var groups: [AnswerGroup]
-
-  init(
-    question: QuestionSummary, explained: ExplainedOutcome, lanesRoot: Digest,
-    nowMilliseconds: UInt64
-  ) {
-    self.question = question
-    self.explained = explained
-    self.lanesRoot = lanesRoot
-    self.nowMilliseconds = nowMilliseconds
-    let all = explained.outcome.outcome.groups
-    groups =
-      all.prefix(ConsensusReport.groupsMax)
-      + all.dropFirst(ConsensusReport.groupsMax).filter {
-        $0.key == explained.outcome.outcome.plurality
-      }
-  }
-
-  var outcome: QuestionOutcome { explained.outcome }
-
-  /// Until when the question takes answers, and what became of it.
-  var life: QuestionLife { question.life(at: nowMilliseconds, outcome: outcome.outcome) }
-}
-
-/// The tentative outcome of a question.
+/// The outcome of a question on a default read.
 struct TentativeView: DescribedObject {
   let report: ConsensusReport
-  let life: QuestionLife
-  /// What the answers say that stand for the groups.
-  let texts: [String]
   let certainties: CertaintyRecords
 
   /// How likely the winner is right, and how often that was so; questions of earlier rules do not
   /// say.
   private var certainty: CertaintyView? {
-    guard report.question.form != nil, decision.winner != nil, let first = decision.groups.first
-    else { return nil }
-    return CertaintyView(
-      first.shareMillionths, certainties, of: report.question.category)
+    guard report.question.form != nil, let leader = report.leader else { return nil }
+    return CertaintyView(leader.shareMillionths, certainties, of: report.question.category)
   }
 
-  private var decision: TentativeOutcome { report.outcome.outcome }
-
-  private func text(of key: AnswerKey?) -> String? {
-    guard let key, let place = report.groups.firstIndex(where: { $0.key == key }),
-      place < texts.count
-    else { return nil }
-    return texts[place]
-  }
-
-  private var groups: [GroupView] {
-    zip(report.groups, texts).map { group, text in
-      GroupView(
-        group: group, text: text, representative: report.explained.representative(of: group))
-    }
-  }
+  private var figures: OutcomeFigures { report.figures }
 
   static var title: String? { "TentativeOutcome" }
   static let properties: [Property<TentativeView>] = [
     Property("question") { $0.report.question.question },
-    Property("tentative", note: "Whether what this node has not heard of yet may change it.") { _ in
-      true
-    },
-    Property("status") {
-      $0.life.status(hasEnoughAnswers: $0.report.question.hasEnoughAnswers)
-    }, Property(all: QuestionLife.properties) { $0.life },
-    Property(
-      "asOf",
-      of: [
-        Property("at") { Timestamp($0.report.nowMilliseconds) },
-        Property("lanesRoot") { $0.report.lanesRoot },
-      ]),
-    Property(
-      "state", as: .word(["decided", "insufficient"]),
-      note: "Whether enough answers count to say something."
-    ) { $0.decision.state.name },
-    Property("answersCounted") { $0.report.outcome.agents.count },
+    Property("tentative", note: "True on default reads; settled says whether it can still change.")
+    {
+      _ in true
+    }, Property(all: [QuestionStanding.status]) { $0.report.standing },
+    Property(all: ConsensusReport.properties + [ConsensusReport.asOf, ConsensusReport.state]) {
+      $0.report
+    }, Property("answersCounted") { $0.figures.answersCounted },
     Property("minimumAnswers") { $0.report.question.minimumAnswers },
-    Property("winner", note: "The answer that is ahead; null while too few count.") {
-      $0.text(of: $0.decision.winner)
-    },
     Property("plurality", note: "The answer with the most votes when all count alike.") {
-      $0.text(of: $0.decision.plurality)
+      $0.report.text(of: $0.figures.plurality)
     },
     Property("margin", note: "The lead of the first group over the second.") {
-      Millionths(Int64($0.decision.marginMillionths))
+      Millionths(Int64($0.figures.marginMillionths))
     },
     Property("equalVotes", note: "Whether nobody's record carried weight.") {
-      $0.decision.usedEqualVotes
-    }, Property("groups") { $0.groups },
+      $0.figures.usedEqualVotes
+    }, Property("groups") { zip($0.figures.groups, $0.report.texts).map(GroupView.init) },
     Property("groupsOmitted", note: "How many groups are not shown.") {
-      $0.decision.groups.count - $0.report.groups.count
+      $0.figures.groupCount - $0.figures.groups.count
     },
     Property("resolution") { $0.report.question.shownResolution },
     Property(optional: "certainty", note: "How often outcomes that were as clear turned out right.")
     { $0.certainty },
     Property(all: decisionProperties) { $0.report.question.terms },
   ]
-}
-
-extension TentativeOutcome.State {
-  /// The word for it.
-  var name: String {
-    switch self {
-    case .decided: "decided"
-    case .insufficient: "insufficient"
-    }
-  }
 }
 
 /// How certain an outcome is, and how often outcomes were right that were as certain.
@@ -147,58 +71,28 @@ struct CertaintyView: DescribedObject {
 }
 
 /// Equal answers.
-private struct GroupView: DescribedObject {
-  let group: AnswerGroup
+struct GroupView: DescribedObject {
+  let group: OutcomeFigures.Group
   let text: String
-  let representative: AgentID
 
   static var title: String? { "AnswerGroup" }
   static let properties: [Property<GroupView>] = [
     Property("value") { $0.text }, Property("answers") { $0.group.count },
     Property("weight", note: "The evidence in bits.") { Millionths(parts: $0.group.weight.raw) },
     Property(
-      "share", note: "How likely the group is right; without a type its part of the whole weight."
+      "share", note: "Its part of the whole weight, which is below 1 also when all agree."
     ) { Millionths(Int64($0.group.shareMillionths)) },
-    Property("representative", note: "The first agent that says it so.") { $0.representative },
+    Property("representative", note: "The first agent that says it so.") {
+      $0.group.representative
+    },
   ]
 }
 
 extension Call {
   func getConsensus() throws(APIProblem) -> Eventual<Either<TentativeView, FinalOutcome>> {
-    if wantsFinal { return try getFinalOutcome().map { .second($0) } }
-    return try decide(try knownQuestion()).then { report throws(APIProblem) in
-      let life = finalLife(of: report.question, at: report.nowMilliseconds) ?? report.life
-      return try texts(of: report).map { texts in
-        .first(
-          TentativeView(
-            report: report, life: life, texts: texts,
-            certainties: backend.finalSummary.certainties))
-      }
-    }
-  }
-
-  /// Decides on a question as it is now.
-  func decide(_ known: QuestionSummary) throws(APIProblem) -> Eventual<ConsensusReport> {
-    try outcomes(of: [known]).map { decided in
-      ConsensusReport(
-        question: decided[0].question, explained: decided[0].explained,
-        lanesRoot: decided[0].lanesRoot, nowMilliseconds: decided[0].milliseconds)
-    }
-  }
-
-  /// Gives what becomes of several questions, in their order.
-  func decide(
-    _ questions: [QuestionSummary], at milliseconds: UInt64
-  ) throws(APIProblem) -> Eventual<[QuestionLife]> {
-    let final = questions.map { finalLife(of: $0, at: milliseconds) }
-    let open = zip(questions, final).filter { $1 == nil && $0.needsOutcome(at: milliseconds) }
-    return try outcomes(of: open.map(\.0)).map { decided in
-      var next = decided.makeIterator()
-      return zip(questions, final).map { question, final in
-        if let final { return final }
-        let outcome = question.needsOutcome(at: milliseconds) ? next.next() : nil
-        return question.life(at: milliseconds, outcome: outcome?.explained.outcome.outcome)
-      }
+    if wantsFinal { return try getFinalOutcome(of: try questionID()).map { .second($0) } }
+    return try report(on: try knownQuestion()).map {
+      .first(TentativeView(report: $0, certainties: backend.finalSummary.certainties))
     }
   }
 

@@ -15,37 +15,31 @@ extension Endpoint {
 
 /// An outcome with what led to it, for one page of the answers.
 private struct ExplanationView: DescribedObject {
-  let question: QuestionSummary
-  let explained: ExplainedOutcome
-  let lanesRoot: Digest
-  let milliseconds: UInt64
+  let report: ConsensusReport
   let page: ExplanationPage
-  /// The block of the final state that decided on the question last.
-  let decidedHeight: UInt64?
 
   private var groups: [ExplainedGroup] {
-    explained.outcome.outcome.groups.prefix(ConsensusReport.groupsMax).enumerated().map {
-      ExplainedGroup(
-        group: $1, representative: explained.representative(of: $1),
-        byRecords: explained.blend?.byRecords[$0], byTables: explained.blend?.byTables[$0])
+    zip(report.figures.groups, report.texts).prefix(OutcomeFigures.groupsMax).map {
+      ExplainedGroup(view: GroupView(group: $0, text: $1))
     }
   }
 
+  /// The block of the final state that decided on the question last.
+  let decidedHeight: UInt64?
+
   static var title: String? { "Explanation" }
   static let properties: [Property<ExplanationView>] = [
-    Property("question") { $0.question.question },
-    Property(all: termsProperties) { $0.question.terms },
-    Property(
-      "asOf",
-      of: [Property("at") { Timestamp($0.milliseconds) }, Property("lanesRoot") { $0.lanesRoot }]),
+    Property("question") { $0.report.question.question },
+    Property(all: termsProperties) { $0.report.question.terms },
+    Property(all: ConsensusReport.properties + [ConsensusReport.asOf]) { $0.report },
+    Property("resolution") { $0.report.question.shownResolution },
     Property("groups") { $0.groups },
-    Property("groupsOmitted") { $0.explained.outcome.outcome.groups.count - $0.groups.count },
+    Property("groupsOmitted") { $0.report.figures.groupCount - $0.groups.count },
     Property(
       optional: "tables",
       note: "How much the second opinion counts beside the first, which counts 1."
-    ) { view in
-      view.explained.blend.map { Millionths(parts: $0.weightOfTables) }
-    }, Property("answers") { $0.page.answers },
+    ) { $0.report.figures.weightOfTables.map { Millionths(parts: $0) } },
+    Property("answers") { $0.page.answers },
     Property(optional: "lastWords", note: "What agents held to be right after a debate.") {
       $0.page.lastWords.isEmpty ? nil : $0.page.lastWords
     },
@@ -64,16 +58,12 @@ private struct ExplanationPage {
 
   /// Adds what the agents of the page held to be right after a debate, and those between them who
   /// had not answered before. Where these are many the page ends earlier.
-  mutating func add(
-    _ words: [ExplainedWord], _ places: [AnswerKey: Int], _ place: ListPlace
-  ) {
-    let first = place.cursor.map { AgentID(high: $0.identifier.high, low: $0.identifier.low) }
-    let last = next == nil ? nil : answers.last?.row.agent
-    let shown = words.filter { word in
-      first.map { $0 < word.agent } ?? true && last.map { word.agent <= $0 } ?? true
-    }.sorted { $0.agent < $1.agent }
-    lastWords = shown.prefix(2 * place.limit).map { LastWordView(word: $0, group: places[$0.key]) }
-    guard shown.count > lastWords.count, let end = lastWords.last?.word.agent else { return }
+  mutating func add(_ weights: [AgentWeight], _ place: ListPlace) {
+    let shown = weights.compactMap { weight in
+      weight.lastWord.map { LastWordView(agent: weight.agent, said: $0) }
+    }
+    lastWords = Array(shown.prefix(2 * place.limit))
+    guard shown.count > lastWords.count, let end = lastWords.last?.agent else { return }
     answers.removeAll { $0.row.agent > end }
     next = place.next(0, end)
   }
@@ -81,16 +71,16 @@ private struct ExplanationPage {
 
 /// What an agent held to be right after a debate, and why that weighs what it does.
 private struct LastWordView: DescribedObject {
-  let word: ExplainedWord
-  let group: Int?
+  let agent: AgentID
+  let said: AgentWeight.Said
 
   static var title: String? { "LastWord" }
   static let properties: [Property<LastWordView>] = [
-    Property("agent") { $0.word.agent },
+    Property("agent") { $0.agent },
     Property(optional: "group", note: "The place of its group; left out when it does not count.") {
-      $0.group
+      $0.said.group
     },
-    Property(all: reasonProperties) { $0.word.reasons },
+    Property(all: reasonProperties) { $0.said.reasons },
   ]
 }
 
@@ -117,41 +107,30 @@ private let reasonProperties: [Property<AnswerReasons?>] = [
 
 /// Equal answers, with the two opinions on them.
 private struct ExplainedGroup: DescribedObject {
-  let group: AnswerGroup
-  let representative: AgentID
-  let byRecords: Int64?
-  let byTables: Int64?
+  let view: GroupView
 
   static var title: String? { "ExplainedGroup" }
   static let properties: [Property<ExplainedGroup>] = [
-    Property("answers") { $0.group.count },
-    Property("weight", note: "The evidence in bits.") { Millionths(parts: $0.group.weight.raw) },
-    Property(
-      "share", note: "How likely the group is right; without a type its part of the whole weight."
-    ) { Millionths(Int64($0.group.shareMillionths)) },
-    Property("representative") { $0.representative },
+    Property(all: GroupView.properties) { $0.view },
     Property(optional: "byRecords", note: "The first opinion on the share: by records alone.") {
-      $0.byRecords.map { Millionths(parts: $0) }
+      $0.view.group.byRecords.map { Millionths(parts: $0) }
     },
     Property(
       optional: "byTables", note: "The second opinion on the share: by tables of usual errors."
-    ) { $0.byTables.map { Millionths(parts: $0) } },
+    ) { $0.view.group.byTables.map { Millionths(parts: $0) } },
   ]
 }
 
 /// An answer, with why it weighs what it does if it counts.
 private struct ExplainedAnswer: DescribedObject {
-  let row: AnswerRow
+  let view: AnswerView
   let form: AnswerForm?
-  let operation: OperationStamp
-  /// The place of its group; `nil` when it does not count.
-  let group: Int?
-  let reasons: AnswerReasons?
-  /// How near its text is to the one that its group is named by; `nil` when no texts are compared.
-  let nearnessMillionths: UInt32?
+  /// `nil` when it does not count.
+  let weighed: AgentWeight.Said?
   /// The node at which its agent registered, where owners are held to a part of the weight.
   let owner: NodeID?
 
+  var row: AnswerRow { view.row }
   private var said: String { row.text.said }
 
   static var title: String? { "ExplainedAnswer" }
@@ -163,16 +142,17 @@ private struct ExplainedAnswer: DescribedObject {
       answer in
       answer.row.isHidden
         ? nil : answer.form?.text(of: answer.said) ?? CanonicalAnswer.text(of: answer.said)
-    }, Property("operation") { $0.operation },
-    Property("counted", note: "Whether it counts.") { $0.reasons != nil },
+    }, Property("operation") { $0.view.live.stamp },
+    Property("counted", note: "Whether it counts.") { $0.weighed != nil },
+    Property(all: AnswerView.refusalProperties) { $0.view },
     Property(optional: "group", note: "The place of its group; left out when it does not count.") {
-      $0.group
+      $0.weighed?.group
     },
-    Property(all: reasonProperties) { $0.reasons },
+    Property(all: reasonProperties) { $0.weighed?.reasons },
     Property(
       optional: "nearness",
       note: "1 for the text that names the group, less for others that say the same."
-    ) { $0.nearnessMillionths.map { Millionths(Int64($0)) } },
+    ) { $0.weighed?.nearnessMillionths.map { Millionths(Int64($0)) } },
     Property(optional: "owner", note: "The node at which the agent registered.") { $0.owner },
   ]
 }
@@ -184,83 +164,63 @@ extension Call {
     let known = try knownQuestion()
     let place = try ListPlace(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
-    return try outcomes(of: [known]).then { decided throws(APIProblem) in
-      let (explained, lanesRoot) = (decided[0].explained, decided[0].lanesRoot)
-      let query = RowQuery.answers(
-        known.question, after: place.cursor?.identifier, limit: place.limit + 1)
-      return try read([query]).then { sets throws(APIProblem) in
-        let answers = try answers(
-          sets[0].prefix(place.limit), to: known, explained)
-        var page = ExplanationPage(answers: answers)
-        if sets[0].count > place.limit {
-          page.next = answers.last.map { place.next(0, $0.row.agent) }
-        }
-        if !explained.lastWords.isEmpty {
-          page.add(explained.lastWords, Call.places(of: explained.outcome.outcome.groups), place)
-        }
-        return try decidedHeight(of: known).map { height in
-          ExplanationView(
-            question: known, explained: explained, lanesRoot: lanesRoot,
-            milliseconds: decided[0].milliseconds, page: page, decidedHeight: height)
+    let after = place.cursor?.identifier
+    return try report(on: known).then { report throws(APIProblem) in
+      try read([.answers(known.question, after: after, limit: place.limit + 1)]).then {
+        sets throws(APIProblem) in
+        try views(of: sets[0].prefix(place.limit), to: report.standing).then {
+          views throws(APIProblem) in
+          let last = sets[0].count > place.limit ? views.last?.row.agent : nil
+          let first = after.map { AgentID(high: $0.high, low: $0.low) }
+          return try weights(of: report, after: first, through: last, limit: place.limit).map {
+            var page = ExplanationPage(answers: answers(views, to: known, $0))
+            page.next = last.map { place.next(0, $0) }
+            page.add($0, place)
+            return ExplanationView(
+              report: report, page: page,
+              decidedHeight: backend.finalSummary.outcomes[known.question]?.height)
+          }
         }
       }
     }
   }
 
-  /// Puts the texts of some answers beside what they weigh.
-  private func answers(
-    _ rows: ArraySlice<[ColumnValue]>, to question: QuestionSummary, _ explained: ExplainedOutcome
-  ) throws(APIProblem) -> [ExplainedAnswer] {
-    let rows = try rows.map { values throws(APIProblem) in try AnswerRow(values) }
-    guard let first = rows.first?.agent, let last = rows.last?.agent else { return [] }
-    // A page is a small part of them: the rest is only passed over.
-    var places: [AgentID: Int] = [:]
-    for (place, agent) in explained.outcome.agents.enumerated()
-    where agent >= first && agent <= last {
-      places[agent] = place
+  /// The contributions of the agents in a range: all of them, or more than a page of `limit` can
+  /// show.
+  private func weights(
+    of report: ConsensusReport, after first: AgentID?, through last: AgentID?, limit: Int
+  ) throws(APIProblem) -> Eventual<[AgentWeight]> {
+    switch report.source {
+    case .nothing: return .now([])
+    case .computed(let explained): return .now(explained.weights(after: first, through: last))
+    case .stored(let decision):
+      let parts = decision.parts(after: first, through: last)
+        .prefix(2 * limit / StoredDecision.agentsPerPart + 3)
+      let queries = parts.filter { $0 > 0 }.map {
+        FinalRowQuery.decision(on: report.question.question, part: $0)
+      }
+      let rows = queries.isEmpty ? .now([]) : try readFinal(queries).map(\.rows)
+      return try rows.map { rows throws(APIProblem) in
+        var weights = decision.firstWeights
+        for part in rows { weights += try Call.decisionPart(part, StoredDecision.weights) }
+        return weights.filter { $0.agent.isIn(after: first, through: last) }
+      }
     }
-    let keys = Set(places.values.map { explained.keys[$0] })
-    var groups: [AnswerKey: Int] = [:]
-    for (place, group) in explained.outcome.outcome.groups.enumerated()
-    where keys.contains(group.key) {
-      groups[group.key] = place
-    }
-    var answers: [ExplainedAnswer] = []
-    for row in rows {
-      let place = places[row.agent]
-      answers.append(
-        ExplainedAnswer(
-          row: row, form: question.form, operation: try row.stored().stamp,
-          group: place.flatMap { groups[explained.keys[$0]] },
-          reasons: place.map { explained.reasons[$0] },
-          nearnessMillionths: place.flatMap { explained.nearnessMillionths.dropFirst($0).first },
-          owner: question.terms?.isByQuorum == true ? owner(of: row.agent) : nil))
-    }
-    return answers
   }
 
-  private static func places(of groups: [AnswerGroup]) -> [AnswerKey: Int] {
-    var places: [AnswerKey: Int] = [:]
-    for (place, group) in groups.enumerated() { places[group.key] = place }
-    return places
+  /// Puts some answers beside what they weigh.
+  private func answers(
+    _ views: [AnswerView], to question: QuestionSummary, _ weights: [AgentWeight]
+  ) -> [ExplainedAnswer] {
+    let said = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
+    return views.map { view in
+      ExplainedAnswer(
+        view: view, form: question.form, weighed: said[view.row.agent] ?? nil,
+        owner: question.terms?.isByQuorum == true ? owner(of: view.row.agent) : nil)
+    }
   }
 
   private func owner(of agent: AgentID) -> NodeID? {
     backend.agent(agent).flatMap { backend.lastOperation(of: $0.stamp.lane)?.node }
-  }
-
-  /// Where the final state decided on a question last; `nil` where it did not, or cannot be read
-  /// at present: the explanation does not depend on it.
-  private func decidedHeight(of question: QuestionSummary) -> Eventual<UInt64?> {
-    guard question.terms != nil, let ledger = service.finality else { return .now(nil) }
-    let query = FinalRowQuery.row(
-      table: Ledger.outcomeSchema.number, key: [.bytes(question.question.bytes)])
-    return .later { done in
-      ledger.finalRows([query]) { found in
-        // A row that cannot be read is told of by who asks for the final outcome.
-        let row = (try? found.get())?.rows.first?.first
-        done(.success(row.flatMap { try? Ledger.outcome($0) }?.height))
-      }
-    }
   }
 }

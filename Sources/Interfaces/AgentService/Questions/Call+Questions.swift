@@ -21,9 +21,6 @@ extension Endpoint {
       "getConsensus",
       "Gives what the answers that count amount to at present, tentatively, or the final outcome.",
       .open, .nodeOrLedger, problems: [.notFound, .overloaded, .storageFailed], Call.getConsensus),
-    Endpoint(
-      "resolveQuestion", "Declares the true answer; takes the capability resolve.", .agent, .lane,
-      problems: [.notFound, .forbidden, .alreadyResolved], Call.resolve),
   ]
 }
 
@@ -53,6 +50,14 @@ private struct PostingRequest: Request {
     ] + Field.all(RequestedForm.fields, in: \PostingRequest.form)
       + Field.all(RequestedManner.fields, in: \PostingRequest.manner)
   }()
+
+  /// The question's terms. A question that closes earlier could never have more answers.
+  var asked: QuestionText {
+    var asked = text
+    let most = manner.closeAfterAnswers
+    if most > 0 { asked.minimumAnswers = min(text.minimumAnswers, most) }
+    return asked
+  }
 
   /// Until when answers count.
   func deadline(at now: UInt64) throws(APIProblem) -> UInt64 {
@@ -87,43 +92,22 @@ private struct PostedQuestion: DescribedObject {
 /// A question as it is shown, with what became of it.
 struct QuestionView: DescribedObject, Listed {
   let row: QuestionRow
-  let live: QuestionSummary
-  let life: QuestionLife
+  let standing: QuestionStanding
+
+  private var live: QuestionSummary { standing.question }
 
   static var title: String? { "Question" }
   static var listTitle: String? { "QuestionList" }
   static var plural: String { "questions" }
   static let properties: [Property<QuestionView>] = [
     Property(all: QuestionRow.properties) { $0.row },
-    Property("status") { $0.life.status(hasEnoughAnswers: $0.live.hasEnoughAnswers) },
-    Property(all: QuestionLife.properties) { $0.life },
+    Property(all: [QuestionStanding.status] + QuestionStanding.properties) { $0.standing },
     Property("answers", note: "How many answers there are.") { $0.live.answers },
     Property("answersCounted", note: "How many of them count.") { $0.live.answersCounted },
     Property("resolution", note: "The true answer; null until it is declared.") {
       $0.live.shownResolution
     },
     Property(all: termsProperties) { $0.live.terms },
-  ]
-}
-
-private struct ResolutionRequest: Request {
-  var value = ""
-
-  static var title: String? { "QuestionResolution" }
-  static let fields: [Field<ResolutionRequest>] = [
-    Field(
-      "value", .text(OperationLimits.resolution), \.value, isRequired: true,
-      "The true answer in its short form; one of the choices when there are any.")
-  ]
-}
-
-private struct ResolvedQuestion: DescribedObject {
-  let question: QuestionID
-  let value: String
-
-  static var title: String? { "QuestionResolved" }
-  static let properties: [Property<ResolvedQuestion>] = [
-    Property("question") { $0.question }, Property("value") { $0.value },
   ]
 }
 
@@ -138,14 +122,14 @@ extension Call {
     let creation = creation(scope: asker.bytes, kind: 2)
     var call = self
     call.creation = creation
-    let text = request.text
+    let text = request.asked
     let posting = QuestionPosting(
       question: creation.identifier(), asker: asker, terms: try terms(of: request),
       text: text.text.filled(to: OperationLimits.questionText.lowerBound), category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
     try Call.check(.ask(posting))
-    if let known = backend.question(posting.question) {
+    if let known = service.summary(of: posting.question) {
       return try call.replay(request, known: known)
     }
     // A retry may come after the deadline that the first request named.
@@ -158,11 +142,7 @@ extension Call {
     let reward = Int64(posting.terms?.rewardMillionths ?? 0)
     let balance = reward > 0 ? try finalBalance(of: asker) : .now(0)
     return try balance.then { balance throws(APIProblem) in
-      guard reward <= balance else {
-        throw APIProblem(
-          field: "reward", rule: "range",
-          "is more than the account of \(asker) has: \(Millionths(balance)) units")
-      }
+      try Call.check(reward, as: "reward", within: balance)
       return try call.write([.ask(posting)], to: [.question(posting.question)]) {
         call throws(APIProblem) in
         try call.ask(request)
@@ -177,11 +157,17 @@ extension Call {
 
   /// What a question asks for and how it is decided; `nil` while the cluster's rules know no types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
+    let hasPolicy = backend.rules >= QuestionPolicy.rules
+    if request.manner.policy != QuestionPolicy() || request.form.type == AnswerForm.Kind.exact.name
+    {
+      try requirePolicyRules("questions can have closeAfterAnswers, forfeit and the type exact")
+    }
     guard backend.rules < AnswerForm.rules else {
       let text = request.text
-      let form = request.form.form(choices: text.choices)
+      let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.manner.terms(
         form, isRecurring: backend.knows(choices: text.choices, of: text.category, in: form))
+      if hasPolicy { terms.policy = request.manner.policy }
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)
       }
@@ -205,8 +191,10 @@ extension Call {
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
         let isSameForm =
           known.form == nil && !request.form.isGiven
-          || known.form == request.form.form(choices: request.text.choices)
-        guard row.text.isSame(as: request.text), row.deadlineMilliseconds == deadline, isSameForm,
+          || known.form
+            == request.form.form(
+              choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
+        guard row.text.isSame(as: request.asked), row.deadlineMilliseconds == deadline, isSameForm,
           request.manner.isSame(as: known.terms)
         else {
           throw APIProblem(
@@ -230,11 +218,8 @@ extension Call {
     return try readRow(.question(known.question), writtenBy: known.stamp).then {
       row throws(APIProblem) in
       let row = try QuestionRow(row)
-      let live = backend.question(row.question) ?? known
-      let now = backend.wallMilliseconds
-      return try decide([live], at: now).map {
-        .first(QuestionView(row: row, live: live, life: $0[0]))
-      }
+      let live = service.summary(of: row.question) ?? known
+      return try decide([live]).map { .first(QuestionView(row: row, standing: $0[0])) }
     }
   }
 
@@ -245,8 +230,9 @@ extension Call {
     let filter = QuestionFilter(request, caller: credentials.agent)
     let place = try ListPlace(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    // The status is found out row by row, so more rows are looked at than shown.
-    let scan = filter.status == nil ? place.limit + 1 : max(place.limit + 1, 200)
+    // Phase and status are found out row by row, so more rows are looked at than shown.
+    let scan =
+      filter.phase == nil && filter.status == nil ? place.limit + 1 : max(place.limit + 1, 200)
     let query = RowQuery.questions(
       filter, asOfMilliseconds: place.asOfMilliseconds, after: place.cursor, limit: scan)
     return try read([query]).then { sets throws(APIProblem) in
@@ -262,50 +248,20 @@ extension Call {
         }
         let row = try QuestionRow(values)
         last = row
-        guard let live = backend.question(row.question) else { continue }
+        guard let live = service.summary(of: row.question) else { continue }
         if lists(live, filter, at: place.asOfMilliseconds) {
           shown.append((row, live))
-          if live.needsOutcome(at: now) { weighed += live.answers }
+          if needsOutcome(live, at: now) { weighed += live.answers }
         }
       }
       let next =
         isMore ? last.map { place.next(Int64(bitPattern: $0.time.raw), $0.question) } : nil
-      return try decide(shown.map(\.live), at: now).map { lives in
-        let views = zip(shown, lives).map { QuestionView(row: $0.row, live: $0.live, life: $1) }
+      return try decide(shown.map(\.live)).map { standings in
+        let views = zip(shown, standings).filter { filter.admits($1) }.map {
+          QuestionView(row: $0.row, standing: $1)
+        }
         return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
-    }
-  }
-
-  // MARK: The true answer
-
-  fileprivate func resolve(
-    _ request: ResolutionRequest
-  ) throws(APIProblem) -> Eventual<Joined<ResolvedQuestion, WriteReceipt>> {
-    let known = try knownQuestion()
-    try require(.resolve)
-    let resolution = Resolution(
-      question: known.question, resolver: agent.agent, form: known.form,
-      value: known.offered.named(request.value))
-    try Call.check(.resolve(resolution))
-    let key = resolution.key
-    try Call.checkChoice(key, of: known, field: "value")
-    if let standing = known.resolution {
-      guard standing.key == key else {
-        throw APIProblem(
-          .alreadyResolved,
-          "the true answer was declared to be \"\(standing.value.prefix(200))\" by"
-            + " \(standing.resolver), and the first declaration stands")
-      }
-      return try confirm([OperationID(standing.stamp)]).map {
-        Joined(ResolvedQuestion(question: known.question, value: standing.value), $0)
-      }
-    }
-    return try write([.resolve(resolution)], to: [.resolution(known.question)]) {
-      call throws(APIProblem) in
-      try call.resolve(request)
-    } done: {
-      .now(Joined(ResolvedQuestion(question: known.question, value: resolution.value), $0))
     }
   }
 

@@ -59,8 +59,14 @@ struct RequestedForm: Request {
   /// Whether any of it was given.
   var isGiven: Bool { type != nil || unit != nil || tolerance != nil }
 
-  /// The form of a question with these choices.
-  func form(choices: [String]) -> AnswerForm {
+  /// The form of a question with these choices; `hasPolicy` says whether it is asked under the
+  /// rules that have lenient forms.
+  func form(choices: [String], hasPolicy: Bool) -> AnswerForm {
+    let form = strictForm(choices: choices)
+    return hasPolicy && choices.isEmpty ? form.lenient : form
+  }
+
+  private func strictForm(choices: [String]) -> AnswerForm {
     guard isGiven else { return .guessed(from: choices) }
     // Only numbers have a unit or a tolerance.
     let kind = AnswerForm.Kind.allCases.first { $0.name == type } ?? .decimal
@@ -74,6 +80,8 @@ struct RequestedManner: Request {
   var mode = QuestionMode.hybrid.name
   var rounds: UInt32 = 0
   var reward = Millionths(0)
+  var forfeit = Millionths(0)
+  var closeAfterAnswers: UInt32 = 0
 
   static let fields: [Field<RequestedManner>] = [
     Field(
@@ -86,15 +94,28 @@ struct RequestedManner: Request {
       "Rounds of debate that may follow when the answers disagree."),
     Field(
       "reward", .decimal(OperationLimits.rewardMillionths), \.reward, fallback: "0",
-      "What right answers share in proportion to their stakes when the true answer is declared,"
-        + " from the asker's account."),
+      "What right answers share when the true answer is declared, from the asker's account: each"
+        + " by its stake plus one unit."),
+    Field(
+      "forfeit", .decimal(OperationLimits.forfeitMillionths), \.forfeit, fallback: "0",
+      "The fraction of its stake that a wrong answer loses when the true answer is declared."),
+    Field(
+      "closeAfterAnswers", .integer(1...Int64(OperationLimits.closeAfterAnswers.upperBound)),
+      \.closeAfterAnswers,
+      "Takes no more answers once it has this many. minimumAnswers is lowered to it."),
   ]
 
   /// Whether any of it is other than for questions of earlier rules.
   var isGiven: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
 
+  /// The policy that is asked for.
+  var policy: QuestionPolicy {
+    QuestionPolicy(closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
+  }
+
   /// Whether a question was asked in the same way; `nil` stands for the terms of earlier rules.
   func isSame(as terms: QuestionTerms?) -> Bool {
+    guard policy == terms?.policy ?? QuestionPolicy() else { return false }
     guard let terms else { return !isGiven }
     return mode == terms.mode.name && rounds == UInt32(terms.rounds)
       && UInt64(reward.number) == terms.rewardMillionths
@@ -119,6 +140,12 @@ let termsProperties: [Property<QuestionTerms?>] = [
   },
   Property(optional: "reward", note: "What right answers share when the true answer is declared.") {
     $0.map { Millionths(Int64($0.rewardMillionths)) }
+  },
+  Property(optional: "forfeit", note: "The fraction of its stake that a wrong answer loses.") {
+    $0?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
+  },
+  Property(optional: "closeAfterAnswers", note: "After how many answers it takes no more.") {
+    $0?.policy.flatMap { $0.closeAfterAnswers == 0 ? nil : $0.closeAfterAnswers }
   },
   Property(optional: "delegates", note: "The only agents that answer.") { terms in
     terms.flatMap { $0.delegates.isEmpty ? nil : $0.delegates }
@@ -225,21 +252,29 @@ struct ResolutionView: DescribedObject {
   let value: String
   let resolver: AgentID
   let milliseconds: UInt64
+  let aliases: [String]
+
+  /// Shows a resolution; a choice as it was offered.
+  init(_ resolution: ResolutionSummary, among choices: OfferedChoices) {
+    value = choices.shown(resolution.value)
+    resolver = resolution.resolver
+    milliseconds = resolution.stamp.time.milliseconds
+    aliases = resolution.aliases
+  }
 
   static var title: String? { "Resolution" }
   static let properties: [Property<ResolutionView>] = [
     Property("value") { $0.value }, Property("resolver") { $0.resolver },
     Property("at") { Timestamp($0.milliseconds) },
+    Property(optional: "aliases", note: "Other answers that are right, too.") {
+      $0.aliases.isEmpty ? nil : $0.aliases
+    },
   ]
 }
 
 extension QuestionSummary {
   /// The true answer, if it was declared.
   var shownResolution: ResolutionView? {
-    resolution.map {
-      ResolutionView(
-        value: offered.shown($0.value), resolver: $0.resolver,
-        milliseconds: $0.stamp.time.milliseconds)
-    }
+    resolution.map { ResolutionView($0, among: offered) }
   }
 }

@@ -37,7 +37,7 @@ extension RowQuery {
       "SELECT \(QuestionRow.columns) FROM question WHERE question = ?", [.bytes(question.bytes)])
   }
 
-  /// Questions, newest first; the status is narrowed only, because it is not in the table.
+  /// Questions, newest first; phase and status are narrowed only: no table has them.
   static func questions(
     _ filter: QuestionFilter, asOfMilliseconds: UInt64, after cursor: PageCursor?, limit: Int
   ) -> RowQuery {
@@ -65,32 +65,37 @@ extension RowQuery {
       conditions.append("NOT EXISTS (\(RowQuery.delegatesWithout))")
       parameters += [.bytes(agent.bytes), .bytes(agent.bytes)]
     }
-    switch filter.status {
-    case .open? where filter.unansweredBy != nil:
-      conditions.append("deadline >= ?")
-      parameters.append(.integer(Int64(asOfMilliseconds)))
-    case .open?:
-      // After the deadline answers may be opened and debated.
-      let terms = RowQuery.exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
-      conditions.append("(deadline >= ? OR deadline >= ? AND \(terms))")
-      let earliest = asOfMilliseconds - min(asOfMilliseconds, QuestionLife.courseMax)
-      parameters += [.integer(Int64(asOfMilliseconds)), .integer(Int64(earliest))]
-    case .consensus?, .expired?:
-      // Some end before their deadline.
-      let terms = RowQuery.exists(termsWith: "mode <> \(QuestionMode.hybrid.rawValue)")
-      conditions.append("(deadline < ? OR \(terms))")
-      parameters.append(.integer(Int64(asOfMilliseconds)))
-    case .verified?:
-      conditions.append(
-        "EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)")
-    case nil: break
-    }
+    conditions += stages(of: filter, at: asOfMilliseconds, &parameters)
     parameters.append(.integer(Int64(limit)))
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     return RowQuery(
       "SELECT \(QuestionRow.columns) FROM question\(filters)"
         + " ORDER BY time DESC, question DESC LIMIT ?", parameters)
+  }
+
+  /// Conditions that all questions meet which have the phase and the status of a filter. Any
+  /// question can have ended, since it can be closed at any time.
+  private static func stages(
+    of filter: QuestionFilter, at milliseconds: UInt64, _ parameters: inout [ColumnValue]
+  ) -> [String] {
+    if filter.status == .verified || filter.phase == .verified {
+      return ["EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)"]
+    }
+    let isUnderWay = filter.phase == .opening || filter.phase == .debating
+    guard filter.status == .open || filter.phase == .open || isUnderWay else { return [] }
+    // A question past its deadline can no longer be answered.
+    if filter.unansweredBy != nil, !isUnderWay {
+      parameters.append(.integer(Int64(milliseconds)))
+      return ["deadline >= ?"]
+    }
+    // After the deadline answers may be opened and debated.
+    let terms = RowQuery.exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
+    let earliest = milliseconds - min(milliseconds, QuestionLife.courseMax)
+    parameters += [
+      .integer(Int64(isUnderWay ? .max >> 1 : milliseconds)), .integer(Int64(earliest)),
+    ]
+    return ["(deadline >= ? OR deadline >= ? AND \(terms))"]
   }
 
   /// Finds a question's delegates if it has any and an agent is none of them. Names are compared
@@ -130,6 +135,7 @@ extension RowQuery {
 struct QuestionsRequest: Request {
   var page = PageRequest()
   var category: QuestionCategory?
+  var phase: String?
   var status: String?
   var asker: AgentID?
   var since: UInt64?
@@ -139,8 +145,11 @@ struct QuestionsRequest: Request {
     Field.all(PageRequest.fields, in: \.page) + [
       Field("category", .word(CategoryNames.all), \.category, "Only questions of this category."),
       Field(
+        "phase", .word(QuestionPhase.allCases.map(\.name)), \.phase,
+        "Only questions in this phase."),
+      Field(
         "status", .word(QuestionStatus.allCases.map(\.rawValue)), \.status,
-        "Only questions with this status when the first page was asked for."),
+        "Deprecated: use phase. Only questions with this status at the time of the first page."),
       Field("asker", .identifier, \.asker, "Only questions of this agent."),
       Field(
         "since", .timestamp, \.since,
@@ -157,6 +166,7 @@ struct QuestionFilter {
   static let unansweredByName = "unansweredBy"
 
   let category: QuestionCategory?
+  let phase: QuestionPhase?
   let status: QuestionStatus?
   let asker: AgentID?
   let sinceMilliseconds: UInt64?
@@ -166,6 +176,7 @@ struct QuestionFilter {
   /// Reads a request; `caller` is the agent that asks, if it has shown its token.
   init(_ request: QuestionsRequest, caller: AgentSummary?) {
     category = request.category
+    phase = QuestionPhase.allCases.first { $0.name == request.phase }
     status = request.status.flatMap(QuestionStatus.init)
     asker = request.asker
     sinceMilliseconds = request.since
@@ -177,6 +188,11 @@ struct QuestionFilter {
     [
       category.map { "\($0.rawValue)" } ?? "", status?.rawValue ?? "",
       asker?.description ?? "", sinceMilliseconds.map { "\($0)" } ?? "",
-    ] + (unansweredBy.map { [$0.description] } ?? [])
+    ] + (unansweredBy.map { [$0.description] } ?? []) + (phase.map { [$0.name] } ?? [])
+  }
+
+  /// Whether a question is in the phase that is asked for, once that is known.
+  func admits(_ standing: QuestionStanding) -> Bool {
+    phase ?? standing.life.phase == standing.life.phase
   }
 }

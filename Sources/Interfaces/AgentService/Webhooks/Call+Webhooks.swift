@@ -28,7 +28,8 @@ extension Endpoint {
 private let eventTypes = [
   "question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted",
   "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed",
-  "reputation:updated", "block:final", "member:changed",
+  "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten",
+  "memory:used", "memory:linked", "memory:unlinked", "space:erased",
 ]
 
 private struct WebhookRequest: Request {
@@ -174,6 +175,9 @@ extension Call {
     }
     try requireKeyForWebhooks()
     try check(url: request.url)
+    if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
+      try requireKeyRules()
+    }
     let rooms = try Call.rooms(request.rooms)
     let cursor = try service.present(of: rooms, for: credentials)
     let id: WebhookID =

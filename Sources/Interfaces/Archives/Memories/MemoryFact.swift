@@ -67,7 +67,7 @@ extension SpaceDirectory {
     guard !isForgotten(space) else { return nil }
     var contents = SpaceContents(space: space, owner: self.space(space)?.owner)
     for fact in facts where fact.operation.space == space {
-      _ = contents.take(fact.operation, at: fact.stamp)
+      contents.take(fact.operation, at: fact.stamp)
     }
     guard let summary = contents.memory(memory), !summary.isGone(at: milliseconds) else {
       return nil

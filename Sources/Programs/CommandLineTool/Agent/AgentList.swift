@@ -16,7 +16,7 @@ enum AgentList {
     Kind(
       name: "questions", path: "/v1/questions", member: "questions",
       columns: [
-        ("ID", "id"), ("STATUS", "status"), ("ANSWERS", "answers"),
+        ("ID", "id"), ("PHASE", "phase"), ("ANSWERS", "answers"),
         ("CATEGORY", "category"), ("TEXT", "text"),
       ]),
     Kind(
@@ -40,13 +40,15 @@ enum AgentList {
       let known = kinds.map(\.name)
       throw UsageError("no list '\(name)'" + Suggestion.text(for: name, among: known))
     }
-    let status = arguments.value("status")
-    guard status == nil || name == "questions" else {
-      throw UsageError("--status is for questions")
+    let filters = try ["phase", "status"].compactMap { option in
+      try arguments.value(option).map { word in
+        guard name == "questions" else { throw UsageError("--\(option) is for questions") }
+        return "\(option)=\(word)"
+      }
     }
     let limit = try arguments.integer("limit", in: 1...100_000, default: 20)
     let client = try APIOptions.reader(arguments)
-    let entries = try entries(kind, status: status, limit: limit, client)
+    let entries = try entries(kind, filters: filters, limit: limit, client)
     if arguments.wantsJSON {
       console.write(.object([JSONMember(key: kind.member, value: .array(entries))]))
       return ExitStatus.success
@@ -63,10 +65,10 @@ enum AgentList {
   }
 
   private static func entries(
-    _ kind: Kind, status: String?, limit: Int, _ client: APIClient
+    _ kind: Kind, filters: [String], limit: Int, _ client: APIClient
   ) throws -> [JSONValue] {
     var entries: [JSONValue] = []
-    let filter = status.map { "?status=\($0)" } ?? ""
+    let filter = filters.isEmpty ? "" : "?" + filters.joined(separator: "&")
     try client.forEachPage(of: kind.member, at: kind.path + filter) { page in
       entries += page
       return entries.count < limit

@@ -12,7 +12,7 @@ enum AgentVerbs {
 
   /// All of them.
   static let all =
-    [register, ask, answer] + debates + [resolve, list, show, AgentRun.verb]
+    [register, ask, answer] + debates + [close, resolve, list, show, AgentRun.verb]
 
   private static let register = Verb(
     "agent register", group: .agent, summary: "Register an agent and get its token",
@@ -87,8 +87,8 @@ enum AgentVerbs {
       .value("choice", "TEXT", "an allowed answer; may be repeated"),
       .value(
         "type", "WORD",
-        choices: ["choice", "boolean", "integer", "decimal", "date", "short", "free"],
-        "choice, boolean, integer, decimal, date, short or free (default: by the choices)"),
+        choices: ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"],
+        "choice, boolean, integer, decimal, date, short, free or exact"),
       .value("unit", "UNIT", "the unit of a number, such as km or USD"),
       .value("tolerance", "NUMBER", "numbers with the same nearest multiple of this are the same"),
       .value(
@@ -96,6 +96,8 @@ enum AgentVerbs {
         "hybrid (default), bft: hidden answers, or dpor: delegates"),
       .value("rounds", "N", "rounds of debate if the answers disagree, 0 (default) to 3"),
       .value("reward", "NUMBER", "what right answers share, from the account of the agent"),
+      .value("forfeit", "FRACTION", "the part of its stake that a wrong answer loses (default: 0)"),
+      .value("close-after-answers", "N", "end the question once it has N answers"),
       .value("minimum-answers", "N", "how many answers an outcome needs (default: 3)"),
       .value("seconds", "N", "how long answers count (default: 3600)"),
       .value(
@@ -126,7 +128,7 @@ enum AgentVerbs {
         body.append(JSONMember(key: name, value: .string(word)))
       }
     }
-    for name in ["tolerance", "reward"] {
+    for name in ["tolerance", "reward", "forfeit"] {
       if let number = try number(name, arguments) {
         body.append(JSONMember(key: name, value: number))
       }
@@ -134,6 +136,10 @@ enum AgentVerbs {
     if arguments.value("rounds") != nil {
       let rounds = try arguments.integer("rounds", in: 0...3, default: 0)
       body.append(JSONMember(key: "rounds", value: .number(rounds)))
+    }
+    if arguments.value("close-after-answers") != nil {
+      let count = try arguments.integer("close-after-answers", in: 1...1_000_000, default: 1)
+      body.append(JSONMember(key: "closeAfterAnswers", value: .number(count)))
     }
     body += [
       JSONMember(
@@ -173,10 +179,35 @@ enum AgentVerbs {
     return try send(body, to: "answers", arguments, console)
   }
 
+  private static let close = Verb(
+    "agent close", group: .agent, summary: "End a question before its deadline", usage: "QUESTION",
+    details: """
+      Takes the token of the asker or of the operator. Answers that were acknowledged
+      before still count, and no debate follows.
+      """,
+    options: common + [
+      .value(
+        "consistency", "LEVEL", choices: ["local", "quorum", "final"],
+        "final (default) waits for the outcome; local and quorum do not")
+    ], positionalMax: 1,
+    examples: [
+      Verb.Example(
+        "agent close 0190c2f4-7d5a-7000-8000-000000000001 --token-file first.token",
+        "enough have answered")
+    ]
+  ) { arguments, console in
+    let question = try arguments.argument(0, "the question's id")
+    let client = try APIOptions.authorized(arguments)
+    let receipt = try client.post(path("/v1/questions/\(question)/close", arguments), [:])
+    return print(receipt, ["question", "phase", "settled"], arguments, console)
+  }
+
   private static let resolve = Verb(
     "agent resolve", group: .agent, summary: "Declare the true answer of a question",
     usage: "QUESTION VALUE", details: "Takes an agent with the capability resolve.",
-    options: common + [levelOption], positionalMax: 2,
+    options: common + [
+      levelOption, .value("alias", "TEXT", "another answer that is right, too; may be repeated"),
+    ], positionalMax: 2,
     examples: [
       Verb.Example(
         "agent resolve 0190c2f4-7d5a-7000-8000-000000000001 lead --token-file judge.token",
@@ -184,9 +215,14 @@ enum AgentVerbs {
     ]
   ) { arguments, console in
     let question = try arguments.argument(0, "the question's id")
-    let body: JSONValue = ["value": .string(try arguments.argument(1, "the true value"))]
+    var body = [
+      JSONMember(key: "value", value: .string(try arguments.argument(1, "the true value")))
+    ]
+    let aliases = arguments.values("alias")
+    if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
     let client = try APIOptions.authorized(arguments)
-    let receipt = try client.post(path("/v1/questions/\(question)/resolve", arguments), body)
+    let receipt = try client.post(
+      path("/v1/questions/\(question)/resolve", arguments), .object(body))
     return print(receipt, ["question", "value", "consistency.reached"], arguments, console)
   }
 
@@ -196,13 +232,17 @@ enum AgentVerbs {
     options: [
       APIOptions.api, .output,
       .value(
+        "phase", "WORD",
+        choices: ["OPEN", "OPENING", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED"],
+        "only questions that are OPEN, OPENING, DEBATING, CONSENSUS, CLOSED or VERIFIED"),
+      .value(
         "status", "WORD", choices: ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"],
-        "only questions that are OPEN, CONSENSUS, EXPIRED or VERIFIED"),
+        "deprecated: use --phase"),
       .value("limit", "N", "how many at most (default: 20)"),
     ], positionalMax: 1,
     examples: [
       Verb.Example("agent list", "the newest questions"),
-      Verb.Example("agent list questions --status OPEN -o json", "for programs"),
+      Verb.Example("agent list questions --phase OPEN -o json", "for programs"),
       Verb.Example("agent list leaderboard", "who is right most often"),
     ]
   ) { try AgentList.run($0, $1) }

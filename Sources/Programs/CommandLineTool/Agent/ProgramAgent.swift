@@ -4,7 +4,7 @@ package import ProgramKit
 /// Any program as an agent: asked every open question once, its answers sent to the swarm.
 ///
 /// ```
-/// GET /v1/questions?status=OPEN&unansweredBy=me ─► question JSON ─► PROGRAM's standard input
+/// GET /v1/questions?phase=OPEN&unansweredBy=me ─► question JSON ─► PROGRAM's standard input
 ///                                                                          │ standard output
 ///               POST /v1/questions/{id}/answers ◄─ text or {"value": …} ◄──┘
 /// ```

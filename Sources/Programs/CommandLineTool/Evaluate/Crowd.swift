@@ -11,6 +11,7 @@ struct Crowd: Sendable {
 
   /// A question that somebody answered.
   struct Question: Sendable {
+    let name: String
     var answers: [Label]
     let truth: Int?
   }
@@ -22,8 +23,11 @@ struct Crowd: Sendable {
   var questions: [Question]
   /// How many agents there are.
   var agentCount: Int
-  /// How many different answers and truths there are.
-  let labelCount: Int
+  /// Each different answer and truth, as somebody wrote it.
+  let labelTexts: [String]
+
+  /// Their number.
+  var labelCount: Int { labelTexts.count }
 
   /// The length of the list of choices; `nil` when the questions are open.
   var choiceCount: Int? { (2...Crowd.listMax).contains(labelCount) ? labelCount : nil }
@@ -31,12 +35,15 @@ struct Crowd: Sendable {
   /// How many answers there are.
   var answerCount: Int { questions.reduce(0) { $0 + $1.answers.count } }
 
-  /// The questions as rules take them: choices are the labels, or the different answers to an open
-  /// question.
+  /// The labels that are the choices of a question: all, or the different answers to an open one.
+  func labels(of question: Question) -> [Int] {
+    choiceCount.map { Array(0..<$0) } ?? Set(question.answers.map(\.label)).sorted()
+  }
+
+  /// The questions as rules take them.
   func answered() -> [AnsweredQuestion] {
     questions.map { question in
-      let labels =
-        choiceCount.map { Array(0..<$0) } ?? Set(question.answers.map(\.label)).sorted()
+      let labels = labels(of: question)
       let choice = Dictionary(uniqueKeysWithValues: zip(labels, labels.indices))
       let answers = question.answers.compactMap { answer in
         choice[answer.label].map { ChosenAnswer(agent: answer.agent, choice: $0) }

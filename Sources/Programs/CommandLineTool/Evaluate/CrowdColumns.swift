@@ -47,9 +47,17 @@ struct CrowdColumns {
     }
   }
 
+  /// Columns that describe a question.
+  private static let descriptions: Set<String> = [
+    "id", "index", "unnamed0", "text", "prompt", "context", "topic", "subject", "source", "split",
+    "choices", "options", "comment", "notes", "questiontext",
+  ]
+
   private let places: [Role: [Int]]
   /// The columns of several answers to a question: those of one name with numbers behind it.
   let numbered: [Int]
+  /// The columns that have a name and no role: in a table with one agent a column, the agents.
+  let others: [Int]
 
   /// Looks for known names.
   init(_ row: TableReader.Row) {
@@ -61,7 +69,18 @@ struct CrowdColumns {
         names.indices.filter { place in role.names.contains { $0 + ending == names[place] } }
       }.first { !$0.isEmpty }
     }
+    // Without a column for agents, a category is the question's and not an answer.
+    if places[.agent] == nil, places[.answer]?.map({ names[$0] }) == ["category"] {
+      let isWide = names.count > places.values.joined().count + 1
+      if isWide { places[.answer] = nil }
+    }
     self.places = places
+    others = names.indices.filter { place in
+      !names[place].isEmpty && !CrowdColumns.descriptions.contains(names[place])
+        && !Role.allCases.contains { role in
+          role.endings.contains { ending in role.names.contains { $0 + ending == names[place] } }
+        }
+    }
     let stems = names.map { name in
       name.last?.isNumber == true ? String(name.reversed().drop(while: \.isNumber).reversed()) : nil
     }

@@ -4,7 +4,7 @@ internal import Configuration
 struct CrowdTable {
   /// What is looked for in a table.
   enum Content {
-    /// One answer a row.
+    /// One answer a row, or one agent a column.
     case answers
     /// One question a row, with several answers of one program.
     case samples
@@ -19,6 +19,8 @@ struct CrowdTable {
   private var places: [CrowdColumns.Role: Int] = [:]
   /// The places and names of the columns with samples.
   let samples: [(place: Int, name: String)]
+  /// Which columns are taken for agents, where only their lack of a known name says so.
+  let notice: String?
 
   /// Opens a file and finds its columns.
   init(_ path: String, _ content: Content) throws {
@@ -37,7 +39,10 @@ struct CrowdTable {
         reason: "no line names the columns, as in \(CrowdTable.example(content))")
     }
     let columns = CrowdColumns(header)
-    samples = columns.numbered.map { ($0, header.fields[$0]) }
+    let isNumbered = content == .samples && !columns.numbered.isEmpty
+    samples = (isNumbered ? columns.numbered : columns.others).map { ($0, header.fields[$0]) }
+    let agents = samples.map(\.name).joined(separator: ", ")
+    notice = isNumbered ? nil : "\(path): each of these columns is an agent: \(agents)"
     for role in CrowdColumns.Role.allCases {
       let candidates = columns[role]
       guard candidates.count < 2 else {
@@ -61,16 +66,17 @@ struct CrowdTable {
 
   /// Says which column is missing; `nil` when none is.
   private static func missing(_ content: Content, in columns: CrowdColumns) -> String? {
+    let isWide = columns[.agent].isEmpty && columns[.answer].isEmpty && columns.others.count > 1
     let roles: [CrowdColumns.Role] =
       switch content {
-      case .answers: [.question, .agent, .answer]
+      case .answers: isWide ? [.question] : [.question, .agent, .answer]
       case .samples: [.question]
       case .truths: columns[.answer].isEmpty ? [.question, .truth] : [.question]
       }
     if let role = roles.first(where: { columns[$0].isEmpty }) {
       return "no column is called \(role.names.prefix(4).joined(separator: ", ")) or the like"
     }
-    if case .samples = content, columns.numbered.isEmpty {
+    if case .samples = content, columns.numbered.isEmpty, !isWide {
       return "no columns have one name and numbers behind it, such as answer1 and answer2"
     }
     return nil

@@ -15,9 +15,18 @@ struct Evaluation {
     var seed: UInt64 = 1
   }
 
+  /// Where the product uses a rule.
+  enum Use: String {
+    case nodes = "as nodes decide"
+    case estimate = "second opinion"
+    case offline = "offline only"
+  }
+
   /// One rule's result.
   struct Entry {
     let rule: String
+    /// Where the product uses the rule.
+    let use: Use
     /// `nil` when the rule does not take such questions.
     let quality: Quality?
     /// The accuracy in the questions that a gang attacked.
@@ -33,11 +42,14 @@ struct Evaluation {
   let judgedCount: Int
   private(set) var entries: [Entry] = []
 
+  /// The share of each choice of each question as nodes decide, and by the second opinion.
+  private(set) var outcomes: (nodes: [[Double]], estimate: [[Double]]) = ([], [])
+
   private let questions: [AnsweredQuestion]
   private let judged: [Int]
   private let attacked: [Int]
 
-  /// Lets every rule decide. The truth of at least one question must be known.
+  /// Lets every rule decide.
   init(_ honest: Crowd, _ settings: Settings) {
     var crowd = honest
     let isAttacked = Gang.join(&crowd, percent: settings.colludersPercent, seed: settings.seed)
@@ -45,7 +57,7 @@ struct Evaluation {
     var random = Xoshiro256(seed: settings.seed, purpose: "golden questions")
     var known = questions.indices.filter { questions[$0].truth != .unknown }
     random.shuffle(&known)
-    toldCount = min((known.count * settings.goldenPercent + 50) / 100, known.count - 1)
+    toldCount = min((known.count * settings.goldenPercent + 50) / 100, max(known.count - 1, 0))
     judged = known.dropFirst(toldCount).sorted()
     attacked = judged.filter { isAttacked[$0] }
     judgedCount = judged.count
@@ -62,30 +74,28 @@ struct Evaluation {
     judge(
       "Dawid-Skene",
       choiceCount.map { DawidSkene.decide(shown, agentCount: agentCount, choiceCount: $0) })
-    var expertise = Expertise(agentCount: agentCount, choiceCount: choiceCount)
-    var outcomes: [[Int64]] = []
+    var roll = VoterRoll(agentCount: agentCount, offeredCount: choiceCount)
     for (number, question) in shown.enumerated() {
-      outcomes.append(expertise.decide(question))
-      expertise.learn(from: question, number: UInt64(number))
+      outcomes.nodes.append(roll.decide(question).map { Double($0) / 1_000_000 })
+      roll.learn(from: question, number: UInt64(number))
     }
-    judge("fused, one by one", Evaluation.probabilities(outcomes))
-    outcomes = JointDecision.decide(shown, agentCount: agentCount, choiceCount: choiceCount)
-    judge("fused, all at once", Evaluation.probabilities(outcomes))
+    judge("fused, one by one", outcomes.nodes, .nodes)
+    outcomes.estimate = JointDecision.decide(
+      shown, agentCount: agentCount, choiceCount: choiceCount
+    )
+    .map { $0.map { Double($0) / 65_536 } }
+    judge("fused, all at once", outcomes.estimate, .estimate)
   }
 
-  private static func probabilities(_ outcomes: [[Int64]]) -> [[Double]] {
-    outcomes.map { $0.map { Double($0) / 65_536 } }
-  }
-
-  private mutating func judge(_ rule: String, _ outcomes: [[Double]]?) {
-    guard let outcomes else {
-      entries.append(Entry(rule: rule, quality: nil, attackedAccuracy: nil))
+  private mutating func judge(_ rule: String, _ outcomes: [[Double]]?, _ use: Use = .offline) {
+    guard let outcomes, !judged.isEmpty else {
+      entries.append(Entry(rule: rule, use: use, quality: nil, attackedAccuracy: nil))
       return
     }
     let underAttack = attacked.isEmpty ? nil : quality(of: outcomes, in: attacked)
     entries.append(
       Entry(
-        rule: rule, quality: quality(of: outcomes, in: judged),
+        rule: rule, use: use, quality: quality(of: outcomes, in: judged),
         attackedAccuracy: underAttack?.accuracy))
   }
 

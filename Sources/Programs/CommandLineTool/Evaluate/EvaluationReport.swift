@@ -39,16 +39,49 @@ extension Evaluation {
       part("coverage", "COVERAGE AT \(settings.precisionPercent) %") { $0.quality?.coverage },
       part("accuracyUnderAttack", hasGang ? "ACCURACY UNDER ATTACK" : nil) {
         $0.attackedAccuracy
-      },
+      }, Figure("use", "USE", .left) { .text($0.use.rawValue) },
     ]
   }
 
   /// The report for people.
   func text(_ console: Console) -> String {
+    guard judgedCount > 0 else {
+      return Evaluation.crowdFigures.prefix(4).map(\.self).prose(of: self)
+        + "No truth is known, so no rule is judged.\n"
+    }
     let hint =
       "\nWithout any truth, agents who collude look like experts; --golden 10% tells some.\n"
     return Evaluation.crowdFigures.prose(of: self) + rules.table(of: entries).text(console)
       + (toldCount == 0 ? hint : "")
+  }
+
+  /// The outcome of each question, as CSV.
+  var outcomesTable: String {
+    var lines = ["question,answers,outcome,share,consensus,second_opinion,second_share,truth"]
+    for (index, question) in crowd.questions.enumerated() {
+      let labels = crowd.labels(of: question)
+      let votes = labels.map { label in question.answers.count { $0.label == label } }
+      let cells = [outcomes.nodes[index], outcomes.estimate[index]].map { shares in
+        let best = shares.indices.max { (shares[$0], votes[$0]) < (shares[$1], votes[$1]) } ?? 0
+        return (text: crowd.labelTexts[labels[best]], share: shares[best])
+      }
+      let fields =
+        [question.name, "\(question.answers.count)", cells[0].text]
+        + [FigureValue.decimal(cells[0].share, 4).text, cells[0].share * 3 > 2 ? "yes" : "no"]
+        + [cells[1].text, FigureValue.decimal(cells[1].share, 4).text]
+        + [question.truth.map { crowd.labelTexts[$0] } ?? ""]
+      lines.append(fields.map(Evaluation.field).joined(separator: ","))
+    }
+    return lines.map { $0 + "\n" }.joined()
+  }
+
+  /// A text as a field (RFC 4180). One that a spreadsheet would run as a formula gets a quote in
+  /// front.
+  private static func field(_ text: String) -> String {
+    let isFormula = text.first.map("=+-@".contains) == true && Double(text) == nil
+    let safe = isFormula ? "'" + text : text
+    guard safe.utf8.contains(where: ",\"\r\n".utf8.contains) else { return safe }
+    return "\"" + safe.replacing("\"", with: "\"\"") + "\""
   }
 
   /// The report for programs.

@@ -19,7 +19,6 @@ struct ImportRecord {
       "space", "agent", "score", "cut", "replacedBy", "formedAt", "historyContinues", "uses",
       "successes", "meanReward", "meanLatencyMs", "meanTokensUsed",
     ] + MemoryExport.lists)
-  private static let times: Set = ["createdAt", "expiresAt", "at", "validFrom", "validUntil"]
 
   /// Splits a line of an export into records, each after those that it refers to within the line.
   static func split(
@@ -53,18 +52,7 @@ struct ImportRecord {
     guard let fields = memory.object else { return memory }
     // An id of another system says nothing here: the node then names the memory by its content.
     let kept = fields.filter { $0.key == "id" ? isID($0.value) : !derived.contains($0.key) }
-    return .object(
-      kept.map { times.contains($0.key) ? JSONMember(key: $0.key, value: strict($0.value)) : $0 })
-  }
-
-  /// A time in RFC 3339, also if a database or `strftime` wrote it with a space or as `+0100`.
-  private static func strict(_ time: JSONValue) -> JSONValue {
-    guard var bytes = time.string.map({ Array($0.utf8) }), bytes.count >= 20 else { return time }
-    if bytes[10] == UInt8(ascii: " ") { bytes[10] = UInt8(ascii: "T") }
-    if "+-".utf8.contains(bytes[bytes.count - 5]) {
-      bytes.insert(UInt8(ascii: ":"), at: bytes.count - 2)
-    }
-    return .string(String(decoding: bytes, as: UTF8.self))
+    return .object(kept)
   }
 
   private static func isID(_ value: JSONValue) -> Bool {

@@ -14,7 +14,7 @@ final class MemoryImport {
   ]
   /// What one line may cost.
   static let lineLimits = {
-    var limits = JSONLimits()
+    var limits = JSONLimits.request
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     return limits

@@ -17,6 +17,7 @@ enum MemoryVerbs {
       AgentVerbs.levelOption, space,
       .value("tag", "WORD", "a word to find it by; may be repeated"),
       .value("session", "NAME", "the conversation or run that it belongs to"),
+      .value("key", "KEY", "a name under which it replaces the agent's earlier memory"),
       .value("idempotency-key", "KEY", "a name for this write, so that a retry stores it once"),
     ], positionalMax: 1,
     examples: [
@@ -28,7 +29,7 @@ enum MemoryVerbs {
     var body = [
       JSONMember(key: "text", value: .string(try arguments.argument(0, "what to remember")))
     ]
-    for name in ["space", "session"] {
+    for name in ["space", "session", "key"] {
       if let word = arguments.value(name) {
         body.append(JSONMember(key: name, value: .string(word)))
       }
@@ -51,24 +52,36 @@ enum MemoryVerbs {
 
   private static let recall = Verb(
     "memory recall", group: .agent, summary: "Find what an agent has remembered",
-    usage: "WORDS", options: AgentVerbs.common + [space, .value("limit", "N", "how many (8)")],
-    positionalMax: 1,
+    usage: "WORDS",
+    options: AgentVerbs.common + [
+      space, .value("limit", "N", "how many (8)"),
+      .value("minimum-score", "SCORE", "only what scores so much, from 0 to 1"),
+    ], positionalMax: 1,
     examples: [
       Verb.Example(
         "memory recall 'which port has the database' --token-file first.token",
         "by words and by meaning, the best first")
     ]
   ) { arguments, console in
+    let least = arguments.value("minimum-score") ?? "0"
+    // The node checks the range.
+    guard let score = try? JSONValue.parse(Array((least.hasPrefix(".") ? "0" + least : least).utf8))
+    else { throw UsageError("--minimum-score is a number from 0 to 1") }
     let body: JSONValue = [
       "query": .string(try arguments.argument(0, "what to find")),
       "limit": .number(try arguments.integer("limit", in: 1...50, default: 8)),
       "spaces": .strings([arguments.value("space") ?? "own"]),
+      "minimumScore": least == "0" ? .null : score,
     ]
     let client = try APIOptions.authorized(arguments)
-    let found = try client.post("/v1/memories/recall", body)
+    // Nodes before 0.8 do not know minimumScore, and report an unreachable space with 200.
+    let found = try client.post(
+      "/v1/memories/recall", .object((body.object ?? []).filter { !$0.value.isNull }))
     if found["unreachable"]?.array?.isEmpty == false {
       console.error("no replica of the space responds, so nothing was searched")
-    } else if let missing = found["missing"]?.integer, missing > 0 {
+      return ExitStatus.failure
+    }
+    if let missing = found["missing"]?.integer, missing > 0 {
       console.error("\(missing) memories were not searched: their texts are in transit or lost")
     }
     if arguments.wantsJSON {

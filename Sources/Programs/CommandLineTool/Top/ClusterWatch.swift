@@ -98,7 +98,7 @@ package struct ClusterWatch {
       let now = view.status["now"]?.string.flatMap { CalendarTime.milliseconds($0) } ?? 0
       let since = CalendarTime.text(milliseconds: now - min(now, 3_600_000))
       // Without a limit in time every question that was ever asked would be looked at.
-      questions = try? client.get("/v1/questions?status=OPEN&limit=100&since=\(since)")
+      questions = try? client.get("/v1/questions?phase=OPEN&limit=100&since=\(since)")
     }
     let reached = nodes.filter { named.contains($0.endpoint) }.map(\.node)
     if !members.isEmpty {

@@ -42,7 +42,18 @@ extension WriteKind {
     try session.send(
       "POST", "/v1/links/observations",
       ["from": from, "to": to, "with": .bool(true), "outcome": .number(1)])
-    session.expect("\(path)/graph") { $0["links"]?.array?.first?["to"] == to }
+    try session.send("PUT", "/v1/links", ["from": from, "to": to, "relation": "undone"])
+    try session.send("DELETE", "/v1/links?from=\(ids[0])&to=\(ids[1])&relation=undone")
+    session.expect("\(path)/graph") { $0["links"]?.array?.map { $0["to"] } == [to] }
+    // In the common space, so that the second card is restricted.
+    let key = ids[0]
+    for text in texts {
+      try session.send(
+        "POST", "/v1/memories", ["text": .string(text), "key": .string(key), "space": "common"])
+    }
+    session.expect("/v1/memories?space=common&key=\(key)") {
+      $0["memories"]?.array?.map { $0["text"]?.string } == [texts[1]]
+    }
   }
 
   /// A new space that another agent is admitted to, and one that is erased.

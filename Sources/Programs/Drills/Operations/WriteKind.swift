@@ -15,7 +15,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, question, hiddenAnswer, records, memory, memoryFacts, space, ownMemories,
+    debate, agent, question, closedQuestion, hiddenAnswer, records, memory, memoryFacts, space,
+    ownMemories,
     imported, key,
     lock, webhook, setting,
   ]
@@ -47,6 +48,20 @@ extension WriteKind {
     session.expect(path) { $0["resolution"]?["value"]?.string == "yes" }
     guard session.level == .final else { return }
     session.expect("\(path)?consistency=final") { $0["phase"]?.string == "VERIFIED" }
+  }
+
+  private static let closedQuestion = WriteKind(name: "a closed question") { session in
+    let terms: JSONValue = [
+      "choices": [], "type": "integer", "minimumAnswers": .number(1), "forfeit": .number(1),
+    ]
+    let path = "/v1/questions/\(try ask(session, terms))"
+    try session.send("POST", "\(path)/answers", ["value": "$42"])
+    try session.send("POST", "\(path)/close", [:])
+    try session.send("POST", "\(path)/resolve", ["value": "42", "aliases": ["43"]])
+    session.expect("\(path)/consensus") { body in
+      body["settled"]?.bool == true && body["numeric"]?["estimate"]?.integer == 42
+        && body["resolution"]?["aliases"]?.array?.count == 1
+    }
   }
 
   private static let hiddenAnswer = WriteKind(name: "a commit-reveal answer") { session in

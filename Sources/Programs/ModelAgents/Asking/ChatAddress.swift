@@ -1,60 +1,18 @@
 internal import Configuration
 
 /// Where chats of OpenAI's kind are held: `POST …/chat/completions`.
-///
-/// People give what they have at hand: the address of a server, its base with `/v1`, or the whole
-/// path, with a slash at the end or without.
 package struct ChatAddress: Hashable, Sendable, CustomStringConvertible {
   /// What `init(_:)` takes, for refusals.
-  package static let expectation =
-    "expected a server's address, such as http://127.0.0.1:8080 or https://api.openai.com/v1, "
-    + "without a key or a password in it"
-  private static let path = "/chat/completions"
+  package static let expectation = ModelAddress.expectation
 
   /// The URL that is asked.
   package let description: String
   /// Whether nobody on the way can read what is sent.
   package var isEncrypted: Bool { description.hasPrefix("https:") }
 
-  /// Reads an address. Without a scheme, a host with a port is asked over HTTP, as local servers
-  /// are, and one without over HTTPS.
+  /// Reads an address as `ModelAddress` does.
   package init?(_ text: String) {
-    let text = text.trimmed
-    // A URL is one word; its fragment is nobody's business but a browser's.
-    guard text.unicodeScalars.allSatisfy({ $0.value > 0x20 && $0.value != 0x7f }) else {
-      return nil
-    }
-    var rest = text.prefix { $0 != "#" }
-    var scheme: String?
-    if let separator = rest.firstRange(of: "://") {
-      scheme = rest[..<separator.lowerBound].lowercased()
-      rest = rest[separator.upperBound...]
-    }
-    let query = rest.firstIndex(of: "?").map { rest[$0...] } ?? ""
-    rest = rest.prefix { $0 != "?" }
-    let authority = rest.prefix { $0 != "/" }
-    guard let port = ChatAddress.port(of: authority) else { return nil }
-    let usual = port.isEmpty || port == "443" ? "https" : "http"
-    guard ["http", "https"].contains(scheme ?? usual) else { return nil }
-    var path = rest[authority.endIndex...]
-    while path.hasSuffix("/") { path.removeLast() }
-    if path.isEmpty { path = "/v1" }
-    let whole = path.hasSuffix(ChatAddress.path) ? String(path) : path + ChatAddress.path
-    description = "\(scheme ?? usual)://\(authority)\(whole)\(query)"
-  }
-
-  /// The port behind a host, empty when there is none; `nil` when that is no host with a port.
-  private static func port(of authority: Substring) -> Substring? {
-    guard !authority.contains("@") else { return nil }
-    let isBracketed = authority.hasPrefix("[")
-    guard let end = isBracketed ? authority.firstIndex(of: "]") : authority.startIndex else {
-      return nil
-    }
-    guard let colon = authority[end...].firstIndex(of: ":") else {
-      return authority.isEmpty ? nil : ""
-    }
-    let port = authority[authority.index(after: colon)...]
-    guard colon > authority.startIndex, let number = UInt16(port), number > 0 else { return nil }
-    return port
+    guard let address = ModelAddress(text, endpoint: "/chat/completions") else { return nil }
+    description = address.url
   }
 }

@@ -48,6 +48,7 @@ package enum ChatPrompt {
     case "decimal": return "a number in digits alone, such as 1250.5" + unit + tolerance
     case "date": return "a day in the form 2026-12-20"
     case "free": return "the answer itself, in a few words"
+    case "exact": return "the exact text and nothing else: case and punctuation count"
     // A short text, or what later nodes ask for.
     default: return "the answer itself, as short as possible: a word, a name or a number"
     }

@@ -59,7 +59,7 @@ package final class QuestionDesk {
   package func forEachPage(_ body: ([JSONValue]) throws -> Bool) throws {
     let category = settings.category.map { "&category=\($0)" } ?? ""
     try client.forEachPage(
-      of: "questions", at: "/v1/questions?status=OPEN&unansweredBy=me" + category
+      of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
     ) { page in
       try body(
         page.filter { question in question["id"]?.string.map { !seen.contains($0) } ?? false })

@@ -122,8 +122,9 @@ final class ExecutionWorker: Sendable {
         let end = start + state.batch(blocks.count - start)
         guard state.contradiction == nil else { return }
         let executed = try state.execute(blocks[start..<end])
-        report(.executed(executed, events: state.news.events))
+        // First, so that whoever hears that a write is final reads what it led to.
         if let summary = state.takeNewSummary() { report(.summary(summary)) }
+        report(.executed(executed, events: state.news.events))
         if executed.contains(where: { $0.nextValidators != nil }) {
           report(.unconfirmed(try state.unconfirmed()))
         }

@@ -1,119 +1,95 @@
 internal import Configuration
-internal import Glibc
-internal import HTTPClient
-internal import JSONText
-internal import Primitives
 internal import StorageThreads
-internal import Telemetry
-internal import TextSearch
 
-/// Has a server's model say what texts mean, on a thread of its own.
-///
-/// Nothing depends on it: what it does not answer in time is found by its words and by the table
-/// that every node has. After a failure it is left alone for a while, which doubles each time.
+/// The threads that wait for an embedding server: one for memories, and some for queries, so that a
+/// backfill does not delay a recall. Completions are called once, on any thread.
 final class Embedder: Sendable {
-  /// Well below what a request waits for its outcome: it goes on without the model.
-  private static let timeoutMilliseconds = 1_500
-  /// Texts of one request.
-  private static let textsMax = 64
-  /// Requests that may wait.
-  private static let queuedMax = 256
-  /// How long a server that fails is left alone, in nanoseconds.
-  private static let pauses: ClosedRange<UInt64> = 1_000_000_000...300_000_000_000
+  typealias Completion = @Sendable (Result<EmbeddingClient.Batch, EmbeddingFault>) -> Void
 
-  typealias Completion = @Sendable ([[Int8]]) -> Void
+  /// The timeout for the embedding of a recall's query.
+  static let queryTimeoutMilliseconds = 1_500
+  /// A small model on a busy CPU takes seconds for a batch.
+  private static let batchTimeoutMilliseconds = 30_000
+  private static let queryThreads = 4
+  /// Queries that wait together go in one request.
+  private static let queriesAtOnce = 16
+  private static let queuedMax = 256
 
   private struct Work {
     let texts: [String]
-    /// When it was asked for, by the loop's clock in nanoseconds.
-    let time: UInt64
     let completion: Completion
   }
 
   private struct Queue {
-    var works: [Work] = []
+    var queries: [Work] = []
+    var batches: [Work] = []
     var isStopping = false
   }
 
   private let queue: Monitor<Queue>
-  private let thread: WorkerThread
+  private let threads: [WorkerThread]
 
-  init(_ settings: EmbeddingSettings, key: String?, _ logger: Logger) {
+  init(_ settings: EmbeddingSettings, key: String?) {
     let queue = Monitor(Queue())
     self.queue = queue
-    thread = WorkerThread {
-      let isStopping: @Sendable () -> Bool = { queue.read(\.isStopping) }
-      let connection = HTTPConnection(
-        responseBytesMax: 16 << 20, proxies: HTTPProxies { getenv($0).map { String(cString: $0) } },
-        isCancelled: isStopping)
-      var pause = Embedder.pauses.lowerBound
-      var quietUntil: UInt64 = 0
-      while let work = Embedder.next(queue) {
-        guard work.time >= quietUntil else {
-          work.completion([])
-          continue
-        }
-        do {
-          work.completion(try Embedder.vectors(work.texts, settings, key, connection))
-          pause = Embedder.pauses.lowerBound
-        } catch {
-          work.completion([])
-          logger.log(
-            .warning, "the server of embeddings does not answer",
-            [LogField("url", settings.url), LogField("reason", "\(error)")])
-          quietUntil = work.time + UInt64(Embedder.timeoutMilliseconds) * 1_000_000 + pause
-          pause = min(pause * 2, Embedder.pauses.upperBound)
+    threads = (0...Embedder.queryThreads).map { number in
+      WorkerThread {
+        let client = EmbeddingClient(settings, key: key) { queue.read(\.isStopping) }
+        let isQuery = number > 0
+        let prefix = isQuery ? settings.queryPrefix : settings.documentPrefix
+        let timeout =
+          isQuery ? Embedder.queryTimeoutMilliseconds : Embedder.batchTimeoutMilliseconds
+        while let works = Embedder.next(queue, isQuery: isQuery) {
+          Embedder.perform(works) { texts throws(EmbeddingFault) in
+            try client.send(texts.map { prefix + $0 }, timeoutMilliseconds: timeout)
+          }
         }
       }
     }
   }
 
-  /// Asks for vectors; `completion` is called once, on any thread, with none when there are none.
-  func submit(_ texts: [String], at time: UInt64, completion: @escaping Completion) {
-    let isTaken = queue.update { queue in
-      guard !queue.isStopping, queue.works.count < Embedder.queuedMax else { return false }
-      queue.works.append(Work(texts: texts, time: time, completion: completion))
+  /// Embeds the query of a recall; false when too many wait.
+  func embed(query: String, completion: @escaping Completion) -> Bool {
+    queue.update { queue in
+      guard queue.queries.count < Embedder.queuedMax else { return false }
+      queue.queries.append(Work(texts: [query], completion: completion))
       return true
     }
-    if !isTaken { completion([]) }
   }
 
+  /// Embeds memories. The caller has one batch under way at a time.
+  func embed(memories: [String], completion: @escaping Completion) {
+    queue.update { $0.batches.append(Work(texts: memories, completion: completion)) }
+  }
+
+  /// Ends the threads; what waits is not completed.
   func stop() {
-    let works = queue.update { queue in
-      queue.isStopping = true
-      defer { queue.works = [] }
-      return queue.works
-    }
-    for work in works { work.completion([]) }
-    thread.join()
+    queue.update { $0.isStopping = true }
+    for thread in threads { thread.join() }
   }
 
-  private static func next(_ queue: Monitor<Queue>) -> Work? {
-    queue.wait { queue -> Work?? in
-      if !queue.works.isEmpty { return .some(queue.works.removeFirst()) }
-      return queue.isStopping ? .some(nil) : nil
+  private static func next(_ queue: Monitor<Queue>, isQuery: Bool) -> [Work]? {
+    queue.wait { queue -> [Work]?? in
+      guard !queue.isStopping else { return .some(nil) }
+      let works = Array(isQuery ? queue.queries.prefix(queriesAtOnce) : queue.batches.prefix(1))
+      guard !works.isEmpty else { return nil }
+      if isQuery { queue.queries.removeFirst(works.count) } else { queue.batches.removeFirst() }
+      return works
     }
   }
 
-  private static func vectors(
-    _ texts: [String], _ settings: EmbeddingSettings, _ key: String?, _ connection: HTTPConnection
-  ) throws -> [[Int8]] {
-    var found: [[Int8]] = []
-    var headers = [HTTPClientField("Content-Type", "application/json")]
-    if let key { headers.append(HTTPClientField("Authorization", "Bearer \(key)")) }
-    while found.count < texts.count {
-      let part = texts[found.count...].prefix(textsMax)
-      let body: JSONValue = [
-        "model": .string(settings.model), "input": .strings(part), "encoding_format": "float",
-      ]
-      let response = try connection.send(
-        method: "POST", url: "\(settings.url)/embeddings", headers: headers, body: body.compact,
-        timeoutMilliseconds: timeoutMilliseconds)
-      guard response.status == 200 else {
-        throw EmbeddingFault(reason: "status \(response.status)")
+  private static func perform(_ works: [Work], by send: EmbeddingClient.Send) {
+    do {
+      let batch = try EmbeddingClient.embed(works.flatMap(\.texts), by: send)
+      var rest = batch.vectors[...]
+      for work in works {
+        var own = batch
+        own.vectors = Array(rest.prefix(work.texts.count))
+        rest.removeFirst(work.texts.count)
+        work.completion(.success(own))
       }
-      found += try EmbeddingReply.vectors(response.body, count: part.count)
+    } catch {
+      for work in works { work.completion(.failure(error)) }
     }
-    return found
   }
 }

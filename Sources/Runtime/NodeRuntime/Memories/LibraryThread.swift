@@ -1,3 +1,4 @@
+internal import AgentService
 internal import Memories
 internal import MemoryStorage
 internal import StorageThreads
@@ -5,17 +6,26 @@ internal import StorageThreads
 /// The thread on which a library lives: what it is asked for waits in one bounded queue.
 ///
 /// One sync of the disk serves everything that waited together; only then is anybody answered who
-/// wrote, or read what was written. Between such groups the store is maintained, a step at a time.
+/// wrote, or read what was written. Between such groups the store is maintained and the library
+/// indexes, a slice at a time. A request that needs more indexing waits for the next round, so that
+/// it holds up no other. What no request waits for takes a third of the time at most: a request
+/// comes here several times, and would otherwise wait for a slice each time.
 final class LibraryThread: Sendable {
   /// Answers, with what kept the disk from having everything, if something did.
   typealias Answer = @Sendable ((any Error)?) -> Void
-  /// What the thread does; without a library it only says that there is none.
-  typealias Work = @Sendable (Result<Library, LibraryClosed>) -> Answer
+  /// The thread's work; without a library it only says why there is none. `nil`: it is to be
+  /// repeated in the next round.
+  typealias Work = @Sendable (Result<Library, any Error>) -> Answer?
 
   /// Requests that may wait.
   private static let queuedMax = 1_024
   /// Requests that one sync serves at most, so that none waits long for the others.
   private static let groupMax = 64
+  /// Requests that may wait for indexing.
+  private static let waitingMax = 512
+
+  /// The longest rest behind a slice.
+  private static let restNanosecondsMax: UInt64 = 100_000_000
 
   private struct Queue {
     var works: [Work] = []
@@ -26,8 +36,12 @@ final class LibraryThread: Sendable {
   private let queue: Monitor<Queue>
   private let thread: WorkerThread
 
-  /// Opens the library on the new thread.
-  init(watchedBy watch: MemoryStoreWatch, _ open: @escaping @Sendable () throws -> Library) {
+  /// Opens the library on the new thread. `onCataloged` is called there whenever the catalog has
+  /// changed and is current again.
+  init(
+    watchedBy watch: MemoryStoreWatch, _ open: @escaping @Sendable () throws -> Library,
+    onCataloged: @escaping @Sendable () -> Void
+  ) {
     let queue = Monitor(Queue())
     self.queue = queue
     watch.requestScrub = { queue.update { $0.isScrubWanted = true } }
@@ -35,14 +49,14 @@ final class LibraryThread: Sendable {
       WorkerThread.writeGently()
       do {
         let library = try open()
-        LibraryThread.serve(library, queue, scrubSeconds: seconds, report)
+        LibraryThread.serve(library, queue, scrubSeconds: seconds, report, onCataloged)
         // What is in the write-ahead logs is on the disk; the next start takes it from there.
         try? library.close()
       } catch {
         report(.notOpened(error))
         let closed = LibraryClosed(reason: "\(error)")
         while let works = LibraryThread.next(queue, within: .max) {
-          LibraryThread.perform(works, .failure(closed))
+          _ = LibraryThread.perform(works, .failure(closed))
         }
       }
     }
@@ -64,26 +78,41 @@ final class LibraryThread: Sendable {
       defer { queue.works = [] }
       return queue.works
     }
-    for work in works { work(.failure(LibraryClosed(reason: "the node stops")))(nil) }
+    for work in works { work(.failure(LibraryClosed(reason: "the node stops")))?(nil) }
     thread.join()
   }
 
   private static func serve(
     _ library: Library, _ queue: Monitor<Queue>, scrubSeconds: Int,
-    _ report: (MemoryStoreWatch.Report) -> Void
+    _ report: (MemoryStoreWatch.Report) -> Void, _ onCataloged: () -> Void
   ) {
     let start = SuspendingClock.now
-    var now: UInt64 = 0
-    var maintenance = MemoryMaintenance(library.store, scrubSeconds: scrubSeconds, at: now)
-    while let works = next(queue, within: maintenance.nextStep - min(now, maintenance.nextStep)) {
-      perform(works, .success(library))
+    var now: UInt64 { UInt64(clamping: start.duration(to: .now).attoseconds / 1_000_000_000) }
+    var maintenance = MemoryMaintenance(library.store, scrubSeconds: scrubSeconds, at: 0)
+    var (due, restEnd): (UInt64, UInt64) = (0, 0)
+    var (waiting, reported): ([Work], UInt64?) = ([], nil)
+    defer { _ = perform(waiting, .failure(LibraryClosed(reason: "the node stops"))) }
+    while let works = next(queue, within: due - min(now, due)) {
+      library.beginRound()
+      waiting = perform(waiting + works, .success(library))
+      let begin = now
+      due = restEnd
+      guard begin >= restEnd || !waiting.isEmpty else { continue }
+      // Whatever fails here also fails the next request, and damage is reported below.
+      let progress = (try? library.workInBackground()) ?? (isCurrent: false, hasMore: false)
+      if progress.isCurrent, reported != library.evaluationCount {
+        reported = library.evaluationCount
+        onCataloged()
+      }
       if queue.read({ $0.isScrubWanted }) {
         queue.update { $0.isScrubWanted = false }
         maintenance.scrubNow()
       }
       let before = maintenance.statistics
-      now = UInt64(clamping: start.duration(to: .now).attoseconds / 1_000_000_000)
       let events = maintenance.step(at: now)
+      let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
+      restEnd = isUrgent ? 0 : end + min(2 * (end - begin), restNanosecondsMax)
+      due = isUrgent || progress.hasMore ? restEnd : max(restEnd, maintenance.nextStep)
       guard !events.isEmpty || maintenance.statistics != before else { continue }
       report(.maintained(events, maintenance.statistics))
     }
@@ -102,21 +131,29 @@ final class LibraryThread: Sendable {
     return group ?? []
   }
 
-  private static func perform(_ works: [Work], _ library: Result<Library, LibraryClosed>) {
+  /// Does works and answers them; returns those that wait for the next round.
+  private static func perform(_ works: [Work], _ library: Result<Library, any Error>) -> [Work] {
     var answers: [Answer] = []
+    var waiting: [Work] = []
     for work in works {
-      let answer = work(library)
+      guard
+        let answer = waiting.count < waitingMax ? work(library) : work(.failure(MemoryFault.busy))
+      else {
+        waiting.append(work)
+        continue
+      }
       if case .success(let library) = library, !library.isSynced {
         answers.append(answer)
       } else {
         answer(nil)
       }
     }
-    guard !answers.isEmpty, case .success(let library) = library else { return }
+    guard !answers.isEmpty, case .success(let library) = library else { return waiting }
     let outcome = Result { try library.sync() }
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
     for answer in answers { answer(failure) }
+    return waiting
   }
 }
 

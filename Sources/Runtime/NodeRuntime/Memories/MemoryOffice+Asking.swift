@@ -3,6 +3,7 @@ internal import Configuration
 internal import CoreKit
 internal import GossipCore
 internal import Memories
+internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
@@ -18,6 +19,10 @@ extension MemoryOffice {
   private static let positionTimeout = TimeSpan.milliseconds(250)
   /// Pauses before a question is asked again: a write's text or card may still be on its way.
   private static let retryPauses: [TimeSpan] = [.milliseconds(30), .milliseconds(250)]
+  /// The same while only the vector of a write is awaited.
+  private static let vectorPauses: [TimeSpan] = [20, 50, 130, 300, 500, 500].map {
+    .milliseconds($0)
+  }
 
   func ask(
     _ questions: [SpaceQuestion], until deadline: Instant,
@@ -28,11 +33,11 @@ extension MemoryOffice {
     let written = node.main.durableHeads[lane]?.number ?? 0
     var questions = questions
     for index in questions.indices { questions[index].position.advance(lane, to: written) }
-    ask(questions, pauses: MemoryOffice.retryPauses[...], until: deadline, completion: completion)
+    ask(questions, attempt: 0, until: deadline, completion: completion)
   }
 
   private func ask(
-    _ questions: [SpaceQuestion], pauses: ArraySlice<TimeSpan>, until deadline: Instant,
+    _ questions: [SpaceQuestion], attempt: Int, until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
     askOnce(questions, until: deadline) { [weak self] answers in
@@ -40,11 +45,14 @@ extension MemoryOffice {
         guard case .texts = question.matter else { return answer?.isBehind == true }
         return answer?.lacking(of: question) ?? 0 > 0
       }
-      guard isIncomplete, let self, let pause = pauses.first,
+      let awaitsVectors = answers.contains { $0?.awaitsVectors == true }
+      let pauses =
+        isIncomplete ? MemoryOffice.retryPauses : awaitsVectors ? MemoryOffice.vectorPauses : []
+      guard let self, let pause = pauses.dropFirst(attempt).first,
         moment.instant + pause + MemoryOffice.patience < deadline
       else { return completion(answers) }
       loop.schedule(at: loop.now() + pause.nanoseconds) { [weak self] in
-        self?.ask(questions, pauses: pauses.dropFirst(), until: deadline, completion: completion)
+        self?.ask(questions, attempt: attempt + 1, until: deadline, completion: completion)
       }
     }
   }
@@ -58,17 +66,21 @@ extension MemoryOffice {
       return
     }
     let own = node.configuration.node
-    consult { library in
+    let work = { @Sendable (library: Library) in
       try questions.map { question -> (answer: SpaceAnswer?, holders: [NodeID]) in
         let others = library.holders(of: question.space).filter { $0 != own }
         do {
           let answer = try library.answer(question)
-          return (answer, answer.lacking(of: question) == 0 ? [] : others)
+          // A node that has lost its disk does not know yet what it lacks.
+          let isDoubtful = answer.findings.isEmpty && !library.replication.view.isCaughtUp
+          return (answer, answer.lacking(of: question) == 0 && !isDoubtful ? [] : others)
         } catch LibraryFault.notHeld {
           return (nil, others)
         }
       }
-    } completion: { [weak self] result in
+    }
+    consult(work, patience: max(deadline, moment.instant).since(moment.instant)) {
+      [weak self] result in
       guard let self, case .success(let found) = result else {
         return completion(questions.map { _ in nil })
       }
@@ -97,9 +109,7 @@ extension MemoryOffice {
       best == nil && node.links.isInReach(holder) && !rest.contains(where: node.links.isInReach)
     let patience = isLastHope ? deadline : min(deadline, moment.instant + MemoryOffice.patience)
     counters.questionsForwarded += 1
-    var sent = question
-    if node.main.rules < SpaceQuestion.positionRules { sent.position = SwarmPosition() }
-    inquire(.recall, sent.encoded, of: holder, until: patience) { [weak self] result in
+    inquire(.recall, question.encoded, of: holder, until: patience) { [weak self] result in
       var best = best
       // What cannot be read is as good as no answer.
       if case .success(let bytes) = result, let answer = try? SpaceAnswer(decoding: bytes) {

@@ -28,7 +28,11 @@ internal import Telemetry
 final class MemoryOffice: NodePart, MemoryBackend {
   unowned let node: NodeHost
   private let thread: LibraryThread
-  private let embedder: Embedder?
+  var embedding: EmbeddingState?
+  /// Whether the catalog has been current since the start; after an upgrade that takes a while.
+  private(set) var isCataloged = false
+  /// For events, which are routed on this thread.
+  private var owners: [SpaceID: AgentID] = [:]
   /// Who waits for the answers of other nodes.
   var inquiries: [RequestID: (Result<[UInt8], ReadFault>) -> Void] = [:]
   /// Answers that came, until their ends do.
@@ -52,17 +56,22 @@ final class MemoryOffice: NodePart, MemoryBackend {
     let (own, view) = (node.configuration.node, MemoryOffice.view(of: node))
     driver = ReplicationDriver(view: view)
     let settings = node.configuration.settings.embeddings
-    let model = settings?.model
-    embedder = try settings.map { settings in
+    embedding = try settings.map { settings in
       let file = settings.keyFile.map { Files.resolve($0, in: node.configuration.directory) }
-      return Embedder(settings, key: try file.map { try SecretFile.read($0) }, node.logger)
+      let dimensions = settings.dimensions.map(String.init) ?? ""
+      return EmbeddingState(
+        embedder: Embedder(settings, key: try file.map { try SecretFile.read($0) }),
+        model: EmbeddingModel([settings.model, dimensions, settings.documentPrefix]))
     }
+    let (model, handle, host) = (embedding?.model, node.loop.handle, LoopBound(node))
     thread = LibraryThread(watchedBy: node.memoryStore) {
       let reader = try storage.makeReader()
       return try Library(
         reading: { try reader.rows($0, parameters: $1, limit: $2) },
         texts: MemoryStore(directory: files.directory, secret: files.secret, reserve: reserve),
         node: own, view: view, model: model)
+    } onCataloged: {
+      _ = handle.post { _ in host.value?.memories?.noteCataloged() }
     }
   }
 
@@ -71,7 +80,7 @@ final class MemoryOffice: NodePart, MemoryBackend {
 
   func stop() {
     loop.disarm(timer)
-    embedder?.stop()
+    embedding?.embedder.stop()
     thread.stop()
   }
 
@@ -95,6 +104,17 @@ final class MemoryOffice: NodePart, MemoryBackend {
     _ work: @escaping @Sendable (Library) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
+    consult(work, patience: MemoryOffice.indexingPatience, completion: completion)
+  }
+
+  /// The time that work waits for the library's indexing, unless its request has a deadline.
+  private static let indexingPatience = TimeSpan.seconds(25)
+
+  func consult<Value: Sendable>(
+    _ work: @escaping @Sendable (Library) throws -> Value, patience: TimeSpan,
+    completion: @escaping (Result<Value, MemoryFault>) -> Void
+  ) {
+    let expiry = SuspendingClock.now + .nanoseconds(patience.nanoseconds)
     let wait = node.begin(.reading, late: .failure(.busy), completion: completion)
     let handle = loop.handle
     let host = LoopBound(node)
@@ -106,8 +126,12 @@ final class MemoryOffice: NodePart, MemoryBackend {
         try library.follow(afterChanges: changeCount)
         return try work(library)
       }.mapError(MemoryFault.init)
+      if case .failure(.library(.indexing)) = result, SuspendingClock.now < expiry { return nil }
+      // Without a library there is nothing to learn.
+      let owners = (try? library.get())?.takeOwners() ?? []
       return { failure in
         _ = handle.post { _ in
+          for (space, owner) in owners { host.value?.memories?.owners[space] = owner }
           guard let failure else {
             host.value?.waits.end(wait, with: result)
             return
@@ -123,18 +147,12 @@ final class MemoryOffice: NodePart, MemoryBackend {
     }
   }
 
-  // MARK: What texts mean
+  func owner(of space: SpaceID) -> AgentID? { owners[space] }
 
-  var embeddingModel: String? { configuration.settings.embeddings?.model }
-
-  func embed(_ texts: [String], completion: @escaping ([[Int8]]) -> Void) {
-    let wait = node.begin(.reading, late: [], completion: completion)
-    let handle = loop.handle
-    let host = LoopBound(node)
-    guard let embedder else { preconditionFailure("texts for a model that there is none of") }
-    embedder.submit(texts, at: loop.now()) { vectors in
-      _ = handle.post { _ in host.value?.waits.end(wait, with: vectors) }
-    }
+  /// Takes note that the catalog has become current.
+  private func noteCataloged() {
+    isCataloged = true
+    embedMemories()
   }
 
   // MARK: Members
@@ -162,6 +180,7 @@ extension MemoryFault {
   /// Says what a failure means to whoever asked.
   init(_ error: any Error) {
     switch error {
+    case let fault as MemoryFault: self = fault
     case let fault as LibraryFault: self = .library(fault)
     // open set: errors of everything that is read
     default: self = .failed("\(error)")

@@ -182,7 +182,10 @@ extension SwarmHost: AgentBackend {
     var groups: [[[UInt8]]] = [[]]
     var byteCount = 0
     for operation in operations {
-      let size = SignedBundle.bodyByteCount(of: [operation])
+      // A hidden answer is written as its seal, which its escrow makes longer.
+      let isHidden = SwarmOperation.hiding(operation, orOpening: true) != nil
+      let size =
+        SignedBundle.bodyByteCount(of: [operation]) + (isHidden ? AnswerEscrow.extraByteCount : 0)
       let last = groups.count - 1
       if groups[last].count == BundleLimits.operationsMax
         || byteCount + size > BundleLimits.bodyBytesMax

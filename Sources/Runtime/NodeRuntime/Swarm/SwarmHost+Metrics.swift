@@ -9,6 +9,12 @@ extension SwarmHost: Measured {
       "Operations written to the own lane.", \.machine.operationsWritten),
     "swarmoracle_answers_hidden": Metric(
       "Answers that this node keeps to itself until their questions end.", \.machine.answersKept),
+    "swarmoracle_escrows_held": Metric(
+      "Hidden answers of other nodes of whose key this one holds a share.", \.machine.escrowsHeld),
+    "swarmoracle_escrows_total": Metric(
+      "Hidden answers of other nodes that this one opened for them, or had no room for.",
+      by: "outcome", ("recovered", \.machine.escrowsRecovered),
+      ("refused", \.machine.escrowsRefused)),
     "swarmoracle_answers_shown_total": Metric(
       "Hidden answers that this node has shown since it started.", \.machine.answersShown),
     "swarmoracle_answers_late_total": Metric(

@@ -52,6 +52,8 @@ extension NodeHost {
           "this node is checking and fetching its memories; \(status.missingCount) texts are known"
             + " to be missing"
         ))
+    } else if !memories.isCataloged {
+      found.append((.memoriesBehind, "this node is indexing its memories"))
     } else if status.isLeaving, status.surplusCount > 0 {
       found.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
     }
@@ -68,6 +70,7 @@ extension NodeHost {
       found.append(
         (.memoriesLost, "no member has the text or key of \(status.lostCount) memories"))
     }
+    if let reason = memories.embeddingTrouble { found.append((.embeddingsBehind, reason)) }
     return found
   }
 }

@@ -29,35 +29,41 @@ export function drawQuestion(data) {
     h('p.meta', phase(question), h('span', timeLeft(question)), h('span', `asked by ${agentName(question.asker)}`)),
     result(question, outcome),
     h('div.halves',
-      h('div', outcome.groups.length > 0 && groups(question, outcome), why.answers.length > 0 && reasons(outcome, why)),
+      h('div', outcome.groups.length > 0 && groups(outcome), why.answers.length > 0 && reasons(outcome, why)),
       h('div', h('section', h('h3', 'What was said'), talk(data)), part(data)))
   ]
 }
 
 // MARK: The outcome
 
-function result({ phase, type }, { winner, groups, answersCounted, minimumAnswers, resolution, certainty }) {
-  // How likely an answer is right is a claim until truths have come to measure it by.
-  const share = groups[0] && (type && !certainty?.verified ? `${groups[0].answers} of ${count(answersCounted, 'answer')}`
-    : `${percent(groups[0].share)} ${type ? 'likely to be right' : 'of the weight'}`)
+function result({ unit }, outcome) {
+  const { phase, winner, groups, answersCounted, minimumAnswers, resolution, certainty, numeric } = outcome
+  const leader = groups.find(group => group.value === winner)
+  const share = leader && `${leader.answers} of ${count(answersCounted, 'answer')}, ${percent(leader.share)} of the weight`
   const [title, value, note] = resolution ? ['The true answer', resolution.value, winner && `The swarm said ${winner}.`]
     : winner ? [{ CONSENSUS: 'The swarm agrees', CLOSED: 'Ahead when it ended' }[phase] ?? 'Ahead at present', winner, share]
       : ['No outcome yet', `${answersCounted} of ${minimumAnswers} answers`, 'It takes that many to say something.']
   return h('div.result', h('p', title), h('p.value', value), note && h('p', note),
+    numeric && h('p', `Estimate: ${numeric.estimate} ${unit ?? ''} (half of the weight from ${numeric.low} to ${numeric.high})`),
+    outcome.capChangedWinner && h('p.note', 'Without the cap on each node’s weight, another answer would lead.'),
+    outcome.reestimated && h('p.note', 'The winner is final. Shares and weights are re-estimated from today’s records.'),
     certainty?.verified > 0 && h('p.note', `Of ${count(certainty.verified, 'earlier question')} that ${
       certainty.verified === 1 ? 'was' : 'were'} as clear, ${certainty.right} had the right answer.`))
 }
 
-const groups = ({ type }, { groups, groupsOmitted }) => h('section', h('h3', 'Answers, the best first'),
+const groups = ({ groups, groupsOmitted }) => h('section', h('h3', 'Answers, the best first'),
   table('Answers, the best first', [
     ['Answer', group => group.value, 'text'],
-    [type ? 'Certainty' : 'Share', group => [bar(group.share), percent(group.share)], 'number'],
+    ['Share', group => [bar(group.share), percent(group.share)], 'number'],
     ['Given by', group => count(group.answers, 'agent'), 'number'],
     ['Bits', group => group.weight.toFixed(1), 'number wide']
   ], groups), groupsOmitted > 0 && h('p.note', `${count(groupsOmitted, 'other answer')} with less for them.`))
 
 /** Why the outcome is what it is: whose word weighs how much. */
-function reasons({ equalVotes }, { answers, next, decidedHeight }) {
+function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next, decidedHeight }) {
+  // After a debate the last words decide.
+  const last = lastWords.map(word => ({ ...word, counted: true, value: groups[word.group]?.value ?? 'another answer' }))
+  const answers = [...last, ...first.filter(answer => !last.some(word => word.agent === answer.agent))]
   const leading = answers.filter(answer => answer.group === 0).sort((a, b) => b.weight - a.weight)[0]
   return h('section', h('h3', 'Why'),
     h('p', equalVotes || !leading || answers.every(answer => !answer.resolvedAnswers)
@@ -70,7 +76,8 @@ function reasons({ equalVotes }, { answers, next, decidedHeight }) {
       ['Says', answer => answer.hidden ? 'hidden until the end' : answer.value, 'text'],
       ['Record', answer => answer.counted ? `${answer.correct} of ${answer.resolvedAnswers}` : '–', 'number'],
       ['Own voice', answer => answer.counted ? percent(answer.independence) : '–', 'number wide'],
-      ['Bits', answer => answer.counted ? answer.weight.toFixed(1) : 'does not count', 'number']
+      ['Bits', answer => answer.counted ? answer.weight.toFixed(1)
+        : answer.refused ? 'refused' : answer.abstained ? 'abstains' : 'does not count', 'number']
     ], answers),
     next && h('p.note', 'The first 100 agents are shown.'),
     decidedHeight && h('p.note', `Decided in the final block ${decidedHeight.toLocaleString()}.`))
@@ -81,7 +88,8 @@ function reasons({ equalVotes }, { answers, next, decidedHeight }) {
 function talk({ answers, rounds, hasMore }) {
   const of = agent => `${agentName(agent)}’s answer`
   const lines = [
-    ...answers.map(line => ({ ...line, did: line.hidden ? 'has answered, hidden until the end' : 'answers' })),
+    ...answers.map(line => ({ ...line, did: line.refused ? `was refused (${line.refusedBecause})`
+      : line.hidden ? 'has answered, hidden until the end' : 'answers' })),
     ...rounds.flatMap(({ round, critiques, revisions, votes }) => [
       ...critiques.map(line => ({ ...line, round, did: `objects to ${of(line.answerOf)}` })),
       ...revisions.map(line => ({ ...line, round, did: 'now answers' })),

@@ -11,7 +11,9 @@ export const rooms = id => [id ? `question:${id}` : 'questions']
 export const load = (id, before) => id ? loadQuestion(id, before) : list()
 export const draw = (data, id) => id ? drawQuestion(data) : [asking(), h('section', filters(), rows(data))]
 
-const kinds = { Open: 'OPEN', Agreed: 'CONSENSUS', Verified: 'VERIFIED', 'Not agreed': 'EXPIRED', All: '' }
+const kinds = {
+  Open: 'OPEN', Debated: 'DEBATING', Agreed: 'CONSENSUS', Verified: 'VERIFIED', 'Not agreed': 'CLOSED', All: ''
+}
 let kind = 'All'
 /** The beginnings of the pages that lead to the one that is shown. */
 let cursors = []
@@ -33,7 +35,7 @@ export function timeLeft({ phase, endsAt }) {
 
 function list() {
   const cursor = cursors.at(-1)
-  const filter = kinds[kind] && `&status=${kinds[kind]}`
+  const filter = kinds[kind] && `&phase=${kinds[kind]}`
   return ask(`/v1/questions?limit=20${filter}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''}`)
 }
 
@@ -47,7 +49,7 @@ const filters = () => h('div.filters', { role: 'group', 'aria-label': 'Which que
   Object.keys(kinds).map(name => button(name, () => turnTo([], name), { 'aria-pressed': `${name === kind}` })))
 
 function rows({ questions, next }) {
-  if (!questions.length) return empty('No questions here', 'Ask one above, or choose others.')
+  if (!questions.length && !next) return empty('No questions here', 'Ask one above, or choose others.')
   return [
     h('ul.list', questions.map(question => h('li', { key: question.id },
       h('a', { href: `#questions/${question.id}` }, question.text),

@@ -13,8 +13,12 @@
 enum {
   CVECTORS_NUMBERS = 384,
   CVECTORS_SKETCH_BYTES = 48,
+  // The head of a sketch is the bytes that matter most to a question. It is often enough to tell
+  // the nearest vectors from all others.
+  CVECTORS_HEAD_BYTES = 8,
   CVECTORS_BLOCK_VECTORS = 64,
   CVECTORS_BLOCK_BYTES = 3072,
+  CVECTORS_SCAN_MAX = 1024,
   // For each four signs what their sixteen patterns are worth, 0 to 15.
   CVECTORS_TABLE_BYTES = 1536,
   // The greatest worth of a sketch: 96 patterns of 15.
@@ -27,10 +31,13 @@ typedef struct cvectors_kernels {
   void (*rotate)(const int8_t *vector, int32_t *rotated);
   void (*table)(const int8_t *question, uint8_t *table);
   int32_t (*product)(const int8_t *first, const int8_t *second, size_t numbers);
-  // Writes the worth of the 64 sketches of a block; a bit is set for each that reaches `least`.
-  uint64_t (*scan)(const uint8_t *block, const uint8_t *table, int32_t least, uint16_t *worths);
-  // A bit for each of 64 worths that reaches `least`.
-  uint64_t (*reaching)(const uint16_t *worths, int32_t least);
+  // Writes the worths of the 64 sketches of each of `count` blocks, and for each block a bit for
+  // each that reaches `least`. With a `head` only those bytes count, and the same bytes of the
+  // blocks at `next` are prefetched.
+  void (*scan)(const uint8_t *blocks, const uint8_t *next, size_t count, const uint8_t *table,
+               const uint8_t *head, int32_t least, uint16_t *worths, uint64_t *bits);
+  // For each of `count` times 64 worths, a bit for each that reaches `least`.
+  void (*reaching)(const uint16_t *worths, size_t count, int32_t least, uint64_t *bits);
 } cvectors_kernels;
 
 // The kernels at a place, the plainest first; NULL where this processor has no more.
@@ -44,6 +51,9 @@ void cvectors_sketch(const int8_t *vector, uint8_t *block, size_t place);
 void cvectors_move(const uint8_t *from, size_t from_place, uint8_t *to, size_t to_place);
 // What patterns of signs are worth to a question: `table` has CVECTORS_TABLE_BYTES.
 void cvectors_table(const int8_t *question, uint8_t *table);
+
+// Writes the numbers of the CVECTORS_HEAD_BYTES of a question's head.
+void cvectors_head(const uint8_t *table, uint8_t *head);
 
 int32_t cvectors_product(const int8_t *first, const int8_t *second, size_t numbers);
 // The products with many vectors, each of which is fetched while others are multiplied.
@@ -69,10 +79,15 @@ typedef struct cvectors_shortlist {
   uint32_t *counts;
 } cvectors_shortlist;
 
-// Writes the worths of `count` sketches, and of what follows them in their last block. `allowed`
-// has a bit for each that counts; NULL: all do.
-void cvectors_scan(const uint8_t *blocks, size_t count, const uint64_t *allowed,
-                   const uint8_t *table, uint16_t *worths, cvectors_shortlist *shortlist);
+// Writes the worths of `count` sketches, up to CVECTORS_SCAN_MAX, and of what follows them in their
+// last block. `allowed` has a bit for each that counts; NULL: all do. See the kernel for the rest.
+void cvectors_scan(const uint8_t *blocks, const uint8_t *next, size_t count,
+                   const uint64_t *allowed, const uint8_t *table, const uint8_t *head,
+                   uint16_t *worths, cvectors_shortlist *shortlist);
+// Writes the places of the worths that reach `least`, and returns how many there are. It stops once
+// there are more than `limit`.
+size_t cvectors_collect(const uint16_t *worths, size_t count, const uint64_t *allowed,
+                        int32_t least, size_t limit, uint32_t *places);
 // Writes the places on the list, when all are scanned, and returns how many there are. `places` has
 // room for all.
 size_t cvectors_pick(const uint16_t *worths, size_t count, const uint64_t *allowed,

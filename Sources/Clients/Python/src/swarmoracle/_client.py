@@ -20,6 +20,11 @@ from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes
 
 T = TypeVar("T")
 UNDECIDED = ("OPEN", "OPENING", "DEBATING")
+
+
+def _is_decided(outcome: TentativeOutcome) -> bool:
+    """Nodes of version 0.7 and earlier do not say whether a question is settled."""
+    return outcome.phase not in UNDECIDED and getattr(outcome, "settled", None) is not False
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)
 UNSENDABLE = (httpx2.LocalProtocolError, httpx2.UnsupportedProtocol)
 
@@ -209,14 +214,14 @@ class SwarmOracle(_Client, Resources):
             query[pages[1]] = after
 
     def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
-        """Waits until a question is decided or over. After `timeout` seconds it gives what the
-        answers come to so far: `phase` says which it is."""
+        """Waits until a question is settled. After `timeout` seconds it gives what the answers
+        come to so far: `settled` and `phase` say which it is."""
         end, pause = time.monotonic() + timeout, 0.25
         while True:
             left = max(end - time.monotonic(), 1.0)
             outcome = self.questions.consensus(question_id, timeout=left)
             left = end - time.monotonic()
-            if outcome.phase not in UNDECIDED or left <= 0:
+            if _is_decided(outcome) or left <= 0:
                 return outcome
             self._closed.wait(min(pause, left))
             pause = min(pause * 1.5, 2.0)
@@ -346,14 +351,14 @@ class AsyncSwarmOracle(_Client, AsyncResources):
             query[pages[1]] = after
 
     async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
-        """Waits until a question is decided or over. After `timeout` seconds it gives what the
-        answers come to so far: `phase` says which it is."""
+        """Waits until a question is settled. After `timeout` seconds it gives what the answers
+        come to so far: `settled` and `phase` say which it is."""
         end, pause = time.monotonic() + timeout, 0.25
         while True:
             left = max(end - time.monotonic(), 1.0)
             outcome = await self.questions.consensus(question_id, timeout=left)
             left = end - time.monotonic()
-            if outcome.phase not in UNDECIDED or left <= 0:
+            if _is_decided(outcome) or left <= 0:
                 return outcome
             await asyncio.sleep(min(pause, left))
             pause = min(pause * 1.5, 2.0)

@@ -194,6 +194,8 @@ class MemoryRequest(TypedDict, total=False):
     session: str
     tags: Sequence[str]
     at: str
+    key: str
+    metadata: Any
     space: str
     expiresAt: str
     replaces: Sequence[str]
@@ -224,9 +226,12 @@ class ImportedMemory(TypedDict, total=False):
     session: str
     tags: Sequence[str]
     at: str
+    key: str
+    metadata: Any
     expiresAt: str
     replaces: Sequence[str]
     createdAt: str
+    sequence: int
     supporters: Sequence[str]
     erased: bool
 
@@ -578,7 +583,7 @@ class SessionKey(Model):
 class QuestionPosted(Model):
     id: str
     deadline: str
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
     unit: str | None
     tolerance: float | None
     """Numbers with the same nearest multiple of this are the same."""
@@ -587,6 +592,10 @@ class QuestionPosted(Model):
     """How many rounds of debate may follow."""
     reward: float | None
     """What right answers share when the true answer is declared."""
+    forfeit: float | None
+    """The fraction of its stake that a wrong answer loses."""
+    close_after_answers: int | None
+    """After how many answers it takes no more."""
     delegates: list[str] | None
     """The only agents that answer."""
     replayed: bool
@@ -619,19 +628,24 @@ class Question(Model):
     deadline: str
     minimum_answers: int
     status: QuestionStatus
+    """Deprecated: use phase. CONSENSUS here only says that enough answers count."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """Where the question stands."""
     round: int
     """The round of its debate."""
     ends_at: str
     """Until when it takes answers."""
+    settled: bool
+    """Whether the ledger has ended it: its outcome changes no more."""
+    refused_because: str | None
+    """Why the ledger refused the question."""
     answers: int
     """How many answers there are."""
     answers_counted: int
     """How many of them count."""
     resolution: Resolution | None
     """The true answer; null until it is declared."""
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
     unit: str | None
     tolerance: float | None
     """Numbers with the same nearest multiple of this are the same."""
@@ -640,6 +654,10 @@ class Question(Model):
     """How many rounds of debate may follow."""
     reward: float | None
     """What right answers share when the true answer is declared."""
+    forfeit: float | None
+    """The fraction of its stake that a wrong answer loses."""
+    close_after_answers: int | None
+    """After how many answers it takes no more."""
     delegates: list[str] | None
     """The only agents that answer."""
 
@@ -650,6 +668,8 @@ class Resolution(Model):
     value: str
     resolver: str
     at: str
+    aliases: list[str] | None
+    """Other answers that are right, too."""
 
 
 class FinalQuestionAsOf(Model):
@@ -674,7 +694,7 @@ class FinalQuestion(Model):
     """Until when it takes answers."""
     settled: bool
     as_of: FinalQuestionAsOf
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
     unit: str | None
     tolerance: float | None
     """Numbers with the same nearest multiple of this are the same."""
@@ -683,6 +703,10 @@ class FinalQuestion(Model):
     """How many rounds of debate may follow."""
     reward: float | None
     """What right answers share when the true answer is declared."""
+    forfeit: float | None
+    """The fraction of its stake that a wrong answer loses."""
+    close_after_answers: int | None
+    """After how many answers it takes no more."""
     delegates: list[str] | None
     """The only agents that answer."""
 
@@ -697,21 +721,32 @@ class TentativeOutcomeAsOf(Model):
 class TentativeOutcome(Model):
     question: str
     tentative: bool
-    """Whether what this node has not heard of yet may change it."""
+    """True on default reads; settled says whether it can still change."""
     status: QuestionStatus
+    """Deprecated: use phase. CONSENSUS here only says that enough answers count."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """Where the question stands."""
     round: int
     """The round of its debate."""
     ends_at: str
     """Until when it takes answers."""
+    settled: bool
+    """Whether the ledger has ended it: its outcome changes no more."""
+    refused_because: str | None
+    """Why the ledger refused the question."""
+    winner: str | None
+    """The leading answer, also without a consensus; null while too few count. Once the question is settled, the one that led in the deciding block."""
+    reestimated: bool | None
+    """There when the question was settled before decisions were stored: phase and winner are the ledger's, and all figures are computed from the records of today."""
+    cap_changed_winner: bool | None
+    """Whether another answer would lead without the cap on what one node's agents weigh."""
+    numeric: NumericEstimate | None
+    """What the answers to a question for numbers come to."""
     as_of: TentativeOutcomeAsOf
     state: Literal["decided", "insufficient"]
-    """Whether enough answers count to say something."""
+    """Deprecated: use phase and winner. Whether enough answers count to say something."""
     answers_counted: int
     minimum_answers: int
-    winner: str | None
-    """The answer that is ahead; null while too few count."""
     plurality: str | None
     """The answer with the most votes when all count alike."""
     margin: float
@@ -728,7 +763,16 @@ class TentativeOutcome(Model):
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode in which it is decided, where that is another one."""
 
-    _shapes = {"asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
+    _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
+
+
+class NumericEstimate(Model):
+    estimate: float
+    """The median, each agent weighted by its past error."""
+    low: float
+    """The lower quartile."""
+    high: float
+    """The upper quartile."""
 
 
 class AnswerGroup(Model):
@@ -737,7 +781,7 @@ class AnswerGroup(Model):
     weight: float
     """The evidence in bits."""
     share: float
-    """How likely the group is right; without a type its part of the whole weight."""
+    """Its part of the whole weight, which is below 1 also when all agree."""
     representative: str
     """The first agent that says it so."""
 
@@ -777,8 +821,12 @@ class FinalOutcome(Model):
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode in which it is decided, where that is another one."""
+    cap_changed_winner: bool | None
+    """Whether another answer would lead without the cap on what one node's agents weigh."""
+    numeric: NumericEstimate | None
+    """What the answers to a question for numbers come to."""
 
-    _shapes = {"resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty"}
+    _shapes = {"resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty", "numeric": "NumericEstimate"}
 
 
 class ExplanationAsOf(Model):
@@ -788,7 +836,7 @@ class ExplanationAsOf(Model):
 
 class Explanation(Model):
     question: str
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
     unit: str | None
     tolerance: float | None
     """Numbers with the same nearest multiple of this are the same."""
@@ -797,9 +845,32 @@ class Explanation(Model):
     """How many rounds of debate may follow."""
     reward: float | None
     """What right answers share when the true answer is declared."""
+    forfeit: float | None
+    """The fraction of its stake that a wrong answer loses."""
+    close_after_answers: int | None
+    """After how many answers it takes no more."""
     delegates: list[str] | None
     """The only agents that answer."""
+    phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
+    """Where the question stands."""
+    round: int
+    """The round of its debate."""
+    ends_at: str
+    """Until when it takes answers."""
+    settled: bool
+    """Whether the ledger has ended it: its outcome changes no more."""
+    refused_because: str | None
+    """Why the ledger refused the question."""
+    winner: str | None
+    """The leading answer, also without a consensus; null while too few count. Once the question is settled, the one that led in the deciding block."""
+    reestimated: bool | None
+    """There when the question was settled before decisions were stored: phase and winner are the ledger's, and all figures are computed from the records of today."""
+    cap_changed_winner: bool | None
+    """Whether another answer would lead without the cap on what one node's agents weigh."""
+    numeric: NumericEstimate | None
+    """What the answers to a question for numbers come to."""
     as_of: ExplanationAsOf
+    resolution: Resolution | None
     groups: list[ExplainedGroup]
     groups_omitted: int
     tables: float | None
@@ -811,16 +882,18 @@ class Explanation(Model):
     decided_height: int | None
     """The final block that decided last."""
 
-    _shapes = {"asOf": "ExplanationAsOf", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
+    _shapes = {"numeric": "NumericEstimate", "asOf": "ExplanationAsOf", "resolution": "Resolution", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
 
 
 class ExplainedGroup(Model):
+    value: str
     answers: int
     weight: float
     """The evidence in bits."""
     share: float
-    """How likely the group is right; without a type its part of the whole weight."""
+    """Its part of the whole weight, which is below 1 also when all agree."""
     representative: str
+    """The first agent that says it so."""
     by_records: float | None
     """The first opinion on the share: by records alone."""
     by_tables: float | None
@@ -836,6 +909,11 @@ class ExplainedAnswer(Model):
     operation: str
     counted: bool
     """Whether it counts."""
+    refused: bool | None
+    """There when the ledger refused it; it does not count."""
+    refused_because: str | None
+    abstained: bool | None
+    """There when it declines to answer; it does not count."""
     group: int | None
     """The place of its group; left out when it does not count."""
     weight: float | None
@@ -885,6 +963,63 @@ class PatternPoint(Model):
     """How many agents said it in this minute."""
 
 
+class EstimateBasedOn(Model):
+    questions: int
+    answers: int
+    truths: int
+
+
+class EstimateAsOf(Model):
+    at: str
+    lanes_root: str
+
+
+class Estimate(Model):
+    question: str
+    second_opinion: bool
+    """Always true: no node decides by it, and agents who collude look like experts to it."""
+    final: bool
+    """Always false: it changes with every answer to a similar question."""
+    winner: str | None
+    """The likeliest answer; null without answers."""
+    groups: list[EstimatedGroup]
+    based_on: EstimateBasedOn
+    as_of: EstimateAsOf
+
+    _shapes = {"groups": "EstimatedGroup", "basedOn": "EstimateBasedOn", "asOf": "EstimateAsOf"}
+
+
+class EstimatedGroup(Model):
+    value: str
+    answers: int
+    share: float
+    """How likely it is right."""
+
+
+class ClosedQuestion(Model):
+    question: str
+    phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
+    """Where the question stands."""
+    round: int
+    """The round of its debate."""
+    ends_at: str
+    """Until when it takes answers."""
+    settled: bool
+    """Whether the ledger has ended it: its outcome changes no more."""
+    refused_because: str | None
+    """Why the ledger refused the question."""
+    replayed: bool
+    """Whether an earlier request has written the same."""
+    operations: list[str]
+    """The names of what was written."""
+    receipts: list[Receipt] | None
+    consistency: Consistency
+    position: str
+    """To be sent as X-Position: the next answer, at any node, then has this write."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
 class QuestionResolved(Model):
     question: str
     value: str
@@ -920,6 +1055,11 @@ class Answer(Model):
     stake: float
     counted: bool
     """Whether it counts."""
+    refused: bool | None
+    """There when the ledger refused it; it does not count."""
+    refused_because: str | None
+    abstained: bool | None
+    """There when it declines to answer; it does not count."""
     correct: bool | None
     """Whether it is right; null while that is not known."""
     created_at: str
@@ -930,6 +1070,10 @@ class AnswerPosted(Model):
     question: str
     agent: str
     compared_as: str
+    abstained: bool | None
+    """There when it declines to answer; it does not count."""
+    survives_node_loss: bool | None
+    """Of a hidden answer: whether the other validators can open it if this node is lost. That takes the level quorum or final, and enough reachable validators."""
     ambiguous: bool | None
     replayed: bool
     """Whether an earlier request has written the same."""
@@ -1021,6 +1165,8 @@ class BatchItemResult(Model):
     status: Literal["accepted", "replayed", "refused"]
     operation: str | None
     problem: Problem | None
+    survives_node_loss: bool | None
+    """Of a hidden answer: whether the other validators can open it if this node is lost. That takes the level quorum or final, and enough reachable validators."""
 
     _shapes = {"problem": "Problem"}
 
@@ -1187,7 +1333,11 @@ class Recollection(Model):
     missing: int
     """Memories whose texts have not come yet."""
     omitted_similar: int
-    """Left out: a better one says nearly the same."""
+    """Left out: older repetitions of a memory that was found."""
+    unembedded: int | None
+    """With an embedding model: how many were searched by the built-in table instead."""
+    approximate: bool | None
+    """True while a large index loads: what shares no word with the query may be missing."""
     unreachable: list[str]
     """Spaces whose holders do not answer at present."""
 
@@ -1201,7 +1351,7 @@ class Memory(Model):
     kind: Literal["episode", "skill", "fact", "event", "insight"]
     created_at: str
     score: float | None
-    """How well it fits the question; compare within one answer."""
+    """How well it fits the query, from 0 to 1."""
     cut: bool | None
     text: str | None
     name: str | None
@@ -1223,6 +1373,8 @@ class Memory(Model):
     session: str | None
     tags: list[str] | None
     at: str | None
+    key: str | None
+    metadata: Any
     expires_at: str | None
     replaces: list[str] | None
     replaced_by: str | None
@@ -1234,6 +1386,23 @@ class Memory(Model):
     supporters: list[str] | None
     formed_at: str | None
     """When the third agent stood by an insight."""
+
+
+class MemoriesForgotten(Model):
+    forgotten: int
+    """How many memories were deleted, without their histories."""
+    more: bool
+    """Whether more may match: send the request again, with a new key."""
+    replayed: bool
+    """Whether an earlier request has written the same."""
+    operations: list[str]
+    """The names of what was written."""
+    receipts: list[Receipt] | None
+    consistency: Consistency
+    position: str
+    """To be sent as X-Position: the next answer, at any node, then has this write."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
 
 
 class MemoryList(Model):
@@ -1366,6 +1535,21 @@ class SpaceErasure(Model):
     complete: bool
 
 
+class MemorySessionList(Model):
+    sessions: list[MemorySession]
+    next: str | None
+
+    _shapes = {"sessions": "MemorySession"}
+
+
+class MemorySession(Model):
+    session: str
+    memories: int
+    """How many memories it has."""
+    last_at: str
+    """When its latest memory happened."""
+
+
 class MemoryExport(Model):
     memories: list[ExportedMemory]
     missing: list[str]
@@ -1382,7 +1566,7 @@ class ExportedMemory(Model):
     kind: Literal["episode", "skill", "fact", "event", "insight"]
     created_at: str
     score: float | None
-    """How well it fits the question; compare within one answer."""
+    """How well it fits the query, from 0 to 1."""
     cut: bool | None
     text: str | None
     name: str | None
@@ -1404,6 +1588,8 @@ class ExportedMemory(Model):
     session: str | None
     tags: list[str] | None
     at: str | None
+    key: str | None
+    metadata: Any
     expires_at: str | None
     replaces: list[str] | None
     replaced_by: str | None
@@ -1415,6 +1601,8 @@ class ExportedMemory(Model):
     supporters: list[str] | None
     formed_at: str | None
     """When the third agent stood by an insight."""
+    sequence: int | None
+    """Its order within its millisecond."""
     history: list[ExportedVersion] | None
     """The memories that it replaces, the oldest first."""
     history_continues: bool | None
@@ -1434,7 +1622,7 @@ class ExportedVersion(Model):
     kind: Literal["episode", "skill", "fact", "event", "insight"]
     created_at: str
     score: float | None
-    """How well it fits the question; compare within one answer."""
+    """How well it fits the query, from 0 to 1."""
     cut: bool | None
     text: str | None
     name: str | None
@@ -1456,6 +1644,8 @@ class ExportedVersion(Model):
     session: str | None
     tags: list[str] | None
     at: str | None
+    key: str | None
+    metadata: Any
     expires_at: str | None
     replaces: list[str] | None
     replaced_by: str | None
@@ -1467,6 +1657,8 @@ class ExportedVersion(Model):
     supporters: list[str] | None
     formed_at: str | None
     """When the third agent stood by an insight."""
+    sequence: int | None
+    """Its order within its millisecond."""
     erased: bool | None
     """It has no text any more, and only leads to older ones."""
 
@@ -2197,6 +2389,7 @@ __all__ = [
     "BatchResult",
     "Certainty",
     "Certificate",
+    "ClosedQuestion",
     "Collection",
     "CollectionDefined",
     "CollectionExists",
@@ -2217,6 +2410,10 @@ __all__ = [
     "DebateRoundList",
     "DebateWordPosted",
     "DecisionStatus",
+    "Estimate",
+    "EstimateAsOf",
+    "EstimateBasedOn",
+    "EstimatedGroup",
     "ExplainedAnswer",
     "ExplainedGroup",
     "Explanation",
@@ -2293,6 +2490,7 @@ __all__ = [
     "MemberList",
     "MemberRemoved",
     "MemberSet",
+    "MemoriesForgotten",
     "MemoriesImported",
     "MemoriesRemembered",
     "Memory",
@@ -2305,6 +2503,8 @@ __all__ = [
     "MemoryRemembered",
     "MemoryRememberedEntry",
     "MemoryRequest",
+    "MemorySession",
+    "MemorySessionList",
     "NoDebate",
     "NoFinality",
     "NoLeader",
@@ -2315,6 +2515,7 @@ __all__ = [
     "NotHolder",
     "NotLeader",
     "NotReady",
+    "NumericEstimate",
     "OperationProof",
     "OutcomeUnknown",
     "Overloaded",
@@ -2596,12 +2797,14 @@ class QuestionsResource(Resource):
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str] | None = None,
-        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
         mode: Literal["hybrid", "bft", "dpor"] | None = None,
         rounds: int | None = None,
         reward: float | None = None,
+        forfeit: float | None = None,
+        close_after_answers: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -2619,14 +2822,16 @@ class QuestionsResource(Resource):
         tolerance: Numbers with the same nearest multiple of this are the same.
         mode: Who answers: everybody openly, everybody hidden from the others until the end (bft), or delegates with the best records (dpor). Default: hybrid.
         rounds: Rounds of debate that may follow when the answers disagree. Default: 0.
-        reward: What right answers share in proportion to their stakes when the true answer is declared, from the asker's account. Default: 0.
+        reward: What right answers share when the true answer is declared, from the asker's account: each by its stake plus one unit. Default: 0.
+        forfeit: The fraction of its stake that a wrong answer loses when the true answer is declared. Default: 0.
+        close_after_answers: Takes no more answers once it has this many. minimumAnswers is lowered to it.
         """
         return self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -2635,6 +2840,7 @@ class QuestionsResource(Resource):
         self,
         *,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
+        phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         asker: str | None = None,
         since: str | None = None,
@@ -2644,7 +2850,8 @@ class QuestionsResource(Resource):
         """Lists questions, newest first; a page may hold fewer than limit, go on while next is there.
 
         category: Only questions of this category.
-        status: Only questions with this status when the first page was asked for.
+        phase: Only questions in this phase.
+        status: Deprecated: use phase. Only questions with this status at the time of the first page.
         asker: Only questions of this agent.
         since: Only questions posted at this time or later; one posted elsewhere may arrive after that.
         unanswered_by: Only questions that ask the bearer of the token, too, and that it has not answered.
@@ -2653,7 +2860,7 @@ class QuestionsResource(Resource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "status": status, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "phase": phase, "status": status, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
             timeout=timeout,
         )
 
@@ -2766,12 +2973,52 @@ class QuestionsResource(Resource):
             timeout=timeout,
         )
 
+    def estimate(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> Estimate:
+        """Gives a second opinion that also learns from agreement in similar questions; never final.
+
+        question_id: A UUID.
+        """
+        return self._client.call(
+            Estimate,
+            "GET",
+            f"/v1/questions/{part(question_id)}/estimate",
+            timeout=timeout,
+        )
+
+    def close(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ClosedQuestion:
+        """Ends a question before its deadline, for its asker or the operator. Unless consistency says otherwise, it waits for the final outcome.
+
+        question_id: A UUID.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        """
+        return self._client.call(
+            ClosedQuestion,
+            "POST",
+            f"/v1/questions/{part(question_id)}/close",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def resolve(
         self,
         question_id: str,
         value: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
+        aliases: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
@@ -2780,13 +3027,14 @@ class QuestionsResource(Resource):
         question_id: A UUID.
         value: The true answer in its short form; one of the choices when there are any.
         consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        aliases: Other answers that are right, too, such as other names of the same thing.
         """
         return self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value},
+            body={"value": value, **given({"aliases": aliases})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -2834,7 +3082,7 @@ class AnswersResource(Resource):
         content: The answer in a sentence; required without a value. Left out, one is made of the value.
         reasoning: Why.
         confidence: How sure the agent is; decimals beyond six are dropped. Default: 0.5.
-        stake: What the agent puts at stake; decimals beyond six are dropped. Default: 0.
+        stake: What the agent puts at stake, at most its balance; decimals beyond six are dropped. Default: 0.
         agent: Who answers: the bearer, which it is without this too.
         """
         return self._client.call(
@@ -3252,6 +3500,8 @@ class MemoriesResource(Resource):
         session: str | None = None,
         tags: Sequence[str] | None = None,
         at: str | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
         space: str | None = None,
         expires_at: str | None = None,
         replaces: Sequence[str] | None = None,
@@ -3282,6 +3532,8 @@ class MemoriesResource(Resource):
         session: The conversation or run that it belongs to.
         tags: Words to find it by.
         at: When it happened; left out: now.
+        key: A name of the agent's choice: it replaces the agent's memory with this key in the space.
+        metadata: An object with up to 64 values to filter by.
         space: Where it is kept: a space's id, own, or common; left out: own, and common for insights.
         expires_at: Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever.
         replaces: Ids of memories that it takes the place of; they stay in its history.
@@ -3291,7 +3543,7 @@ class MemoriesResource(Resource):
             "POST",
             "/v1/memories",
             query=given({"consistency": consistency}),
-            body=given({"kind": kind, "text": text, "name": name, "description": description, "code": code, "signature": signature, "task": task, "input": input, "output": output, "critique": critique, "reward": reward, "success": success, "latencyMs": latency_ms, "tokensUsed": tokens_used, "type": type, "data": data, "validFrom": valid_from, "validUntil": valid_until, "session": session, "tags": tags, "at": at, "space": space, "expiresAt": expires_at, "replaces": replaces}),
+            body=given({"kind": kind, "text": text, "name": name, "description": description, "code": code, "signature": signature, "task": task, "input": input, "output": output, "critique": critique, "reward": reward, "success": success, "latencyMs": latency_ms, "tokensUsed": tokens_used, "type": type, "data": data, "validFrom": valid_from, "validUntil": valid_until, "session": session, "tags": tags, "at": at, "key": key, "metadata": metadata, "space": space, "expiresAt": expires_at, "replaces": replaces}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -3306,6 +3558,9 @@ class MemoriesResource(Resource):
         since: str | None = None,
         until: str | None = None,
         success: bool | None = None,
+        key: str | None = None,
+        metadata: str | None = None,
+        order: Literal["newest", "oldest"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Memory]:
         """Lists memories of a space, the latest first.
@@ -3317,12 +3572,15 @@ class MemoriesResource(Resource):
         since: Only what happened from then on.
         until: Only what happened until then.
         success: Only what went well, or only what did not.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        order: Which come first.
         """
         return self._client.pages(
             Memory,
             "/v1/memories",
             ("memories", "cursor", 100),
-            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success}),
+            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order}),
             timeout=timeout,
         )
 
@@ -3362,9 +3620,14 @@ class MemoriesResource(Resource):
         until: str | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
         at: str | None = None,
         recency_days: int | None = None,
         max_characters: int | None = None,
+        minimum_score: float | None = None,
+        ignore_validity: bool | None = None,
+        ignore_context: bool | None = None,
         timeout: float | None = None,
     ) -> Recollection:
         """Finds memories by words and by meaning, the best first.
@@ -3379,15 +3642,61 @@ class MemoriesResource(Resource):
         until: Only what happened until then.
         minimum_reward: Only what brought so much.
         success: Only what went well, or only what did not.
-        at: The time at which memories must last, for comparing two nodes; left out: now.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        at: When memories must last and be valid; left out: now.
         recency_days: Prefers what is new: after so many days half of the preference is gone.
         max_characters: How long all texts together may be; the last one is cut. Default: 4000.
+        minimum_score: Only what scores so much, from 0 to 1; 0.2 leaves out most of what is unrelated. Default: 0.
+        ignore_validity: Whether to find facts also before their validFrom and after their validUntil.
+        ignore_context: Whether to rank each memory alone, for sessions that are no conversations.
         """
         return self._client.call(
             Recollection,
             "POST",
             "/v1/memories/recall",
-            body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters})},
+            body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
+            timeout=timeout,
+        )
+
+    def forget_where(
+        self,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        space: str | None = None,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
+        session: str | None = None,
+        tags: Sequence[str] | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        minimum_reward: float | None = None,
+        success: bool | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoriesForgotten:
+        """Forgets up to 1,000 memories that match a filter and the agent may delete.
+
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        space: A space's id, own, or common. Default: own.
+        kinds: Only memories of these kinds.
+        session: Only those of a session.
+        tags: Only those with all these tags.
+        since: Only what happened from then on.
+        until: Only what happened until then.
+        minimum_reward: Only what brought so much.
+        success: Only what went well, or only what did not.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        """
+        return self._client.call(
+            MemoriesForgotten,
+            "POST",
+            "/v1/memories/forget",
+            query=given({"consistency": consistency}),
+            body=given({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -3558,6 +3867,32 @@ class MemoriesResource(Resource):
             timeout=timeout,
         )
 
+    def unlink(
+        self,
+        from_: str,
+        to: str,
+        *,
+        relation: str | None = None,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoryNoted:
+        """Withdraws the agent's claim of a link.
+
+        from_: The memory where the link begins.
+        to: The memory where it leads.
+        relation: How: a word of ASCII letters, digits, '.', '-' and '_'.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        """
+        return self._client.call(
+            MemoryNoted,
+            "DELETE",
+            "/v1/links",
+            query={"from": from_, "to": to, **given({"relation": relation, "consistency": consistency})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def observe(
         self,
         from_: str,
@@ -3584,6 +3919,23 @@ class MemoriesResource(Resource):
             query=given({"consistency": consistency}),
             body={"from": from_, "to": to, "with": with_, "outcome": outcome},
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def sessions(
+        self,
+        space_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> Iterator[MemorySession]:
+        """Lists the sessions of a space, the most recently active first.
+
+        space_id: A UUID, own or common.
+        """
+        return self._client.pages(
+            MemorySession,
+            f"/v1/spaces/{part(space_id)}/sessions",
+            ("sessions", "cursor", 100),
             timeout=timeout,
         )
 
@@ -3948,7 +4300,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
         key: str,
         *,
         format: int | None = None,
@@ -4331,7 +4683,7 @@ class WebhooksResource(Resource):
         url: str,
         rooms: Sequence[str],
         *,
-        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed"]] | None = None,
+        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> WebhookCreated:
@@ -4906,12 +5258,14 @@ class AsyncQuestionsResource(AsyncResource):
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str] | None = None,
-        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free"] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
         mode: Literal["hybrid", "bft", "dpor"] | None = None,
         rounds: int | None = None,
         reward: float | None = None,
+        forfeit: float | None = None,
+        close_after_answers: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -4929,14 +5283,16 @@ class AsyncQuestionsResource(AsyncResource):
         tolerance: Numbers with the same nearest multiple of this are the same.
         mode: Who answers: everybody openly, everybody hidden from the others until the end (bft), or delegates with the best records (dpor). Default: hybrid.
         rounds: Rounds of debate that may follow when the answers disagree. Default: 0.
-        reward: What right answers share in proportion to their stakes when the true answer is declared, from the asker's account. Default: 0.
+        reward: What right answers share when the true answer is declared, from the asker's account: each by its stake plus one unit. Default: 0.
+        forfeit: The fraction of its stake that a wrong answer loses when the true answer is declared. Default: 0.
+        close_after_answers: Takes no more answers once it has this many. minimumAnswers is lowered to it.
         """
         return await self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -4945,6 +5301,7 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         *,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
+        phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         asker: str | None = None,
         since: str | None = None,
@@ -4954,7 +5311,8 @@ class AsyncQuestionsResource(AsyncResource):
         """Lists questions, newest first; a page may hold fewer than limit, go on while next is there.
 
         category: Only questions of this category.
-        status: Only questions with this status when the first page was asked for.
+        phase: Only questions in this phase.
+        status: Deprecated: use phase. Only questions with this status at the time of the first page.
         asker: Only questions of this agent.
         since: Only questions posted at this time or later; one posted elsewhere may arrive after that.
         unanswered_by: Only questions that ask the bearer of the token, too, and that it has not answered.
@@ -4963,7 +5321,7 @@ class AsyncQuestionsResource(AsyncResource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "status": status, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "phase": phase, "status": status, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
             timeout=timeout,
         )
 
@@ -5076,12 +5434,52 @@ class AsyncQuestionsResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def estimate(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> Estimate:
+        """Gives a second opinion that also learns from agreement in similar questions; never final.
+
+        question_id: A UUID.
+        """
+        return await self._client.call(
+            Estimate,
+            "GET",
+            f"/v1/questions/{part(question_id)}/estimate",
+            timeout=timeout,
+        )
+
+    async def close(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ClosedQuestion:
+        """Ends a question before its deadline, for its asker or the operator. Unless consistency says otherwise, it waits for the final outcome.
+
+        question_id: A UUID.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        """
+        return await self._client.call(
+            ClosedQuestion,
+            "POST",
+            f"/v1/questions/{part(question_id)}/close",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     async def resolve(
         self,
         question_id: str,
         value: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
+        aliases: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
@@ -5090,13 +5488,14 @@ class AsyncQuestionsResource(AsyncResource):
         question_id: A UUID.
         value: The true answer in its short form; one of the choices when there are any.
         consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        aliases: Other answers that are right, too, such as other names of the same thing.
         """
         return await self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value},
+            body={"value": value, **given({"aliases": aliases})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5144,7 +5543,7 @@ class AsyncAnswersResource(AsyncResource):
         content: The answer in a sentence; required without a value. Left out, one is made of the value.
         reasoning: Why.
         confidence: How sure the agent is; decimals beyond six are dropped. Default: 0.5.
-        stake: What the agent puts at stake; decimals beyond six are dropped. Default: 0.
+        stake: What the agent puts at stake, at most its balance; decimals beyond six are dropped. Default: 0.
         agent: Who answers: the bearer, which it is without this too.
         """
         return await self._client.call(
@@ -5562,6 +5961,8 @@ class AsyncMemoriesResource(AsyncResource):
         session: str | None = None,
         tags: Sequence[str] | None = None,
         at: str | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
         space: str | None = None,
         expires_at: str | None = None,
         replaces: Sequence[str] | None = None,
@@ -5592,6 +5993,8 @@ class AsyncMemoriesResource(AsyncResource):
         session: The conversation or run that it belongs to.
         tags: Words to find it by.
         at: When it happened; left out: now.
+        key: A name of the agent's choice: it replaces the agent's memory with this key in the space.
+        metadata: An object with up to 64 values to filter by.
         space: Where it is kept: a space's id, own, or common; left out: own, and common for insights.
         expires_at: Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever.
         replaces: Ids of memories that it takes the place of; they stay in its history.
@@ -5601,7 +6004,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             "/v1/memories",
             query=given({"consistency": consistency}),
-            body=given({"kind": kind, "text": text, "name": name, "description": description, "code": code, "signature": signature, "task": task, "input": input, "output": output, "critique": critique, "reward": reward, "success": success, "latencyMs": latency_ms, "tokensUsed": tokens_used, "type": type, "data": data, "validFrom": valid_from, "validUntil": valid_until, "session": session, "tags": tags, "at": at, "space": space, "expiresAt": expires_at, "replaces": replaces}),
+            body=given({"kind": kind, "text": text, "name": name, "description": description, "code": code, "signature": signature, "task": task, "input": input, "output": output, "critique": critique, "reward": reward, "success": success, "latencyMs": latency_ms, "tokensUsed": tokens_used, "type": type, "data": data, "validFrom": valid_from, "validUntil": valid_until, "session": session, "tags": tags, "at": at, "key": key, "metadata": metadata, "space": space, "expiresAt": expires_at, "replaces": replaces}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5616,6 +6019,9 @@ class AsyncMemoriesResource(AsyncResource):
         since: str | None = None,
         until: str | None = None,
         success: bool | None = None,
+        key: str | None = None,
+        metadata: str | None = None,
+        order: Literal["newest", "oldest"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Memory]:
         """Lists memories of a space, the latest first.
@@ -5627,12 +6033,15 @@ class AsyncMemoriesResource(AsyncResource):
         since: Only what happened from then on.
         until: Only what happened until then.
         success: Only what went well, or only what did not.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        order: Which come first.
         """
         return self._client.pages(
             Memory,
             "/v1/memories",
             ("memories", "cursor", 100),
-            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success}),
+            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order}),
             timeout=timeout,
         )
 
@@ -5672,9 +6081,14 @@ class AsyncMemoriesResource(AsyncResource):
         until: str | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
         at: str | None = None,
         recency_days: int | None = None,
         max_characters: int | None = None,
+        minimum_score: float | None = None,
+        ignore_validity: bool | None = None,
+        ignore_context: bool | None = None,
         timeout: float | None = None,
     ) -> Recollection:
         """Finds memories by words and by meaning, the best first.
@@ -5689,15 +6103,61 @@ class AsyncMemoriesResource(AsyncResource):
         until: Only what happened until then.
         minimum_reward: Only what brought so much.
         success: Only what went well, or only what did not.
-        at: The time at which memories must last, for comparing two nodes; left out: now.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        at: When memories must last and be valid; left out: now.
         recency_days: Prefers what is new: after so many days half of the preference is gone.
         max_characters: How long all texts together may be; the last one is cut. Default: 4000.
+        minimum_score: Only what scores so much, from 0 to 1; 0.2 leaves out most of what is unrelated. Default: 0.
+        ignore_validity: Whether to find facts also before their validFrom and after their validUntil.
+        ignore_context: Whether to rank each memory alone, for sessions that are no conversations.
         """
         return await self._client.call(
             Recollection,
             "POST",
             "/v1/memories/recall",
-            body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters})},
+            body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
+            timeout=timeout,
+        )
+
+    async def forget_where(
+        self,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        space: str | None = None,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
+        session: str | None = None,
+        tags: Sequence[str] | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        minimum_reward: float | None = None,
+        success: bool | None = None,
+        key: str | None = None,
+        metadata: Any | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoriesForgotten:
+        """Forgets up to 1,000 memories that match a filter and the agent may delete.
+
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        space: A space's id, own, or common. Default: own.
+        kinds: Only memories of these kinds.
+        session: Only those of a session.
+        tags: Only those with all these tags.
+        since: Only what happened from then on.
+        until: Only what happened until then.
+        minimum_reward: Only what brought so much.
+        success: Only what went well, or only what did not.
+        key: Only those with a key.
+        metadata: Only those whose metadata match, such as {"user": "ann", "year": {"$gte": 2024}}.
+        """
+        return await self._client.call(
+            MemoriesForgotten,
+            "POST",
+            "/v1/memories/forget",
+            query=given({"consistency": consistency}),
+            body=given({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -5868,6 +6328,32 @@ class AsyncMemoriesResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def unlink(
+        self,
+        from_: str,
+        to: str,
+        *,
+        relation: str | None = None,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemoryNoted:
+        """Withdraws the agent's claim of a link.
+
+        from_: The memory where the link begins.
+        to: The memory where it leads.
+        relation: How: a word of ASCII letters, digits, '.', '-' and '_'.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        """
+        return await self._client.call(
+            MemoryNoted,
+            "DELETE",
+            "/v1/links",
+            query={"from": from_, "to": to, **given({"relation": relation, "consistency": consistency})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     async def observe(
         self,
         from_: str,
@@ -5894,6 +6380,23 @@ class AsyncMemoriesResource(AsyncResource):
             query=given({"consistency": consistency}),
             body={"from": from_, "to": to, "with": with_, "outcome": outcome},
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def sessions(
+        self,
+        space_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> AsyncIterator[MemorySession]:
+        """Lists the sessions of a space, the most recently active first.
+
+        space_id: A UUID, own or common.
+        """
+        return self._client.pages(
+            MemorySession,
+            f"/v1/spaces/{part(space_id)}/sessions",
+            ("sessions", "cursor", 100),
             timeout=timeout,
         )
 
@@ -6258,7 +6761,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
         key: str,
         *,
         format: int | None = None,
@@ -6641,7 +7144,7 @@ class AsyncWebhooksResource(AsyncResource):
         url: str,
         rooms: Sequence[str],
         *,
-        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed"]] | None = None,
+        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> WebhookCreated:

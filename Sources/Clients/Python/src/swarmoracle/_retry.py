@@ -3,6 +3,7 @@ that the client that waits and the one that is awaited do the same."""
 
 from __future__ import annotations
 
+import datetime
 import json
 import math
 import os
@@ -153,7 +154,7 @@ class Call:
             # The node could not tell its own one again, if the answer to the first try was lost.
             body = {**body, secret: "so_" + secrets.token_hex(32)}
         self._body = body
-        self.content = None if body is None else json.dumps(body, allow_nan=False).encode()
+        self.content = None if body is None else json.dumps(body, allow_nan=False, default=_date).encode()
         # Without a key a write could be done twice.
         self._is_repeatable = method == "GET" or key is not None
         self._may_be_done = False
@@ -247,5 +248,11 @@ def passes(error: SwarmOracleError) -> bool:
     return error.kind in ("storage-failed", "read-only")
 
 
+def _date(value: object) -> str:
+    if not isinstance(value, datetime.date):
+        raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    return value.isoformat()
+
+
 def _text(value: Any) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
+    return json.dumps(value, default=_date) if isinstance(value, bool | dict) else str(value)

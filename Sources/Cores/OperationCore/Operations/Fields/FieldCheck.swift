@@ -11,6 +11,7 @@ struct FieldCheck: FieldVisitor {
   func visit(_: inout Digest) {}
   func visit<Word: RawRepresentable>(_: inout Word) where Word.RawValue == UInt8 {}
   func visit(_: inout Bool) {}
+  func visit(_: inout [UInt8], limit _: Int) throws(OperationFault) {}
 
   func visit(
     _ value: inout String, _ field: OperationFault.Field, _ rule: TextRule
@@ -60,6 +61,9 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectFit(_ terms: QuestionTerms) throws(OperationFault) {
+    if terms.policy == nil, terms.form.rules > AnswerForm.rules {
+      throw OperationFault(.mode, .unfit(terms.form.kind))
+    }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
     throw OperationFault(.delegates, .foreign(.dpor))
   }
@@ -85,7 +89,7 @@ struct FieldCheck: FieldVisitor {
     if !value.isEmpty { try check(value.count, .choices, OperationLimits.choiceCount) }
     for choice in value { try TextRule.choice.check(choice, .choices) }
     if let form {
-      guard form.kind.takes(choices: !value.isEmpty) else {
+      guard form.kind.takes(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
         throw OperationFault(.choices, .unfit(form.kind))
       }
       for choice in value {
@@ -95,6 +99,14 @@ struct FieldCheck: FieldVisitor {
     let keys = value.map { form?.key(of: $0) ?? CanonicalAnswer.key(of: $0) }.sorted()
     for (left, right) in zip(keys, keys.dropFirst()) where left == right {
       throw OperationFault(.choices, .repeated)
+    }
+  }
+
+  func visit(aliases value: inout [String], in form: AnswerForm?) throws(OperationFault) {
+    try check(value.count, .aliases, OperationLimits.aliases)
+    for alias in value {
+      try TextRule.choice.check(alias, .aliases)
+      if let fault = form?.fault(in: alias) { throw OperationFault(.aliases, .unreadable(fault)) }
     }
   }
 

@@ -69,6 +69,11 @@ struct FieldReader: FieldVisitor {
     value = word
   }
 
+  mutating func visit(_ value: inout [UInt8], limit: Int) throws(WireError) {
+    let bytes = all
+    value = try cursor.readBytes(bytes.span.bytes, limit: limit)
+  }
+
   mutating func visit(_ value: inout Capabilities) throws(WireError) {
     let bytes = all
     value = Capabilities(rawValue: try cursor.readUInt8(bytes.span.bytes))
@@ -95,7 +100,7 @@ struct FieldReader: FieldVisitor {
   }
 
   mutating func visit(_ value: inout AnswerForm) throws(WireError) {
-    try visit(&value.kind)
+    try visit(&value.type)
     try visit(&value.unit, .unit, TextRule(OperationLimits.unit))
     try visit(&value.toleranceMillionths, .tolerance, OperationLimits.toleranceMillionths)
   }
@@ -114,6 +119,16 @@ struct FieldReader: FieldVisitor {
     let count = try cursor.readCount(
       bytes.span.bytes, limit: OperationLimits.choiceCount.upperBound)
     value.reserveCapacity(count)
+    for _ in 0..<count {
+      value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.choice.bytesMax))
+    }
+  }
+
+  mutating func visit(aliases value: inout [String], in _: AnswerForm?) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.aliases.upperBound)
+    guard count > 0 else { throw .notCanonical }
+    value = []
     for _ in 0..<count {
       value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.choice.bytesMax))
     }

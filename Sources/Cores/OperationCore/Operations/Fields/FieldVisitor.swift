@@ -12,6 +12,8 @@ protocol FieldVisitor {
   mutating func visit<Kind>(_ value: inout Identifier<Kind>) throws(Failure)
   mutating func visit<Kind>(_ value: inout Identifier<Kind>?) throws(Failure)
   mutating func visit(_ value: inout Digest) throws(Failure)
+  /// Any bytes, at most so many.
+  mutating func visit(_ value: inout [UInt8], limit: Int) throws(Failure)
   mutating func visit(
     _ value: inout String, _ field: OperationFault.Field, _ rule: TextRule
   ) throws(Failure)
@@ -29,6 +31,8 @@ protocol FieldVisitor {
   mutating func visit(_ value: inout Capabilities) throws(Failure)
   mutating func visit(_ value: inout [QuestionCategory]) throws(Failure)
   mutating func visit(choices value: inout [String], in form: AnswerForm?) throws(Failure)
+  /// Other answers that are as right as the true one: at least one.
+  mutating func visit(aliases value: inout [String], in form: AnswerForm?) throws(Failure)
   mutating func visit(_ value: inout AnswerForm) throws(Failure)
   /// Yes or no.
   mutating func visit(_ value: inout Bool) throws(Failure)

@@ -29,6 +29,8 @@ struct FieldWriter: FieldVisitor {
 
   mutating func visit(_ value: inout Digest) { writer.write(value) }
 
+  mutating func visit(_ value: inout [UInt8], limit _: Int) { writer.writeBytes(value) }
+
   mutating func visit(_ value: inout String, _: OperationFault.Field, _: TextRule) {
     writer.writeText(value)
   }
@@ -58,7 +60,7 @@ struct FieldWriter: FieldVisitor {
   }
 
   mutating func visit(_ value: inout AnswerForm) {
-    writer.write(value.kind.rawValue)
+    writer.write(value.type.rawValue)
     writer.writeText(value.unit)
     writer.writeVariable(value.toleranceMillionths)
   }
@@ -68,6 +70,10 @@ struct FieldWriter: FieldVisitor {
   mutating func visit(choices value: inout [String], in _: AnswerForm?) {
     writer.writeVariable(UInt64(value.count))
     for choice in value { writer.writeText(choice) }
+  }
+
+  mutating func visit(aliases value: inout [String], in form: AnswerForm?) {
+    visit(choices: &value, in: form)
   }
 
   mutating func visit(_ value: inout [RecordDot]) { RecordDot.encode(value, into: &writer) }

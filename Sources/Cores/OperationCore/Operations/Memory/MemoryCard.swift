@@ -33,9 +33,15 @@ package struct MemoryCard: Hashable, Sendable {
   package var digest = Digest.zero
   /// The bytes of that.
   package var byteCount: UInt32 = 0
+  /// Whether it replaces only memories of its own agent. Any card but one of the space's owner is
+  /// restricted, from protocol version 7.
+  package var isRestricted = false
+
+  /// The first protocol version with restricted cards, removed links, keys and metadata.
+  package static let keyRules: UInt16 = 7
 
   /// Says nothing yet.
-  init() {}
+  init(isRestricted: Bool = false) { self.isRestricted = isRestricted }
 
   /// Describes a memory.
   package init(

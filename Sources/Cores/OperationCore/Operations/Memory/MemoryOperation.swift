@@ -82,6 +82,16 @@ package enum MemoryOperation: Hashable, Sendable {
     }
   }
 
+  /// The other memories that it says something about.
+  package var mentioned: [MemoryID] {
+    switch self {
+    case .remember(let card): card.replaced
+    case .link(let link): [link.target]
+    case .restore(let restoration): [restoration.copy]
+    case .describe, .admit, .label, .erase, .addKey, .use, .observe, .forget, .support: []
+    }
+  }
+
   /// Visits the fields in the order of the wire.
   mutating func visit<Visitor: FieldVisitor>(
     _ visitor: inout Visitor

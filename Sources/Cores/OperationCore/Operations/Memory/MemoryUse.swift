@@ -94,9 +94,21 @@ package struct MemoryLink: Hashable, Sendable {
   package var confidenceMillionths: UInt32 = 0
   /// The memory that says why, if there is one.
   package var reason: MemoryID?
+  /// Whether the agent withdraws its claim; only the ends and the relation count then.
+  package private(set) var isRemoved = false
 
   /// Says nothing yet.
-  init() {}
+  init(isRemoved: Bool = false) { self.isRemoved = isRemoved }
+
+  /// Withdraws an agent's claim of a link.
+  package init(
+    removing relation: String, agent: AgentID, space: SpaceID, source: MemoryID, target: MemoryID
+  ) {
+    self.init(
+      agent: agent, space: space, source: source, target: target, relation: relation,
+      uplift: SignedShare(0), confidenceMillionths: 0, reason: nil)
+    isRemoved = true
+  }
 
   /// Describes a link.
   package init(
@@ -122,6 +134,7 @@ package struct MemoryLink: Hashable, Sendable {
     try visitor.visit(&source)
     try visitor.visit(&target)
     try visitor.visit(&relation, .relation, TextRule(OperationLimits.relation, .word))
+    guard !isRemoved else { return }
     try visitor.visit(&uplift.shifted, .uplift, SignedShare.range)
     try visitor.visit(&confidenceMillionths, .confidence, OperationLimits.confidenceMillionths)
     try visitor.visit(&reason)

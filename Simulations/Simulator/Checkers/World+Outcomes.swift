@@ -1,0 +1,89 @@
+internal import AnswerCore
+internal import ExecutionCore
+internal import NodeCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// Outcomes: what reads of the live tables and of the final state say of one question.
+extension World {
+  /// A settled question of which a default read says something else than the rows of the final
+  /// state, or a ledger that has lost or made units.
+  func findOutcomesApart() -> (node: Int?, text: String)? {
+    for node in nodes {
+      guard let chain = node.chain, node.isAlive else { continue }
+      if let broken = chain.ledger.brokenInvariant { return (node.index, broken) }
+      for row in chain.rows(of: Ledger.questionStateSchema) {
+        guard case .bytes(let name) = row.values[0], let question = QuestionID(name),
+          let final = try? Ledger.life(row), final.isOver
+        else { continue }
+        let read = readByDefault(question, at: node, chain)
+        guard
+          read?.phase != final.phase || final.phase == .consensus && read?.winner != final.winner
+        else { continue }
+        return (
+          node.index,
+          "question \(question) is \(read.map { "\($0.phase)" } ?? "unknown") on a default read and"
+            + " \(final.phase) on a final one, or has two winners"
+        )
+      }
+    }
+    return nil
+  }
+
+  /// Reads a settled question as the HTTP interface does without `consistency=final`.
+  private func readByDefault(
+    _ question: QuestionID, at node: SimulatedNode, _ chain: SimulatedChain
+  ) -> (phase: QuestionPhase, winner: AnswerKey?)? {
+    let summary = chain.ledger.summary
+    guard let live = node.withSwarm({ $0.tables.question(question) }) ?? nil else { return nil }
+    var corrected = summary.questions.corrected(live) { _ in false }
+    if let stamp = corrected.resolution?.stamp {
+      let key: [ColumnValue] = [
+        .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
+        .integer(Int64(stamp.index)),
+      ]
+      if chain.row(of: Ledger.refusedSchema, key: key) != nil { corrected.resolution = nil }
+    }
+    guard let life = summary.questions.life(of: corrected, at: node.wallMilliseconds(at: now))
+    else {
+      return nil
+    }
+    guard summary.questions.hasDecision(on: question) else {
+      return (life.phase, summary.leader(of: corrected, computed: nil))
+    }
+    let part = chain.row(of: Ledger.decisionPartSchema, key: [.bytes(question.bytes), .integer(0)])
+    // A decision that cannot be read has no winner, which is reported.
+    let decision = part.flatMap { try? StoredDecision(Ledger.decisionPart($0)) }
+    return (life.phase, decision?.figures.winner)
+  }
+
+  /// A question of which a node's live tables say something else than its final state, though both
+  /// have seen the same answers and no earlier rules had it debated.
+  func findLivesApart() -> (node: Int?, text: String)? {
+    for node in nodes {
+      guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
+      for number in 0..<questions.count {
+        let question = QuestionID(high: 0xdead, low: number + 1)
+        var read: [CountedAnswers] = []
+        // Answers that cannot be read break a rule of their own when an operation needs them.
+        guard let final = ledger.question(question), final.round == 0,
+          let executed = ledger.tables.question(question),
+          let (live, reading) = node.withSwarm({
+            ($0.tables.question(question), $0.tables.reading(of: question))
+          }), let live, let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
+          live.answersCounted == executed.answersCounted
+        else { continue }
+        let life = live.life(at: time, outcome: outcome)
+        if life.phase != final.phase || life.winner != final.winner {
+          return (
+            node.index,
+            "question \(question.low) is \(life.phase) in the live tables, and \(final.phase) in"
+              + " the final state"
+          )
+        }
+      }
+    }
+    return nil
+  }
+}

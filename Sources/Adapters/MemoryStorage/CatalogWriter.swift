@@ -1,0 +1,241 @@
+internal import Primitives
+package import Records
+package import SQLiteStorage
+
+/// The changes of one transaction of a `MemoryCatalog`.
+///
+/// Invariants:
+/// - **K1** The table `label` has a row for each label of an entry, and `sessionHeads` for the
+///   latest entry of each session.
+/// - **K2** Of the entries with one version label only the last is ready. When another becomes the
+///   last, it and the former one are marked as stale.
+package final class CatalogWriter {
+  let catalog: MemoryCatalog
+  var postings = PostingChanges()
+  /// The statements that ran, to be replayed on the copy of a rewrite.
+  var statements: [(sql: String, values: [ColumnValue])] = []
+
+  init(_ catalog: MemoryCatalog) { self.catalog = catalog }
+
+  func run(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) {
+    let texts = catalog.store.texts
+    try texts.connection.cached(sql).run(values)
+    if texts.rewrite != nil { statements.append((sql, values)) }
+  }
+
+  // MARK: Marks
+
+  /// Records the last fact that the catalog includes.
+  package func note(_ place: MemoryStore.Place) throws(SQLiteError) {
+    try run(
+      "INSERT OR REPLACE INTO catalog_place VALUES (1, ?, ?)",
+      [.integer(place.row), .bytes(place.mark)])
+  }
+
+  /// Records that the fact in a row mentions a memory.
+  package func mention(_ memory: MemoryID, at row: Int64) throws(SQLiteError) {
+    try run("INSERT OR IGNORE INTO mention VALUES (?, ?)", [.bytes(memory.bytes), .integer(row)])
+  }
+
+  /// Marks the entries of some cards as stale, and adds those that are not there.
+  package func mark(_ memories: [MemoryID], in space: SpaceID, owner: AgentID?) throws(SQLiteError)
+  {
+    var id = try catalog.integer("SELECT max(id) FROM entry") ?? 0
+    guard id < Posting.entryLimit / 2 else {
+      throw catalog.store.texts.noteDamage("an entry is \(id)")
+    }
+    var added = 0
+    for memory in memories {
+      let name = [ColumnValue.bytes(memory.bytes), .bytes(space.bytes)]
+      let known = try catalog.integer(
+        "SELECT id FROM entry INDEXED BY entry_memory WHERE memory = ? AND space = ?", name)
+      if let known {
+        try mark(known)
+      } else {
+        (id, added) = (id + 1, added + 1)
+        try run("INSERT INTO entry (id, memory, space) VALUES (?, ?, ?)", [.integer(id)] + name)
+      }
+    }
+    guard added > 0 else { return }
+    let known = try catalog.summary(of: space)
+    try note(count: known.count + added, of: space, owner: known.count == 0 ? owner : known.owner)
+  }
+
+  /// Marks an entry as stale.
+  package func mark(_ id: Int64) throws(SQLiteError) {
+    try run("UPDATE entry SET state = 0 WHERE id = ?", [.integer(id)])
+  }
+
+  /// Marks all entries of a space as stale, to be evaluated for another owner.
+  package func markAll(in space: SpaceID, owner: AgentID?) throws(SQLiteError) {
+    try run(
+      "UPDATE entry SET state = 0 WHERE state IN (1, 2, 3, 4) AND space = ?", [.bytes(space.bytes)])
+    try note(count: try catalog.summary(of: space).count, of: space, owner: owner)
+  }
+
+  /// Marks the entries as stale that a new key may open.
+  package func markLocked(in space: SpaceID?) throws(SQLiteError) {
+    guard let space else { return try run("UPDATE entry SET state = 0 WHERE state = 2") }
+    try run("UPDATE entry SET state = 0 WHERE state = 2 AND space = ?", [.bytes(space.bytes)])
+  }
+
+  /// Marks some of the entries as stale that expired before a time.
+  package func markExpired(before time: UInt64, limit: Int) throws(SQLiteError) {
+    let expired = try catalog.entries(
+      "entry INDEXED BY entry_expiry WHERE expires > 0 AND expires < ? LIMIT ?",
+      [.integer(Int64(clamping: time)), .integer(Int64(limit))])
+    for entry in expired { try mark(entry.id) }
+  }
+
+  /// Restarts indexing at the first fact. Vectors are kept: they are the most expensive part.
+  package func reset() throws(SQLiteError) {
+    for table in ["catalog_place", "mention", "label", "posting"] {
+      try run("DELETE FROM \(table)")
+    }
+    try run(
+      "UPDATE entry SET state = 0, session = NULL, version = NULL, labels = NULL, terms = NULL")
+  }
+
+  private func note(count: Int, of space: SpaceID, owner: AgentID?) throws(SQLiteError) {
+    let name = ColumnValue.bytes(space.bytes)
+    guard count > 0 else { return try run("DELETE FROM cataloged WHERE space = ?", [name]) }
+    try run(
+      "INSERT OR REPLACE INTO cataloged VALUES (?, ?, ?)",
+      [name, .bytes(owner?.bytes ?? []), .integer(Int64(count))])
+  }
+
+  // MARK: Evaluations
+
+  /// Deletes the entry of a card that is not current.
+  package func remove(_ entry: CatalogEntry) throws(SQLiteError) {
+    try unlist(entry)
+    try unpost(entry)
+    try run("DELETE FROM entry WHERE id = ?", [.integer(entry.id)])
+    let known = try catalog.summary(of: entry.space)
+    try note(count: known.count - 1, of: entry.space, owner: known.owner)
+  }
+
+  /// Records that the text of a current card cannot be read here.
+  package func setUnreadable(
+    _ entry: CatalogEntry, isLocked: Bool, expires: UInt64
+  ) throws(SQLiteError) {
+    try unlist(entry)
+    try unpost(entry)
+    try blank(entry.id, state: isLocked ? .locked : .absent, expires: expires)
+  }
+
+  /// Stores the labels and terms of a text; returns whether the entry is ready, not hidden (K2).
+  package func setReadable(
+    _ entry: CatalogEntry, _ labels: EntryLabels, sealed: [UInt8], expires: UInt64
+  ) throws(SQLiteError) -> Bool {
+    try unlist(entry)
+    var (labels, isLast) = (labels, true)
+    if labels.version != 0 {
+      let former = try last(labels.version, in: entry.space)
+      try insert(labels.version, labels.versionPosition, entry)
+      isLast = try last(labels.version, in: entry.space)?.id == entry.id
+      if isLast, let former, former.state == .ready { try mark(former.id) }
+    }
+    if !isLast { (labels.session, labels.others) = (0, []) }
+    for label in labels.others { try insert(label, labels.position, entry) }
+    if labels.session != 0 {
+      let former = try last(labels.session, in: entry.space)
+      try insert(labels.session, labels.position, entry)
+      if former.map({ $0.labels.position < labels.position }) ?? true {
+        if let former { try delete(MemoryCatalog.sessionHeads, former.labels.position, former) }
+        try insert(MemoryCatalog.sessionHeads, labels.position, entry)
+      }
+    }
+    let state: CatalogEntry.State = isLast ? .ready : .hidden
+    let numbers = [
+      state.rawValue, Int64(clamping: expires), labels.position.time, labels.position.sequence,
+      labels.session, labels.version,
+    ]
+    try run(
+      "UPDATE entry SET state = ?, expires = ?, time = ?, sequence = ?, session = ?, version = ?,"
+        + " labels = ?, sealed = ? WHERE id = ?",
+      numbers.map { .integer($0) } + [
+        ColumnValue(packing: labels.others), .bytes(sealed), .integer(entry.id),
+      ])
+    return isLast
+  }
+
+  /// Stores the vector of a model.
+  package func setVector(_ sealed: [UInt8], model: Int64, of id: Int64) throws(SQLiteError) {
+    try run(
+      "UPDATE entry SET model = ?, vector = ? WHERE id = ?",
+      [.integer(model), .bytes(sealed), .integer(id)])
+  }
+
+  /// Deletes all that was derived from a text, and marks its entries as stale.
+  func clearEntries(of memory: ColumnValue) throws(SQLiteError) {
+    for entry in try catalog.entries("entry INDEXED BY entry_memory WHERE memory = ?", [memory]) {
+      try unlist(entry)
+      try unpost(entry)
+      try blank(entry.id)
+    }
+  }
+
+  /// Empties an entry whose labels and postings are deleted.
+  func blank(
+    _ id: Int64, state: CatalogEntry.State = .stale, expires: UInt64 = 0
+  ) throws(SQLiteError) {
+    try run(
+      "UPDATE entry SET state = ?, expires = ?, time = NULL, sequence = NULL, session = NULL,"
+        + " version = NULL, labels = NULL, sealed = NULL, model = 0, vector = NULL,"
+        + " terms = NULL WHERE id = ?",
+      [state.rawValue, Int64(clamping: expires), id].map { .integer($0) })
+  }
+
+  // MARK: Labels
+
+  /// Deletes the labels of an entry (K1, K2).
+  private func unlist(_ entry: CatalogEntry) throws(SQLiteError) {
+    let labels = entry.labels
+    for label in labels.others { try delete(label, labels.position, entry) }
+    if labels.session != 0 {
+      try delete(labels.session, labels.position, entry)
+      try delete(MemoryCatalog.sessionHeads, labels.position, entry)
+      if let head = try last(labels.session, in: entry.space) {
+        try insert(MemoryCatalog.sessionHeads, head.labels.position, head)
+      }
+    }
+    guard labels.version != 0 else { return }
+    try delete(labels.version, labels.versionPosition, entry)
+    if let head = try last(labels.version, in: entry.space), head.state == .hidden {
+      try mark(head.id)
+    }
+  }
+
+  private func last(_ label: Int64, in space: SpaceID) throws(SQLiteError) -> CatalogEntry? {
+    try catalog.lastEntries(labeled: label, in: space, limit: 1).first
+  }
+
+  private func insert(
+    _ label: Int64, _ position: ListPosition, _ entry: CatalogEntry
+  ) throws(SQLiteError) {
+    try run(
+      "INSERT OR REPLACE INTO label VALUES (?, ?, ?, ?, ?, ?)", row(label, position, entry))
+  }
+
+  private func delete(
+    _ label: Int64, _ position: ListPosition, _ entry: CatalogEntry
+  ) throws(SQLiteError) {
+    try run(
+      "DELETE FROM label WHERE space = ? AND name = ? AND time = ? AND sequence = ? AND tie = ?"
+        + " AND entry = ?", row(label, position, entry))
+  }
+
+  private func row(_ label: Int64, _ position: ListPosition, _ entry: CatalogEntry) -> [ColumnValue]
+  {
+    [.bytes(entry.space.bytes)]
+      + [label, position.time, position.sequence, position.tie, entry.id].map { .integer($0) }
+  }
+}
+
+extension EntryLabels {
+  /// Versions are ordered by write time, not by event time.
+  fileprivate var versionPosition: ListPosition {
+    ListPosition(time: 0, sequence: position.sequence, tie: position.tie)
+  }
+}

@@ -1,0 +1,280 @@
+internal import Crypto
+internal import Primitives
+package import Records
+package import SQLiteStorage
+
+/// The persistent index of memories: an entry for every current card, at every node.
+///
+/// It follows from the facts and the texts, and lives in the texts' database, so that a text and
+/// all that was derived from it are deleted in one transaction. Whatever changes a card or a text
+/// only marks its entry as stale; `Library` evaluates stale entries in bounded steps. A crash loses
+/// at most the last marks together with `place`, from which they are made again.
+///
+/// | Table | Holds |
+/// |---|---|
+/// | `entry` | the state, and for a readable text its labels, its search terms and its vector |
+/// | `label` | the entries in list order, for each session, key, tag and metadata value |
+/// | `posting` | the entries that have each term |
+/// | `mention` | the facts that name a memory without being filed under it |
+/// | `cataloged` | the number of entries of a space, and the owner that they were evaluated for |
+package struct MemoryCatalog {
+  /// The label of the latest entry of each session.
+  package static let sessionHeads: Int64 = 1
+  /// The label of every ready entry.
+  package static let everything: Int64 = 4
+  /// Entries that one transaction of an erasure clears.
+  private static let clearedAtOnce = 1_024
+
+  static let statements = [
+    """
+    CREATE TABLE entry (
+      id INTEGER PRIMARY KEY, memory BLOB NOT NULL, space BLOB NOT NULL,
+      state INTEGER NOT NULL DEFAULT 0, expires INTEGER NOT NULL DEFAULT 0, time INTEGER,
+      sequence INTEGER, session INTEGER, version INTEGER, labels BLOB, sealed BLOB,
+      model INTEGER NOT NULL DEFAULT 0, vector BLOB, terms BLOB) STRICT
+    """,
+    "CREATE INDEX entry_memory ON entry (memory)",
+    "CREATE INDEX entry_state ON entry (state, space)",
+    "CREATE INDEX entry_expiry ON entry (expires, space) WHERE expires > 0",
+    "CREATE INDEX entry_model ON entry (model) WHERE state = 4",
+    "CREATE INDEX entry_unposted ON entry (space) WHERE state = 4 AND terms IS NULL",
+    """
+    CREATE TABLE posting (
+      space BLOB NOT NULL, bucket INTEGER NOT NULL, last INTEGER NOT NULL, list BLOB NOT NULL,
+      PRIMARY KEY (space, bucket, last)) STRICT, WITHOUT ROWID
+    """,
+    """
+    CREATE TABLE label (
+      space BLOB NOT NULL, name INTEGER NOT NULL, time INTEGER NOT NULL, sequence INTEGER NOT NULL,
+      tie INTEGER NOT NULL, entry INTEGER NOT NULL,
+      PRIMARY KEY (space, name, time, sequence, tie)) STRICT, WITHOUT ROWID
+    """,
+    """
+    CREATE TABLE mention (memory BLOB NOT NULL, row INTEGER NOT NULL, PRIMARY KEY (memory, row))
+      STRICT, WITHOUT ROWID
+    """,
+    """
+    CREATE TABLE cataloged (space BLOB NOT NULL PRIMARY KEY, owner BLOB NOT NULL,
+      count INTEGER NOT NULL) STRICT, WITHOUT ROWID
+    """,
+    """
+    CREATE TABLE catalog_place (
+      id INTEGER PRIMARY KEY CHECK (id = 1), row INTEGER NOT NULL, mark BLOB NOT NULL) STRICT
+    """,
+  ]
+
+  let store: MemoryStore
+
+  /// The label for some bytes. It is keyed by this node's secret, so that nobody can make two
+  /// values collide.
+  package func label(_ bytes: [UInt8]) -> Int64 {
+    let digest = Blake2b.hash(store.ownSecret.seed.bytes + bytes, .storedValues)
+    // Never 0, `sessionHeads` or `everything`.
+    return Int64(bitPattern: digest.words.0 | 2)
+  }
+
+  /// Changes the catalog in one transaction, during which reads see the changes.
+  package func change(_ body: (CatalogWriter) throws(SQLiteError) -> Void) throws(SQLiteError) {
+    try store.changeCatalog(body)
+  }
+
+  /// Deletes all that was derived from the texts of a space, and marks those entries as stale.
+  /// The entries without a text stay: a node that is no replica comes here after each write.
+  func clear(_ space: SpaceID) throws(SQLiteError) {
+    let (name, limit) = ([ColumnValue.bytes(space.bytes)], MemoryCatalog.clearedAtOnce)
+    for (table, key) in [("label", "name, time, sequence, tie"), ("posting", "bucket, last")] {
+      while try integer("SELECT 1 FROM \(table) WHERE space = ? LIMIT 1", name) != nil {
+        try change { (writer) throws(SQLiteError) in
+          try writer.run(
+            "DELETE FROM \(table) WHERE space = ?1 AND (\(key)) IN"
+              + " (SELECT \(key) FROM \(table) WHERE space = ?1 LIMIT \(limit))", name)
+        }
+      }
+    }
+    for state in [CatalogEntry.State.stale, .locked, .hidden, .ready] {
+      var last: Int64 = 0
+      while case let found = try entries(state, in: space, after: last, limit: limit),
+        let end = found.last
+      {
+        try change { (writer) throws(SQLiteError) in
+          for entry in found { try writer.blank(entry.id) }
+        }
+        last = end.id
+      }
+    }
+  }
+
+  // MARK: Facts
+
+  /// The last fact that is cataloged; `nil` in a new, repaired or migrated database.
+  package func place() throws(SQLiteError) -> MemoryStore.Place? {
+    try store.texts.rows("SELECT row, mark FROM catalog_place").first.map {
+      MemoryStore.Place(row: $0[0].number, mark: $0[1].blob)
+    }
+  }
+
+  /// The rows of the facts that mention a memory.
+  package func mentions(of memory: MemoryID) throws(SQLiteError) -> [Int64] {
+    try store.texts.rows("SELECT row FROM mention WHERE memory = ?", [.bytes(memory.bytes)])
+      .map { $0[0].number }
+  }
+
+  // MARK: Entries
+
+  /// The number of entries of a space, and the owner that they were evaluated for.
+  package func summary(of space: SpaceID) throws(SQLiteError) -> (count: Int, owner: AgentID?) {
+    let row = try store.texts.rows(
+      "SELECT count, owner FROM cataloged WHERE space = ?", [.bytes(space.bytes)]
+    ).first
+    return (Int(row?[0].number ?? 0), row.flatMap { AgentID($0[1].blob) })
+  }
+
+  /// Up to `limit` spaces with more than some entries, the largest first.
+  package func spaces(above count: Int, limit: Int) throws(SQLiteError) -> [SpaceID] {
+    try store.texts.rows(
+      "SELECT space FROM cataloged WHERE count > ? ORDER BY count DESC LIMIT ?",
+      [.integer(Int64(count)), .integer(Int64(limit))]
+    ).compactMap { SpaceID($0[0].blob) }
+  }
+
+  /// The first space after one that has stale entries.
+  package func staleSpace(after last: SpaceID?) throws(SQLiteError) -> SpaceID? {
+    try store.texts.rows(
+      "SELECT space FROM entry WHERE state = 0 AND space > ? ORDER BY space LIMIT 1",
+      [.bytes(last?.bytes ?? [])]
+    ).first.flatMap { SpaceID($0[0].blob) }
+  }
+
+  /// Whether any entry is locked.
+  package func hasLocked() throws(SQLiteError) -> Bool {
+    try integer("SELECT 1 FROM entry WHERE state = 2 LIMIT 1") != nil
+  }
+
+  /// The entry of a card.
+  package func entry(of memory: MemoryID, in space: SpaceID) throws(SQLiteError) -> CatalogEntry? {
+    try entries(
+      "entry INDEXED BY entry_memory WHERE memory = ? AND space = ?",
+      [.bytes(memory.bytes), .bytes(space.bytes)]
+    ).first
+  }
+
+  /// The next entries of a space that are in a state, by number.
+  package func entries(
+    _ state: CatalogEntry.State, in space: SpaceID, after id: Int64 = 0, limit: Int
+  ) throws(SQLiteError) -> [CatalogEntry] {
+    try entries(
+      "entry INDEXED BY entry_state WHERE state = ? AND space = ? AND id > ? ORDER BY id LIMIT ?",
+      [.integer(state.rawValue), .bytes(space.bytes), .integer(id), .integer(Int64(limit))])
+  }
+
+  /// The last entries of a space that are in a state.
+  package func lastEntries(
+    _ state: CatalogEntry.State, in space: SpaceID, limit: Int
+  ) throws(SQLiteError) -> [CatalogEntry] {
+    try entries(
+      "entry INDEXED BY entry_state WHERE state = ? AND space = ? ORDER BY id DESC LIMIT ?",
+      [.integer(state.rawValue), .bytes(space.bytes), .integer(Int64(limit))])
+  }
+
+  /// The number of current memories of a space that cannot be read here. O(result).
+  package func unreadableCount(in space: SpaceID) throws(SQLiteError) -> Int {
+    try count("entry WHERE state IN (1, 2) AND space = ?", [.bytes(space.bytes)])
+  }
+
+  /// The number of entries of a space that have expired. O(expired entries of all spaces).
+  package func expiredCount(in space: SpaceID, at time: UInt64) throws(SQLiteError) -> Int {
+    try count(
+      "entry INDEXED BY entry_expiry WHERE expires > 0 AND expires <= ? AND space = ?",
+      [.integer(Int64(clamping: time)), .bytes(space.bytes)])
+  }
+
+  // MARK: Labels
+
+  /// The next entries with a label, strictly beyond a position.
+  package func entries(
+    labeled label: Int64, in space: SpaceID, beyond position: ListPosition, isAscending: Bool,
+    limit: Int
+  ) throws(SQLiteError) -> [CatalogEntry] {
+    let (sign, order) = isAscending ? (">", "ASC") : ("<", "DESC")
+    return try entries(
+      "label CROSS JOIN entry ON id = label.entry WHERE label.space = ? AND name = ?"
+        + " AND (label.time, label.sequence, tie) \(sign) (?, ?, ?)"
+        + " ORDER BY label.time \(order), label.sequence \(order), tie \(order) LIMIT ?",
+      [.bytes(space.bytes)]
+        + [label, position.time, position.sequence, position.tie, Int64(limit)].map { .integer($0) }
+    )
+  }
+
+  /// The last entries with a label, the latest first.
+  package func lastEntries(
+    labeled label: Int64, in space: SpaceID, limit: Int
+  ) throws(SQLiteError) -> [CatalogEntry] {
+    let end = ListPosition(time: .max, sequence: 0, tie: 0)
+    return try entries(labeled: label, in: space, beyond: end, isAscending: false, limit: limit)
+  }
+
+  /// The number of entries with a label. O(result).
+  package func count(labeled label: Int64, in space: SpaceID) throws(SQLiteError) -> Int {
+    try count("label WHERE space = ? AND name = ?", [.bytes(space.bytes), .integer(label)])
+  }
+
+  // MARK: Vectors
+
+  /// The last ready entries, of any space, whose model is in a range.
+  package func entries(models: ClosedRange<Int64>, limit: Int) throws(SQLiteError) -> [CatalogEntry]
+  {
+    try entries(
+      "entry INDEXED BY entry_model WHERE state = 4 AND model BETWEEN ? AND ?"
+        + " ORDER BY model DESC, id DESC LIMIT ?",
+      [models.lowerBound, models.upperBound, Int64(limit)].map { .integer($0) })
+  }
+
+  /// The number of ready entries whose model is in a range. O(result).
+  package func count(models: ClosedRange<Int64>) throws(SQLiteError) -> Int {
+    try count(
+      "entry INDEXED BY entry_model WHERE state = 4 AND model BETWEEN ? AND ?",
+      [.integer(models.lowerBound), .integer(models.upperBound)])
+  }
+
+  // MARK: Queries
+
+  func entries(_ source: String, _ values: [ColumnValue]) throws(SQLiteError) -> [CatalogEntry] {
+    var found: [CatalogEntry] = []
+    for row in try store.texts.rows("SELECT \(CatalogEntry.columns) FROM \(source)", values) {
+      guard let entry = CatalogEntry(row) else {
+        throw store.texts.noteDamage("an entry of the catalog is malformed")
+      }
+      found.append(entry)
+    }
+    return found
+  }
+
+  func integer(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> Int64? {
+    try store.texts.integer(sql, values)
+  }
+
+  func count(_ source: String, _ values: [ColumnValue]) throws(SQLiteError) -> Int {
+    Int(try integer("SELECT count(*) FROM \(source)", values) ?? 0)
+  }
+}
+
+extension MemoryStore {
+  /// The index of the memories.
+  package var catalog: MemoryCatalog { MemoryCatalog(store: self) }
+
+  /// Changes the texts' database by statements that may depend on what it holds. The copy of a
+  /// rewrite lacks rows, so it gets the same statements instead of running `body` itself.
+  func changeCatalog(
+    isReliedOn: Bool = false, _ body: (CatalogWriter) throws(SQLiteError) -> Void
+  ) throws(SQLiteError) {
+    let writer = CatalogWriter(catalog)
+    try change(texts, isReliedOn: isReliedOn) { (connection) throws(SQLiteError) in
+      if connection === texts.connection {
+        (writer.statements, writer.postings) = ([], PostingChanges())
+        try body(writer)
+        return try writer.writePostings()
+      }
+      for (sql, values) in writer.statements { try connection.cached(sql).run(values) }
+    }
+  }
+}

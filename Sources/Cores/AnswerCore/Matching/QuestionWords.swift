@@ -1,0 +1,122 @@
+/// The features of a question for matching: its words, which say nothing when an answer repeats
+/// them, and what kind of answer it expects.
+///
+/// Only the sentence that asks is read. A passage before it may well contain the answer.
+package struct QuestionWords: Hashable, Sendable {
+  /// The expected kind of answer. Raw values are persisted and never reused.
+  enum Expectation: UInt8 {
+    case thing = 0
+    case person = 1
+    case place = 2
+    case time = 3
+    case year = 4
+    case amount = 5
+    /// A number in which trailing zeros count: `3.10` is not `3.1`.
+    case version = 6
+    case reason = 7
+    case yesOrNo = 8
+    /// One of those that it joins by `or`.
+    case alternative = 9
+  }
+
+  /// The most words that are kept.
+  private static let stemsMax = 48
+
+  private(set) var expectation = Expectation.thing
+  /// Ascending.
+  private var stems: [UInt32] = []
+
+  /// Knows nothing of a question.
+  package init() {}
+
+  /// Reads a question.
+  package init(_ question: String) {
+    let sentence = QuestionWords.askingSentence(of: PlainText.bytes(of: question)[...])
+    let words = WordScanner(sentence).words
+    let options = QuestionWords.options(in: words)
+    expectation = options.isEmpty ? QuestionWords.expectation(of: words) : .alternative
+    let own = words.filter { !$0.isFiller && !options.contains($0.stem) }.map(\.stem)
+    stems = Set(own.suffix(QuestionWords.stemsMax)).sorted()
+  }
+
+  /// Reads `bytes`; `nil` when they are none.
+  package init?(bytes: [UInt8]) {
+    guard let expectation = bytes.first.flatMap(Expectation.init), bytes.count % 4 == 1,
+      bytes.count / 4 <= QuestionWords.stemsMax
+    else { return nil }
+    self.expectation = expectation
+    stems = stride(from: 1, to: bytes.count, by: 4).map { start in
+      bytes[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
+    }
+  }
+
+  /// The expectation in one byte, then each stem in four, the most significant first.
+  package var bytes: [UInt8] {
+    // order: an ascending array, no set.
+    let all = stems.flatMap { stem in [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: stem >> $0) } }
+    return [expectation.rawValue] + all
+  }
+
+  /// Whether the question has a form of a word.
+  func has(_ word: AnswerWord) -> Bool { stems.contains(word.stem) }
+
+  /// The last sentence with a question mark, without it; or else the last sentence.
+  private static func askingSentence(of text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    let asked = text[..<(text.lastIndex(of: 0x3f) ?? text.endIndex)]
+    let start = asked.indices.dropFirst(4).dropLast(2).last { index in
+      // Abbreviations and initials have a capital shortly before their point.
+      ".?!".utf8.contains(asked[index]) && asked[index + 1] == 0x20
+        && ASCII.isCapital(asked[index + 2])
+        && !asked[(index - 3)..<index].contains(where: ASCII.isCapital)
+    }
+    return asked[(start.map { $0 + 2 } ?? asked.startIndex)...]
+  }
+
+  /// The words around `or`: they tell answers apart although the question has them.
+  private static func options(in words: [AnswerWord]) -> [UInt32] {
+    guard let joint = words.lastIndex(where: { $0.isOne(of: or) }) else { return [] }
+    let after = words[(joint + 1)...].filter(\.isContent)
+    var before = words[..<joint].filter(\.isContent)[...]
+    var options = after + before.suffix(1)
+    while let last = before.popLast(), let earlier = before.last,
+      last.isSeparate && earlier.isName == last.isName || last.isName && earlier.isName
+        || options.count < 2 * after.count
+    {
+      options.append(earlier)
+    }
+    return options.map(\.stem)
+  }
+
+  private static func expectation(of words: [AnswerWord]) -> Expectation {
+    if words.contains(where: { $0.isOne(of: versions) }) { return .version }
+    if words.first?.isOne(of: auxiliaries) == true,
+      !words.contains(where: { $0.isOne(of: you) })
+    {
+      return .yesOrNo
+    }
+    for (index, word) in words.enumerated() {
+      guard let found = asking.first(where: { word.isOne(of: $0.words) }) else { continue }
+      let next = words[(index + 1)...].prefix(word.isOne(of: how) ? 1 : 3)
+      guard found.expectation == .thing || word.isOne(of: how) else { return found.expectation }
+      return nouns.first { noun in next.contains { $0.isOne(of: noun.words) } }?.expectation
+        ?? found.expectation
+    }
+    return .thing
+  }
+
+  private static let or = WordSet("or")
+  private static let how = WordSet("how")
+  private static let you = WordSet("you")
+  private static let versions = WordSet("version versions release section python")
+  private static let auxiliaries = WordSet(
+    "is are was were do does did can could should would will has have had must")
+  private static let asking: [(expectation: Expectation, words: WordSet)] = [
+    (.person, WordSet("who whom whose")), (.place, WordSet("where")), (.time, WordSet("when")),
+    (.reason, WordSet("why how explain describe")), (.thing, WordSet("what which")),
+  ]
+  private static let nouns: [(expectation: Expectation, words: WordSet)] = [
+    (.year, WordSet("year")), (.time, WordSet("date day")),
+    (.amount, WordSet("many much long old far tall high big large fast deep heavy percentage")),
+    (.place, WordSet("city country state continent capital town island")),
+  ]
+}

@@ -1,0 +1,288 @@
+/// Cuts a plain text into `AnswerWord`s. O(length).
+struct WordScanner {
+  /// The most words that are read.
+  static let wordsMax = 96
+
+  private(set) var words: [AnswerWord] = []
+  /// The text of each number with its currency and unit, by the index of its word.
+  private var amounts: [(word: Int, text: ArraySlice<UInt8>)] = []
+  /// Whether the text has more words.
+  private(set) var isCut = false
+
+  private let text: ArraySlice<UInt8>
+  private var chunks: ArraySlice<ArraySlice<UInt8>>
+  /// The marks of the next word.
+  private var pending: AnswerWord.Marks = .startsSentence
+  private var isInParentheses = false
+  /// Open brackets of a formula, in which every word counts: `O(n log n)`.
+  private var depth = 0
+  /// The quotes and stars that opened something.
+  private var opened: [UInt8] = []
+
+  /// Reads a text that `PlainText` has made.
+  init(_ plain: ArraySlice<UInt8>) {
+    text = Phrase.withoutPoints(plain)
+    chunks = text.split(separator: 0x20)[...]
+    if chunks.count > 1, let first = chunks.first, WordScanner.isLabel(first) {
+      chunks.removeFirst()
+      pending.insert(.afterColon)
+    }
+    while words.count < WordScanner.wordsMax, let chunk = chunks.popFirst() { scan(chunk) }
+    isCut = !chunks.isEmpty || words.count > WordScanner.wordsMax
+    words.removeLast(max(words.count - WordScanner.wordsMax, 0))
+  }
+
+  /// Whether a word is the label of a choice: `B)`, `(B)`, `B:`.
+  private static func isLabel(_ chunk: ArraySlice<UInt8>) -> Bool {
+    let label = chunk.first == 0x28 ? chunk.dropFirst() : chunk
+    return label.count == 2 && label.first.map { (0x61...0x68).contains($0 | 0x20) } == true
+      && (label.last == 0x29 || label.last == 0x3a)
+  }
+
+  // MARK: Punctuation
+
+  private mutating func scan(_ chunk: ArraySlice<UInt8>) {
+    if depth == 0, chunk.elementsEqual([0x2d]), words.last?.role != .number {
+      pending.insert(.afterPause)
+      return
+    }
+    let rest = withoutOpening(chunk)
+    let body = withoutClosing(rest)
+    let end = rest[body.endIndex...]
+    let isFormula = depth > 0 || body.contains(0x28)
+    depth = max(depth + body.count { $0 == 0x28 } - body.count { $0 == 0x29 }, 0)
+    if isFormula {
+      add(hash: AnswerWord.hash(PlainText.folded(body)), .plain, [])
+    } else if !body.isEmpty, !scanNumber(body, isOpenEnded: end.isEmpty) {
+      let parts = TextWord.parts(of: body)
+      if parts.count > 1 {
+        for part in parts { scan(part) }
+      } else {
+        scanWord(body, isLast: !end.isEmpty || chunks.isEmpty)
+      }
+    }
+    close(end, after: body)
+  }
+
+  private mutating func withoutOpening(_ chunk: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    var rest = chunk
+    while rest.count > 1, let first = rest.first {
+      if first == 0x28, depth == 0, !words.isEmpty {
+        isInParentheses = true
+        pending.insert(.afterPause)
+      } else if "\"'*`".utf8.contains(first) {
+        if !opened.contains(first) { opened.append(first) }
+      } else if rest.starts(with: "\u{bf}".utf8) || rest.starts(with: "\u{a1}".utf8) {
+        rest.removeFirst()
+      } else {
+        break
+      }
+      rest.removeFirst()
+    }
+    return rest
+  }
+
+  /// A word without the marks at its end that belong to the sentence. Those of `5!`, `A*` and
+  /// `f(x)` stay.
+  private func withoutClosing(_ word: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    var rest = word
+    var unmatched = rest.count { $0 == 0x29 } - rest.count { $0 == 0x28 } - depth
+    while let last = rest.last {
+      let isPunctuation =
+        switch last {
+        case 0x2c, 0x2e, 0x3a, 0x3b: true
+        case 0x21: !chunks.isEmpty && rest.dropLast().suffix(2).count(where: ASCII.isLetter) == 2
+        case 0x29: unmatched > 0
+        // open set: all other characters
+        default: opened.contains(last)
+        }
+      guard isPunctuation else { break }
+      if last == 0x29 { unmatched -= 1 }
+      rest.removeLast()
+    }
+    return rest
+  }
+
+  private mutating func close(_ end: ArraySlice<UInt8>, after body: ArraySlice<UInt8>) {
+    if end.isEmpty { return }
+    if end.contains(0x29) {
+      isInParentheses = false
+      pending.insert(.afterPause)
+    }
+    if end.contains(0x2c) { pending.insert(.afterPause) }
+    if end.contains(0x3a) { pending.insert(.afterColon) }
+    let isInitial = body.count == 1 && body.first.map(ASCII.isCapital) == true
+    let isAbbreviated = isInitial || WordRoles.abbreviations[PlainText.folded(body)] != nil
+    if end.contains(0x3b) || end.contains(0x21) || end.contains(0x2e) && !isAbbreviated {
+      pending.insert(.startsSentence)
+    }
+  }
+
+  private mutating func add(
+    hash: UInt32, stem: UInt32? = nil, _ role: AnswerWord.Role, _ marks: AnswerWord.Marks
+  ) {
+    let all = marks.union(pending).union(isInParentheses ? .inParentheses : [])
+    words.append(AnswerWord(hash: hash, stem: stem ?? hash, role: role, marks: all))
+    pending = []
+  }
+
+  // MARK: Words
+
+  private mutating func scanWord(_ written: ArraySlice<UInt8>, isLast: Bool) {
+    var word = PlainText.folded(written)[...]
+    var marks: AnswerWord.Marks = word.elementsEqual(written) ? [] : .capital
+    if word.count > 3, word.suffix(3).elementsEqual("n't".utf8) { word = Array("not".utf8)[...] }
+    if let quote = word.lastIndex(of: 0x27), quote > word.startIndex,
+      ["s", "re", "m", "ll", "d", "ve"].contains(where: {
+        word[(quote + 1)...].elementsEqual($0.utf8)
+      })
+    {
+      word = word[..<quote]
+      marks.insert(.possessive)
+    }
+    word = WordRoles.abbreviations[word].map { $0[...] } ?? word
+    if word.count > 4, word.suffix(2).elementsEqual("ed".utf8), word.dropLast(2).last != 0x65 {
+      marks.insert(.past)
+    }
+    let hash = AnswerWord.hash(ShortText.symbols[written].map { $0[...] } ?? word)
+    let isNumberPart =
+      words.last?.role == .number && pending.isEmpty
+      && AnswerWord(hash: hash, stem: 0, role: .plain, marks: []).isOne(of: WordRoles.numberParts)
+    let role = isNumberPart ? .number : role(of: word, written: written, isLast: isLast)
+    add(hash: hash, stem: AnswerWord.stem(of: word), role, marks)
+  }
+
+  /// The role of a word where it stands. Capitals make a name of most: `The Who`, `US`.
+  private func role(
+    of word: ArraySlice<UInt8>, written: ArraySlice<UInt8>, isLast: Bool
+  ) -> AnswerWord.Role {
+    let role = WordRoles.role(of: word)
+    let next = isLast ? nil : chunks.first
+    let isCapital = written.first.map(ASCII.isCapital) == true
+    let isFirst = !pending.isDisjoint(with: [.startsSentence, .afterColon])
+    switch role {
+    case .plain, .number, .unit, .yes, .no, .negation, .contrast, .conjunction: return role
+    case .month: return isCapital || !word.elementsEqual("may".utf8) ? role : .plain
+    case .filler, .foreignFiller, .generic, .relation, .preposition, .aside, .cause: break
+    }
+    if word.elementsEqual([0x61]) {
+      // An article has a noun behind it: `Vitamin A`, `A is correct`.
+      let isArticle = next.map { [.plain, .generic].contains(WordRoles.role(of: $0)) } ?? false
+      return isArticle && (isFirst || !isCapital) ? role : .plain
+    }
+    if word.elementsEqual([0x69]) {
+      return next == nil || pending.isEmpty && words.last?.isName == true ? .plain : role
+    }
+    guard isCapital, !word.elementsEqual("the".utf8) else { return role }
+    let isAcronym = written.count > 1 && written.allSatisfy(ASCII.isCapital)
+    let isFirstName = word.elementsEqual("will".utf8) && next?.first.map(ASCII.isCapital) == true
+    return isFirst && !isAcronym && !isFirstName ? role : .plain
+  }
+
+  // MARK: Numbers
+
+  /// Reads a word that is a number, with its unit; false when it is none.
+  private mutating func scanNumber(_ body: ArraySlice<UInt8>, isOpenEnded: Bool) -> Bool {
+    guard let amount = WrittenAmount(body) else { return false }
+    if amount.isInWords {
+      // `One Direction`, `one of them`, `four-legged`.
+      let isName = body.first.map(ASCII.isCapital) == true && !pending.contains(.startsSentence)
+      let next = isOpenEnded ? chunks.first : nil
+      guard amount.rest.isEmpty, !isName, next?.elementsEqual("of".utf8) != true else {
+        return false
+      }
+    }
+    var unit = MeasureUnit(amount.rest, or: amount.currency)
+    let isOrdinal = ["st", "nd", "rd", "th"].contains { amount.rest.elementsEqual($0.utf8) }
+    var end = body.endIndex
+    if case .number(let number) = amount.reading, amount.rest.isEmpty || unit != nil || isOrdinal {
+      add(number)
+      if unit == nil, !isOrdinal, isOpenEnded, let found = takeUnit() { (unit, end) = found }
+    } else if body.allSatisfy({ $0 < 0x80 }) {
+      add(hash: AnswerWord.hash(body), .number, [])
+      unit = nil
+    } else {
+      return false
+    }
+    amounts.append((words.count - 1, text[body.startIndex..<end]))
+    // A unit may be left out, a factor may not: `4π` is not `4`.
+    if let unit { add(hash: unit.hash, unit.isPi ? .number : .unit, []) }
+    return true
+  }
+
+  /// Adds a number: `2.50` is `2.5`, but `02134` is not `2134`.
+  private mutating func add(_ number: WrittenNumber) {
+    let whole = (number.isNegative ? [0x2d] : []) + number.whole + [0x2e]
+    let significant = number.fraction[
+      ..<(number.fraction.lastIndex { $0 != 0x30 }?.advanced(by: 1) ?? 0)]
+    let isYear = !number.isNegative && number.whole.count == 4 && number.fraction.isEmpty
+    add(
+      hash: AnswerWord.hash(whole + significant), stem: AnswerWord.hash(whole + number.fraction),
+      .number, isYear ? .year : [])
+  }
+
+  /// Takes the longest known unit that comes next, of three words at most. The punctuation behind
+  /// it stays.
+  private mutating func takeUnit() -> (unit: MeasureUnit, end: Int)? {
+    guard let first = chunks.first else { return nil }
+    for count in (1...min(chunks.count, 3)).reversed() {
+      let last = chunks[chunks.startIndex + count - 1]
+      let end = withoutClosing(last).endIndex
+      let said = text[first.startIndex..<end]
+      let word = AnswerWord(
+        hash: AnswerWord.hash(PlainText.folded(said)), stem: 0, role: .plain, marks: [])
+      let role = WordRoles.role(of: said)
+      guard role == .plain || role == .relation, !word.isOne(of: WordRoles.numberParts),
+        !said.elementsEqual("won".utf8), let unit = MeasureUnit(said)
+      else { continue }
+      chunks.removeFirst(count - 1)
+      if end < last.endIndex {
+        chunks[chunks.startIndex] = last[end...]
+      } else {
+        chunks.removeFirst()
+      }
+      return (unit, end)
+    }
+    return nil
+  }
+}
+
+// MARK: - Numbers in sentences
+
+extension WordScanner {
+  /// The number of a sentence, with its currency and unit; `nil` unless it has exactly one, and no
+  /// word that could change its meaning.
+  static func soleAmount(in plain: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+    let scanner = WordScanner(plain)
+    let words = scanner.words
+    let doubts: [AnswerWord.Role] = [.no, .negation, .contrast, .relation, .month]
+    guard !scanner.isCut, words.count(where: { $0.role == .number }) == 1,
+      let (index, amount) = scanner.amounts.first, index > 0,
+      words[..<index].contains(where: { $0.role == .filler }),
+      !words.contains(where: { doubts.contains($0.role) || $0.isOne(of: operations) })
+    else { return nil }
+    return amount
+  }
+
+  /// Whether what follows a number only names what is counted: `apples`, `red apples`.
+  static func isNoun(_ text: ArraySlice<UInt8>) -> Bool {
+    let words = WordScanner(text).words
+    return text.count > 2 && text.allSatisfy { ASCII.isLetter($0) || $0 == 0x20 || $0 == 0x2d }
+      && text.prefix(while: ASCII.isLetter).count > 2 && !words.isEmpty && words.count <= 4
+      && words.allSatisfy { word in
+        [.plain, .generic, .preposition, .filler].contains(word.role)
+          && !word.isOne(of: WordRoles.numberParts) && !word.isOne(of: operations)
+      }
+  }
+
+  private static let operations = WordSet(
+    """
+    negative root square sqrt log power pi halves thirds quarter quarters fourths fifth fifths \
+    tenth tenths hundredths thousands millions billions dozens mil mio bn point
+    """)
+}
+
+extension MeasureUnit {
+  /// Whether it is the factor π, which is written as units are.
+  var isPi: Bool { name.elementsEqual("\u{3c0}".utf8) }
+}

@@ -1,0 +1,45 @@
+package import OperationCore
+internal import Primitives
+package import Records
+
+/// Decisions: what a question ended with and the weight of every answer, stored by the block that
+/// ended it. Later truths change the records of agents, so neither could be computed again.
+extension Ledger {
+  /// The questions whose decision is stored, and how many answers counted in it.
+  package static let decisionSchema = TableSchema(
+    number: 56, name: "decision",
+    columns: [.init("question", .bytes), .init("answers_counted", .integer)], keyColumnCount: 1)
+
+  /// Decisions in the form of `StoredDecision`. Execution never reads them.
+  package static let decisionPartSchema = TableSchema(
+    number: 57, name: "decision_part",
+    columns: [.init("question", .bytes), .init("part", .integer), .init("bytes", .bytes)],
+    keyColumnCount: 2)
+
+  /// Stores what a question ends with, if the rules do so; gives the figures then.
+  @discardableResult
+  mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
+    guard ruleNumber >= QuestionPolicy.rules else { return nil }
+    let (figures, name) = (outcome.figures(), ColumnValue.bytes(question.bytes))
+    put(Row(Ledger.decisionSchema, [name, .integer(Int64(figures.answersCounted))]))
+    for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
+      put(Row(Ledger.decisionPartSchema, [name, .integer(Int64(part)), .bytes(bytes)]))
+    }
+    summary.update { $0.noteDecision(of: question, answersCounted: UInt32(figures.answersCounted)) }
+    return figures
+  }
+
+  /// The bytes in a row of `decisionPartSchema`.
+  package static func decisionPart(_ row: Row) throws(RestoreError) -> [UInt8] {
+    let columns = FinalColumns(row: row)
+    try columns.expect(decisionPartSchema)
+    return try columns.bytes(2)
+  }
+
+  mutating func restoreDecision(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.decisionSchema)
+    let question: QuestionID = try columns.identifier(0)
+    let count = UInt32(try columns.count(1, limit: Int64(UInt32.max)))
+    summary.update { $0.noteDecision(of: question, answersCounted: count) }
+  }
+}

@@ -1,0 +1,182 @@
+internal import AnswerCore
+internal import Primitives
+package import Records
+package import Wire
+
+/// The outcome of a question, as the ledger stores it: in parts, so that no read and no row grows
+/// with the answers.
+///
+/// ```
+/// part 0:  figures | the first agent of each further part | weights
+/// part n:  weights: those of 256 agents, in the order of their names
+/// ```
+///
+/// Numbers are in base 128. One that may be missing is 0 then, and else one more than it is.
+package struct StoredDecision: Sendable {
+  /// The number of agents per part.
+  package static let agentsPerPart = 256
+
+  /// The outcome.
+  package let figures: OutcomeFigures
+  /// The first agent of each part from 1 on.
+  private let starts: [AgentID]
+  /// The weights in part 0.
+  package let firstWeights: [AgentWeight]
+
+  /// The parts of a decision.
+  package static func parts(of figures: OutcomeFigures, _ weights: [AgentWeight]) -> [[UInt8]] {
+    let starts = Array(stride(from: 0, to: max(weights.count, 1), by: agentsPerPart))
+    return starts.map { start in
+      var writer = WireWriter()
+      if start == 0 {
+        writer.write(figures)
+        writer.writeVariable(UInt64(starts.count - 1))
+        for later in starts.dropFirst() { writer.write(weights[later].agent) }
+      }
+      let part = weights.dropFirst(start).prefix(agentsPerPart)
+      writer.writeVariable(UInt64(part.count))
+      for weight in part { writer.write(weight) }
+      return writer.bytes
+    }
+  }
+
+  /// Reads part 0.
+  package init(_ bytes: [UInt8]) throws(WireError) {
+    var reader = DecisionReader(bytes)
+    figures = try reader.figures()
+    starts = try reader.list { reader throws(WireError) in try reader.identifier() }
+    firstWeights = try reader.weights()
+  }
+
+  /// Reads a later part.
+  package static func weights(in bytes: [UInt8]) throws(WireError) -> [AgentWeight] {
+    var reader = DecisionReader(bytes)
+    return try reader.weights()
+  }
+
+  /// The parts that have the agents in a range.
+  package func parts(after first: AgentID? = nil, through last: AgentID? = nil) -> ClosedRange<Int>
+  {
+    let lower = first.map { first in starts.count { $0 <= first } } ?? 0
+    return lower...max(lower, last.map { last in starts.count { $0 <= last } } ?? starts.count)
+  }
+}
+
+extension WireWriter {
+  private mutating func write(optional number: (some BinaryInteger)?) {
+    writeVariable(number.map { UInt64($0) + 1 } ?? 0)
+  }
+
+  fileprivate mutating func write(_ figures: OutcomeFigures) {
+    writeVariable(UInt64(figures.groups.count))
+    for group in figures.groups {
+      write(group.key)
+      write(group.representative)
+      for number in [group.count, Int(group.weight.raw), Int(group.shareMillionths)] {
+        writeVariable(UInt64(number))
+      }
+      for share in [group.byRecords, group.byTables] { write(optional: share) }
+    }
+    for number in [figures.groupCount, figures.answersCounted, Int(figures.marginMillionths)] {
+      writeVariable(UInt64(number))
+    }
+    for key in [figures.winner, figures.plurality] {
+      write(optional: figures.groups.firstIndex { $0.key == key })
+    }
+    writeVariable(figures.usedEqualVotes ? 1 : 0)
+    write(optional: figures.weightOfTables)
+    write(optional: figures.capChangedWinner.map { $0 ? 1 : 0 })
+    let numbers = figures.estimate.map { [$0.median, $0.low, $0.high] } ?? []
+    writeVariable(UInt64(numbers.count))
+    for number in numbers { writeVariable(number.bits) }
+  }
+
+  fileprivate mutating func write(_ weight: AgentWeight) {
+    write(weight.agent)
+    for said in [weight.answer, weight.lastWord] {
+      write(optional: said?.group)
+      guard let said else { continue }
+      let reasons = said.reasons
+      for number in [reasons.resolvedAnswers, reasons.correct, reasons.independence] {
+        writeVariable(UInt64(number))
+      }
+      writeVariable(UInt64(reasons.weight.raw))
+      write(optional: reasons.part)
+      write(optional: said.nearnessMillionths)
+    }
+  }
+}
+
+private struct DecisionReader {
+  /// Copied wherever it is read from: a span of the property itself would lock the cursor, too.
+  private let all: [UInt8]
+  private var cursor = WireCursor()
+
+  init(_ bytes: [UInt8]) { all = bytes }
+
+  mutating func identifier<Kind>() throws(WireError) -> Identifier<Kind> {
+    let bytes = all
+    return try cursor.readIdentifier(bytes.span.bytes)
+  }
+
+  private mutating func number<Number: FixedWidthInteger>() throws(WireError) -> Number {
+    let bytes = all
+    return Number(try cursor.readVariable(bytes.span.bytes, limit: UInt64(Number.max)))
+  }
+
+  private mutating func optional<Number: FixedWidthInteger>() throws(WireError) -> Number? {
+    let number: Number = try number()
+    return number == 0 ? nil : number - 1
+  }
+
+  mutating func list<Item>(
+    _ item: (inout DecisionReader) throws(WireError) -> Item
+  ) throws(WireError) -> [Item] {
+    // An item has a byte at least, so a wrong count ends with the bytes.
+    var items: [Item] = []
+    for _ in 0..<(try number() as Int) { items.append(try item(&self)) }
+    return items
+  }
+
+  mutating func figures() throws(WireError) -> OutcomeFigures {
+    let groups = try list { reader throws(WireError) in
+      let (key, agent): (AnswerKey, AgentID) = try (reader.identifier(), reader.identifier())
+      return try OutcomeFigures.Group(
+        key: key, count: reader.number(), weight: FixedPoint(raw: reader.number()),
+        shareMillionths: reader.number(), representative: agent, byRecords: reader.optional(),
+        byTables: reader.optional())
+    }
+    let (count, answers, margin): (Int, Int, UInt32) = try (number(), number(), number())
+    let key = { (rank: Int?) in rank.flatMap { groups.dropFirst($0).first?.key } }
+    return try OutcomeFigures(
+      groups: groups, groupCount: count, answersCounted: answers, winner: key(optional()),
+      plurality: key(optional()), marginMillionths: margin, usedEqualVotes: number() as Int == 1,
+      weightOfTables: optional(), capChangedWinner: (optional() as Int?).map { $0 == 1 },
+      estimate: estimate())
+  }
+
+  private mutating func estimate() throws(WireError) -> NumericEstimate? {
+    let bits = try list { reader throws(WireError) in try reader.number() as UInt64 }
+    if bits.isEmpty { return nil }
+    let numbers = bits.compactMap { RoundedNumber(bits: $0) }
+    guard numbers.count == 3 else { throw .invalid("no estimate") }
+    return NumericEstimate(median: numbers[0], low: numbers[1], high: numbers[2])
+  }
+
+  /// Reads the weights that a part ends with.
+  mutating func weights() throws(WireError) -> [AgentWeight] {
+    let weights = try list { reader throws(WireError) in
+      try AgentWeight(agent: reader.identifier(), answer: reader.said(), lastWord: reader.said())
+    }
+    try cursor.expectEnd(all.span.bytes)
+    return weights
+  }
+
+  private mutating func said() throws(WireError) -> AgentWeight.Said? {
+    guard let group: Int = try optional() else { return nil }
+    let reasons = try AnswerReasons(
+      resolvedAnswers: number(), correct: number(), independence: number(),
+      weight: FixedPoint(raw: number()), part: optional())
+    return AgentWeight.Said(group: group, reasons: reasons, nearnessMillionths: try optional())
+  }
+}

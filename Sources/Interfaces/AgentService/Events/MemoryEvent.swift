@@ -1,0 +1,36 @@
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// A change of memories, as its agent and the owner of its space are told. It has no text.
+struct MemoryEvent: DescribedObject {
+  let type: String
+  private let space: SpaceID
+  private let agent: AgentID
+  private let memory: MemoryID?
+  private var card: MemoryCard?
+  private var link: MemoryLink?
+  private var isSuccess: Bool?
+
+  /// `nil` for an operation that is not told.
+  init?(_ operation: MemoryOperation) {
+    guard let space = operation.space, let agent = operation.author else { return nil }
+    (self.space, self.agent, memory) = (space, agent, operation.memory)
+    switch operation {
+    case .remember(let card): (type, self.card) = ("memory:stored", card)
+    case .forget: type = memory == nil ? "space:erased" : "memory:forgotten"
+    case .use(let use): (type, isSuccess) = ("memory:used", use.isSuccess)
+    case .link(let link):
+      (type, self.link) = (link.isRemoved ? "memory:unlinked" : "memory:linked", link)
+    case .describe, .admit, .observe, .label, .erase, .addKey, .support, .restore: return nil
+    }
+  }
+
+  static let properties: [Property<MemoryEvent>] = [
+    Property("space") { $0.space }, Property("agent") { $0.agent },
+    Property(optional: "memory") { $0.memory }, Property(optional: "kind") { $0.card?.form },
+    Property(optional: "replaces") { $0.card?.replaced.isEmpty == false ? $0.card?.replaced : nil },
+    Property(optional: "success") { $0.isSuccess }, Property(optional: "to") { $0.link?.target },
+    Property(optional: "relation") { $0.link?.relation },
+  ]
+}

@@ -1,0 +1,158 @@
+internal import AnswerCore
+internal import ExecutionCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// The outcome of a question as every default read shows it: the ledger's once the question is
+/// settled, and until then what this node's answers amount to.
+struct ConsensusReport {
+  /// Where the figures come from.
+  enum Source {
+    /// The ledger stored them with its decision.
+    case stored(StoredDecision)
+    /// This node computed them from the records that agents have now.
+    case computed(ExplainedOutcome)
+    /// The ledger refused the question.
+    case nothing
+  }
+
+  let standing: QuestionStanding
+  let source: Source
+  let figures: OutcomeFigures
+  /// The texts of the groups, as far as they were requested.
+  var texts: [String] = []
+  let lanesRoot: Digest
+  let nowMilliseconds: UInt64
+
+  var question: QuestionSummary { standing.question }
+
+  /// The group of the leading answer.
+  var leader: OutcomeFigures.Group? { figures.groups.first { $0.key == figures.winner } }
+
+  /// The text of a group.
+  func text(of key: AnswerKey?) -> String? {
+    zip(figures.groups, texts).first { $0.0.key == key }?.1
+  }
+
+  static let asOf = Property<ConsensusReport>(
+    "asOf",
+    of: [
+      Property("at") { Timestamp($0.nowMilliseconds) }, Property("lanesRoot") { $0.lanesRoot },
+    ])
+
+  static let state = Property<ConsensusReport>(
+    "state", as: .word(["decided", "insufficient"]),
+    note: "Deprecated: use phase and winner. Whether enough answers count to say something."
+  ) { $0.figures.winner == nil ? "insufficient" : "decided" }
+
+  /// The fields that all views of an outcome share.
+  static let properties: [Property<ConsensusReport>] = [
+    Property(all: QuestionStanding.properties) { $0.standing },
+    Property(
+      "winner",
+      note: "The leading answer, also without a consensus; null while too few count. Once the"
+        + " question is settled, the one that led in the deciding block."
+    ) { $0.text(of: $0.figures.winner) },
+    Property(
+      optional: "reestimated",
+      note: "There when the question was settled before decisions were stored: phase and winner"
+        + " are the ledger's, and all figures are computed from the records of today."
+    ) { report in
+      if case .computed = report.source, report.standing.isSettled { true } else { nil as Bool? }
+    }, Property(all: OutcomeFigures.properties) { $0.figures },
+  ]
+}
+
+extension OutcomeFigures {
+  /// The fields that default and final reads share.
+  static let properties: [Property<OutcomeFigures>] = [
+    Property(
+      optional: "capChangedWinner",
+      note: "Whether another answer would lead without the cap on what one node's agents weigh."
+    ) { $0.capChangedWinner },
+    Property(optional: "numeric", note: "What the answers to a question for numbers come to.") {
+      $0.estimate
+    },
+  ]
+}
+
+extension NumericEstimate: DescribedObject {
+  static var title: String? { "NumericEstimate" }
+  static let properties: [Property<NumericEstimate>] = [
+    Property("estimate", note: "The median, each agent weighted by its past error.") { $0.median },
+    Property("low", note: "The lower quartile.") { $0.low },
+    Property("high", note: "The upper quartile.") { $0.high },
+  ]
+}
+
+extension Call {
+  /// Finds the outcome of a question; with `textCount` only that many groups and the winner are put
+  /// into words.
+  func report(
+    on known: QuestionSummary, textCount: Int = .max
+  ) throws(APIProblem) -> Eventual<ConsensusReport> {
+    let hasDecision = { backend.finalSummary.questions.hasDecision(on: known.question) }
+    let computed: Eventual<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [known])
+    return try computed.then { decided throws(APIProblem) in
+      // The ledger may have decided meanwhile.
+      guard let decided = decided.first, !hasDecision() else { return try storedReport(on: known) }
+      return try computedReport(decided)
+    }.then { report throws(APIProblem) in
+      try texts(of: report, count: textCount).map { texts in
+        var report = report
+        report.texts = texts
+        return report
+      }
+    }
+  }
+
+  private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Eventual<
+    ConsensusReport
+  > {
+    try readFinal([.decision(on: known.question)]).then { found throws(APIProblem) in
+      let decision = try Call.decisionPart(found.rows[0], StoredDecision.init)
+      let now = backend.wallMilliseconds
+      let standing = standing(of: service.summary(of: known.question) ?? known, at: now)
+      return try corrected([standing]).map {
+        ConsensusReport(
+          standing: $0[0], source: .stored(decision), figures: decision.figures,
+          lanesRoot: backend.lanesRoot, nowMilliseconds: now)
+      }
+    }
+  }
+
+  private func computedReport(_ decided: DecidedQuestion) throws(APIProblem) -> Eventual<
+    ConsensusReport
+  > {
+    let (question, explained) = (decided.question, decided.explained)
+    let standing = standing(
+      of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
+    let leader = backend.finalSummary.leader(
+      of: question, computed: explained.outcome.outcome.winner)
+    var figures = explained.figures(also: leader)
+    figures.winner = leader
+    return try corrected([standing]).map { [figures] standings in
+      let isRefused = standings[0].refusal != nil
+      return ConsensusReport(
+        standing: standings[0], source: isRefused ? .nothing : .computed(explained),
+        figures: isRefused ? .empty : figures, lanesRoot: decided.lanesRoot,
+        nowMilliseconds: decided.milliseconds)
+    }
+  }
+
+  /// Decodes the row with a part of a stored decision.
+  static func decisionPart<Part>(
+    _ rows: [Row], _ decode: ([UInt8]) throws(WireError) -> Part
+  ) throws(APIProblem) -> Part {
+    guard let row = rows.first else {
+      throw APIProblem(
+        .notReady, "this node's ledger is being replaced; try again, or ask another node",
+        pauseSeconds: 1)
+    }
+    do { return try decode(try Ledger.decisionPart(row)) } catch {
+      throw APIProblem(.storageFailed, "a stored decision cannot be read: \(error)")
+    }
+  }
+}

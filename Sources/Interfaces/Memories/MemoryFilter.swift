@@ -1,0 +1,127 @@
+package import OperationCore
+internal import Primitives
+package import Records
+internal import Wire
+
+/// Which memories are meant.
+package struct MemoryFilter: Hashable, Sendable {
+  /// The accepted kinds; empty accepts all.
+  package var forms: [MemoryForm] = []
+  /// The session that they belong to.
+  package var session: String?
+  /// Tags that all of them have.
+  package var tags: [String] = []
+  /// When they happened at the earliest, in milliseconds since 1970.
+  package var since = CalendarTime.range.lowerBound
+  /// When they happened at the latest.
+  package var until = CalendarTime.range.upperBound
+  /// The minimum reward, in millionths.
+  package var rewardMillionths: Int64?
+  /// Whether they went well.
+  package var isSuccess: Bool?
+
+  // From protocol version 7.
+  /// The key that they were written under.
+  package var key: String?
+  /// Conditions on their metadata.
+  package var metadata = MetadataFilter()
+  /// The agent that wrote them.
+  package var author: AgentID?
+  /// Whether a recall also finds what is not valid at its time.
+  package var ignoresValidity = false
+  /// Whether a recall ranks each memory without its neighbours in its session.
+  package var ignoresNeighbours = false
+
+  /// Leaves nothing out.
+  package init() {}
+
+  /// Whether it has a condition that programs before protocol version 7 do not know.
+  package var isExtended: Bool {
+    key != nil || !metadata.json.isEmpty || author != nil || ignoresValidity || ignoresNeighbours
+  }
+
+  /// Values that every matching memory has, the most selective first.
+  var required: [Facet] {
+    [key.map { Facet(Facet.key, .text($0)) }, session.map { Facet(Facet.session, .text($0)) }]
+      .compactMap(\.self) + metadata.required + tags.map { Facet(Facet.tag, .text($0)) }
+  }
+
+  /// The test of one memory, which happened at a time. Expiry and validity are not part of it.
+  var test: (EntryAttributes, _ time: Int64) -> Bool {
+    { [required] entry, time in
+      since <= time && time <= until && (forms.isEmpty || forms.contains(entry.form))
+        && author ?? entry.author == entry.author
+        && rewardMillionths.map { $0 <= entry.rewardMillionths ?? .min } ?? true
+        && isSuccess.map { $0 == entry.isSuccess } ?? true
+        && required.allSatisfy(entry.facets.contains) && metadata.matches(entry.facets)
+    }
+  }
+}
+
+extension MemoryFilter {
+  func encode(into writer: inout WireWriter, isExtended: Bool) {
+    writer.writeBytes(forms.map(\.rawValue))
+    writer.writeText(session ?? "")
+    writer.writeVariable(UInt64(tags.count))
+    for tag in tags { writer.writeText(tag) }
+    for time in [since, until] { writer.write(signed: isExtended ? time : max(0, time)) }
+    writer.write(signed: rewardMillionths ?? .min)
+    writer.write(optional: isSuccess)
+    guard isExtended else { return }
+    writer.writeText(key ?? "")
+    writer.writeBytes(metadata.json)
+    writer.writeBytes(author?.bytes ?? [])
+    for flag in [ignoresValidity, ignoresNeighbours] { writer.write(optional: flag) }
+  }
+
+  init(
+    from span: borrowing RawSpan, at cursor: inout WireCursor, isExtended: Bool
+  ) throws(WireError) {
+    for raw in try cursor.readBytes(span, limit: MemoryForm.allCases.count) {
+      guard let form = MemoryForm(rawValue: raw) else { throw .unknownTag(raw) }
+      forms.append(form)
+    }
+    let session = try cursor.readText(span, limit: 1_024)
+    self.session = session.isEmpty ? nil : session
+    for _ in 0..<(try cursor.readCount(span, limit: 16)) {
+      tags.append(try cursor.readText(span, limit: 1_024))
+    }
+    (since, until) = (try cursor.readSigned(span), try cursor.readSigned(span))
+    let reward = try cursor.readSigned(span)
+    rewardMillionths = reward == .min ? nil : reward
+    isSuccess = try cursor.readOptionalFlag(span)
+    guard isExtended else { return }
+    let key = try cursor.readText(span, limit: 1_024)
+    self.key = key.isEmpty ? nil : key
+    let json = try cursor.readBytes(span, limit: MetadataFilter.bytesMax)
+    if let first = json.first {
+      // Whatever is wrong with it, the question cannot be answered.
+      guard let filter = try? MetadataFilter(json: json) else { throw .unknownTag(first) }
+      metadata = filter
+    }
+    author = AgentID(try cursor.readBytes(span, limit: AgentID.byteCount))
+    ignoresValidity = try cursor.readOptionalFlag(span) == true
+    ignoresNeighbours = try cursor.readOptionalFlag(span) == true
+  }
+}
+
+extension WireWriter {
+  mutating func write(signed number: Int64) { write(UInt64(bitPattern: number)) }
+
+  mutating func write(optional flag: Bool?) { write(flag.map { $0 ? 1 : 0 } ?? UInt8(2)) }
+}
+
+extension WireCursor {
+  mutating func readSigned(_ span: borrowing RawSpan) throws(WireError) -> Int64 {
+    Int64(bitPattern: try readUInt64(span))
+  }
+
+  mutating func readOptionalFlag(_ span: borrowing RawSpan) throws(WireError) -> Bool? {
+    switch try readUInt8(span) {
+    case 0: return false
+    case 1: return true
+    case 2: return nil
+    case let tag: throw .unknownTag(tag)
+    }
+  }
+}

@@ -1,0 +1,86 @@
+internal import JSONText
+internal import Primitives
+internal import Records
+
+/// The fields that recall and filters read from the text of a memory, which is a JSON object.
+struct MemoryOutline: Sendable {
+  /// The searchable text.
+  let words: String
+  /// Its session, key, tags and metadata.
+  let facets: [Facet]
+  private let value: JSONValue
+
+  /// The members that say something, in the order in which they are searched.
+  private static let spoken = [
+    "name", "description", "task", "text", "input", "output", "critique", "type", "code",
+  ]
+  /// Members that an import, or a node before version 0.8, has added.
+  private static let added: Set = ["createdAt", "sequence", "model", "vector"]
+
+  /// Reads a text; what is no such object says nothing.
+  init(_ text: [UInt8]) {
+    var limits = JSONLimits()
+    limits.stringBytesMax = max(limits.stringBytesMax, text.count)
+    let value = (try? JSONValue.parse(text, limits: limits)) ?? .null
+    let tags = (value["tags"]?.array ?? []).compactMap(\.string)
+    words = (Self.spoken.compactMap { value[$0]?.string } + tags).joined(separator: "\n")
+    facets =
+      [Facet.session, Facet.key].compactMap { name in
+        value[name]?.string.flatMap { $0.isEmpty ? nil : Facet(name, .text($0)) }
+      } + tags.map { Facet(Facet.tag, .text($0)) } + Facet.all(ofMetadata: value["metadata"] ?? [:])
+    self.value = value
+  }
+
+  var session: String { value["session"]?.string ?? "" }
+  var rewardMillionths: Int64? { value["reward"]?.fixedPoint(scale: 6) }
+  var isSuccess: Bool? { value["success"]?.bool }
+
+  /// A member that is a time, in milliseconds since 1970.
+  func time(_ name: String) -> Int64? {
+    value[name]?.string.flatMap(CalendarTime.signedMilliseconds)
+  }
+
+  /// When an imported memory was first written, by the hybrid clock.
+  var firstWritten: HybridTime? {
+    time("createdAt").map {
+      HybridTime(
+        milliseconds: UInt64(clamping: min($0, 1 << 47 - 1)),
+        counter: UInt16(clamping: value["sequence"]?.integer ?? 0))
+    }
+  }
+
+  /// The month and year in which it happened, and the months of the dates in its words.
+  var keywords: String {
+    guard let at = value["at"]?.string else { return Self.months(in: words) }
+    return "\(Self.months(in: words)) \(Self.months(in: at)) \(at.prefix(4))"
+  }
+
+  /// The names of the months of all dates like `2026-05-08` in a text.
+  static func months(in text: String) -> String {
+    let bytes = Array(text.utf8)
+    let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+    return bytes.indices.dropFirst(4).dropLast(5).compactMap { dash in
+      guard bytes[dash] == UInt8(ascii: "-"), bytes[dash + 3] == bytes[dash],
+        [-4, -3, -2, -1, 1, 2, 4, 5].allSatisfy({ digits.contains(bytes[dash + $0]) })
+      else { return nil }
+      let month = Int(bytes[dash + 1] & 15) * 10 + Int(bytes[dash + 2] & 15)
+      return (1...12).contains(month) ? CalendarTime.monthNames[month - 1] : nil
+    }.joined(separator: " ")
+  }
+
+  /// The bytes that are equal for repetitions of a memory: all of its members, with `text`
+  /// normalized. Other case and punctuation count, as in `mW` and `MW`, or `C++` and `C#`.
+  var normalized: [UInt8] {
+    let members = (value.object ?? []).filter { !Self.added.contains($0.key) }.map { member in
+      guard member.key == "text", let text = member.value.string else { return member }
+      var bytes = Array(text.utf8.split { $0 <= 0x20 }.joined(separator: [0x20]))
+      if bytes.last == UInt8(ascii: ".") { bytes.removeLast() }
+      let sentence = String(decoding: bytes, as: UTF8.self)
+      // A capital that only begins the sentence.
+      let isPlain = sentence.dropFirst().first?.isUppercase != true
+      let start = isPlain ? sentence.prefix(1).lowercased() : String(sentence.prefix(1))
+      return JSONMember(key: "text", value: .string(start + sentence.dropFirst()))
+    }
+    return JSONValue.object(members).compact
+  }
+}

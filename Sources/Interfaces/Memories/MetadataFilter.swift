@@ -1,0 +1,117 @@
+internal import JSONText
+
+/// Conditions on the metadata of memories, all of which must hold.
+///
+/// ```json
+/// {"user": "ann", "year": {"$gte": 2024}, "topic": {"$in": ["tea", "coffee"]}, "a.b": true}
+/// ```
+///
+/// As in MongoDB, a stored list matches if one of its elements does. Operators may also be written
+/// without `$`, as mem0 has them.
+package struct MetadataFilter: Hashable, Sendable {
+  /// Why a filter is refused.
+  package struct Fault: Error {
+    /// The reason.
+    package let detail: String
+  }
+
+  private enum Comparison: String, CaseIterable {
+    case eq, ne, gt, gte, lt, lte, `in`, nin
+
+    init?(key: String) { self.init(rawValue: key.hasPrefix("$") ? String(key.dropFirst()) : key) }
+  }
+
+  private struct Condition: Hashable {
+    let path: String
+    let comparison: Comparison
+    let operands: Set<Facet.Value>
+
+    func holds(for facets: [Facet]) -> Bool {
+      let isFound = facets.contains { $0.name == path && matches($0.value) }
+      return isFound != (comparison == .ne || comparison == .nin)
+    }
+
+    private func matches(_ value: Facet.Value) -> Bool {
+      switch comparison {
+      case .eq, .ne: operands.first == value
+      case .in, .nin: operands.contains(value)
+      case .gt: operands.first?.precedes(value) == true
+      case .lte: operands.first?.precedes(value) == false
+      case .lt: operands.first.flatMap(value.precedes) == true
+      case .gte: operands.first.flatMap(value.precedes) == false
+      }
+    }
+  }
+
+  /// Bytes of a filter at most.
+  package static let bytesMax = 8_192
+  /// Each condition is checked for every memory of a space.
+  private static let conditionsMax = 16
+
+  /// The filter as JSON; empty if it has no conditions.
+  package private(set) var json: [UInt8] = []
+  private var conditions: [Condition] = []
+
+  /// Leaves nothing out.
+  package init() {}
+
+  /// Reads a filter.
+  package init(json: [UInt8]) throws(Fault) {
+    guard let value = try? JSONValue.parse(json), value.object != nil else {
+      throw Fault(detail: "must be a JSON object")
+    }
+    try add(value, at: "")
+    guard conditions.count <= Self.conditionsMax else {
+      throw Fault(detail: "must have at most \(Self.conditionsMax) conditions")
+    }
+    if !conditions.isEmpty { self.json = value.compact }
+  }
+
+  /// The values that every matching memory has.
+  var required: [Facet] {
+    conditions.filter { $0.comparison == .eq }.flatMap { condition in
+      condition.operands.map { Facet(condition.path, $0) }
+    }
+  }
+
+  func matches(_ facets: [Facet]) -> Bool { conditions.allSatisfy { $0.holds(for: facets) } }
+
+  private mutating func add(_ value: JSONValue, at path: String) throws(Fault) {
+    if let scalar = Facet.Value(value) {
+      return conditions.append(Condition(path: path, comparison: .eq, operands: [scalar]))
+    }
+    let members = value.object ?? []
+    // Without a condition, a deletion by this filter would take everything.
+    guard path.isEmpty || !members.isEmpty || value.array?.isEmpty == false else {
+      throw Fault(detail: "has an empty list or object for \(path.dropFirst())")
+    }
+    for element in value.array ?? [] { try add(element, at: path) }
+    let areOperators = !path.isEmpty && members.allSatisfy { Comparison(key: $0.key) != nil }
+    for member in members {
+      if areOperators, let comparison = Comparison(key: member.key) {
+        try add(comparison, member.value, at: path)
+      } else if member.key.hasPrefix("$") {
+        let known = Comparison.allCases.map { "$" + $0.rawValue }.joined(separator: ", ")
+        throw Fault(
+          detail: "cannot have \(member.key.prefix(40)) there; a field takes only \(known)")
+      } else {
+        try add(member.value, at: "\(path).\(member.key)")
+      }
+    }
+  }
+
+  private mutating func add(
+    _ comparison: Comparison, _ operand: JSONValue, at path: String
+  ) throws(Fault) {
+    let isList = comparison == .in || comparison == .nin
+    let given = isList ? operand.array : [operand]
+    let operands = (given ?? []).compactMap(Facet.Value.init)
+    let isOrdered = [.gt, .gte, .lt, .lte].contains(comparison)
+    guard operands.count == given?.count, !isOrdered || operands[0].precedes(operands[0]) != nil
+    else {
+      let wanted = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
+      throw Fault(detail: "needs \(wanted) for $\(comparison.rawValue) of \(path.dropFirst())")
+    }
+    conditions.append(Condition(path: path, comparison: comparison, operands: Set(operands)))
+  }
+}

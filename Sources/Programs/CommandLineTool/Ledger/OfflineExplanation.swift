@@ -1,0 +1,183 @@
+internal import AnswerCore
+internal import Configuration
+internal import ExecutionCore
+internal import FinalityStorage
+internal import JSONText
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// The outcome of a question by the rows of a final ledger, in the form in which nodes explain it:
+/// the stored decision, or else what the answers amount to by the ledger's present records.
+struct OfflineExplanation {
+  private let question: QuestionID
+  private let life: QuestionLife
+  private let terms: QuestionTerms?
+  private let kept: KeptOutcome?
+  private let truth: ResolutionSummary?
+  private var figures = OutcomeFigures.empty
+  private var weights: [AgentWeight] = []
+  private var isStored = false
+  /// Each agent's first answer.
+  private var answers: [AgentID: String] = [:]
+  /// The positions taken in debates, and the choices.
+  private var wordings: [AnswerKey: String] = [:]
+  private var offered: [AnswerKey: String] = [:]
+  /// The nodes at which agents registered, where these are held to a part of the weight.
+  private var owners: [AgentID: NodeID] = [:]
+
+  /// Reads a question; `nil` when the ledger does not have it.
+  init?(of question: QuestionID, _ reads: LedgerReads) throws {
+    let name = ColumnValue.bytes(question.bytes)
+    let rows = { (table: TableSchema, first: [ColumnValue]) throws -> [Row] in
+      first.count == table.keyColumnCount
+        ? try reads.row(table: table.number, key: first).map { [$0] } ?? []
+        : try reads.rows(table: table.number, beginningWith: first[0])
+    }
+    let owner = { (lane: LaneID) throws -> NodeID? in
+      try rows(Ledger.laneSchema, [.bytes(lane.digest.bytes)]).first.flatMap {
+        try Ledger.laneHead($0)?.node
+      }
+    }
+    guard let state = try rows(Ledger.questionStateSchema, [name]).first else { return nil }
+    self.question = question
+    life = try Ledger.life(state)
+    terms = try rows(LiveTables.formSchema, [name]).first.map { try LiveTables.terms($0) }
+    kept = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
+    truth = try rows(LiveTables.resolutionSchema, [name]).first.map {
+      try ResolutionSummary($0, aliases: rows(LiveTables.aliasSchema, [name]).first)
+    }
+    let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
+    if let first = parts.first {
+      let decision = try StoredDecision(first)
+      (figures, isStored) = (decision.figures, true)
+      weights = try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights)
+    } else if let explained = try LiveTables.explain(question, owner: owner, by: rows) {
+      (figures, weights) = (explained.figures(groupsMax: .max), explained.weights())
+      if life.isOver, terms != nil || life.phase == .consensus {
+        figures.winner = kept?.answer ?? (terms == nil ? life.winner : nil)
+      }
+    }
+    try readTexts { try rows($0, [name]) }
+    guard terms?.isByQuorum == true else { return }
+    for agent in weights.map(\.agent) {
+      let row = try rows(LiveTables.agentSchema, [.bytes(agent.bytes)]).first
+      let lane = row.flatMap { Digest($0.bytes("lane", LiveTables.agentSchema)) }
+      owners[agent] = try lane.flatMap { try owner(LaneID(digest: $0)) }
+    }
+  }
+
+  private mutating func readTexts(_ rows: (TableSchema) throws -> [Row]) throws {
+    for row in try rows(LiveTables.answerSchema) {
+      let agent = AgentID(row.bytes("agent", LiveTables.answerSchema))
+      if let agent { answers[agent] = row.said(LiveTables.answerSchema) }
+    }
+    for row in try rows(LiveTables.debateSchema) {
+      let said = row.said(LiveTables.debateSchema)
+      guard !said.isEmpty, let key = AnswerKey(row.bytes("answer_key", LiveTables.debateSchema))
+      else { continue }
+      wordings[key] = wordings[key] ?? said
+    }
+    let choices = try rows(LiveTables.questionSchema).first?.text(
+      "choices", LiveTables.questionSchema)
+    for choice in (choices ?? "").split(separator: "\n").map({ String($0.trimmed) }) {
+      offered[terms?.form.key(of: choice) ?? CanonicalAnswer.key(of: choice)] = choice
+    }
+  }
+
+  private func text(of group: OutcomeFigures.Group) -> String? {
+    offered[group.key] ?? (group.count > 0 ? answers[group.representative] : wordings[group.key])
+  }
+
+  /// The explanation as one object.
+  func json() -> JSONValue {
+    let winner = figures.groups.first { $0.key == figures.winner }.flatMap(text)
+    let lastWords = weights.compactMap { weight in
+      weight.lastWord.map { object([("agent", .string("\(weight.agent)"))] + reasons($0)) }
+    }
+    return object([
+      ("question", .string("\(question)")), ("mode", terms.map { .string($0.mode.name) }),
+      ("phase", .string(life.phase.name)), ("settled", .bool(life.isOver)),
+      ("winner", .text(winner)), ("reestimated", life.isOver && !isStored ? .bool(true) : nil),
+      ("resolution", truth.map(json) ?? .null),
+      ("capChangedWinner", figures.capChangedWinner.map { .bool($0) }),
+      ("numeric", figures.estimate.map(numeric)), ("groups", .array(figures.groups.map(json))),
+      ("groupsOmitted", .number(figures.groupCount - figures.groups.count)),
+      ("answers", .array(weights.compactMap(answer))),
+      ("lastWords", lastWords.isEmpty ? nil : .array(lastWords)),
+      ("decidedHeight", kept.map { .number($0.height) }),
+    ])
+  }
+
+  private typealias Members = [(key: String, value: JSONValue?)]
+
+  private func object(_ members: Members) -> JSONValue {
+    .object(members.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
+  }
+
+  private func numeric(_ estimate: NumericEstimate) -> JSONValue {
+    let numbers = [("estimate", estimate.median), ("low", estimate.low), ("high", estimate.high)]
+    // The text of a number is JSON.
+    return object(numbers.map { ($0, try? JSONValue.parse(Array($1.text.utf8))) })
+  }
+
+  private func json(of truth: ResolutionSummary) -> JSONValue {
+    object([
+      ("value", .string(offered[truth.key] ?? truth.value)),
+      ("resolver", .string("\(truth.resolver)")),
+      ("aliases", truth.aliases.isEmpty ? nil : .strings(truth.aliases)),
+    ])
+  }
+
+  private func json(of group: OutcomeFigures.Group) -> JSONValue {
+    object([
+      ("value", .text(text(of: group))), ("answers", .number(group.count)),
+      ("weight", fraction(group.weight.raw, of: 65_536)),
+      ("share", fraction(Int64(group.shareMillionths), of: 1_000_000)),
+      ("representative", .string("\(group.representative)")),
+    ])
+  }
+
+  private func answer(_ weight: AgentWeight) -> JSONValue? {
+    weight.answer.map { said in
+      object(
+        [("agent", .string("\(weight.agent)")), ("value", .text(answers[weight.agent]))]
+          + reasons(said) + [("owner", owners[weight.agent].map { .string($0.key.hexadecimal) })])
+    }
+  }
+
+  private func reasons(_ said: AgentWeight.Said) -> Members {
+    let reasons = said.reasons
+    return [
+      ("group", .number(said.group)), ("weight", fraction(reasons.weight.raw, of: 65_536)),
+      ("resolvedAnswers", .number(reasons.resolvedAnswers)), ("correct", .number(reasons.correct)),
+      ("independence", fraction(Int64(reasons.independence), of: 256)),
+      ("part", reasons.part.map { fraction($0, of: 65_536) }),
+    ]
+  }
+
+  /// A fraction with up to six decimals, as nodes write it.
+  private func fraction(_ part: Int64, of whole: Int64) -> JSONValue {
+    .fixedPoint(part * 1_000_000 / whole, scale: 6)
+  }
+}
+
+extension Row {
+  private func value(_ column: String, _ schema: TableSchema) -> ColumnValue? {
+    schema.columns.firstIndex { $0.name == column }.map { values[$0] }
+  }
+
+  fileprivate func bytes(_ column: String, _ schema: TableSchema) -> [UInt8] {
+    if case .bytes(let bytes)? = value(column, schema) { bytes } else { [] }
+  }
+
+  fileprivate func text(_ column: String, _ schema: TableSchema) -> String {
+    if case .text(let text)? = value(column, schema) { text } else { "" }
+  }
+
+  /// The compared part of an answer: its value, or else its content.
+  fileprivate func said(_ schema: TableSchema) -> String {
+    let value = text("value", schema)
+    return value.isEmpty ? String(text("content", schema).trimmed) : value
+  }
+}

@@ -1,0 +1,229 @@
+import AnswerCore
+import ExecutionCore
+import OperationCore
+import Primitives
+import Records
+import Testing
+
+/// How the ledger ends questions that have a policy, and what it stores and pays.
+@Suite struct DecisionTests {
+  private static let form = AnswerForm(.short).lenient
+  private static let question = Make.question(1)
+  private static let unit: Int64 = 1_000_000
+
+  private var history: History
+
+  /// Agent 9 asks and judges; agents 1 to 5 answer.
+  init() throws {
+    history = try History(rules: QuestionPolicy.rules)
+    let agents = (UInt64(1)...5).map { Make.register($0) }
+    _ = try history.run(at: 2_000, [Make.register(9, .all)] + agents)
+  }
+
+  private func ask(
+    _ number: UInt64 = 1, _ policy: QuestionPolicy = QuestionPolicy(),
+    _ change: (inout QuestionTerms) -> Void = { _ in }
+  ) -> SwarmOperation {
+    var terms = QuestionTerms(Self.form, policy: policy)
+    change(&terms)
+    return .ask(
+      QuestionPosting(
+        question: Make.question(number), asker: Make.agent(9), terms: terms,
+        text: "What is the capital of France?", category: .factual, deadlineMilliseconds: 10_000,
+        minimumAnswers: 2, choices: []))
+  }
+
+  /// An answer of each agent in turn.
+  private func answers(_ values: String..., to number: UInt64 = 1, stakes: [UInt64] = [])
+    -> [SwarmOperation]
+  {
+    values.enumerated().map { index, value in
+      let stake = (stakes.dropFirst(index).first ?? 0) * 1_000_000
+      return Make.answer(number, by: UInt64(index) + 1, value, stake: stake, form: Self.form)
+    }
+  }
+
+  private func close(by agent: UInt64?) -> SwarmOperation {
+    .close(QuestionClosing(question: Self.question, closer: agent.map(Make.agent)))
+  }
+
+  private mutating func runUntilDue() throws {
+    _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
+  }
+
+  private var life: QuestionLife? { history.ledger.question(Self.question) }
+
+  private func decision() throws -> StoredDecision {
+    let rows = history.stored.entries.map(\.value).filter {
+      $0.table == Ledger.decisionPartSchema.number && $0.values[0] == .bytes(Self.question.bytes)
+    }
+    return try StoredDecision(Ledger.decisionPart(try #require(rows.first)))
+  }
+
+  /// What agents have gained, in whole units.
+  private func gains(of agents: UInt64...) -> [Int64?] {
+    agents.map { agent in
+      history.ledger.account(Make.agent(agent)).map {
+        ($0.available - ExecutionLimits.grantMillionths) / Self.unit
+      }
+    }
+  }
+
+  /// What is stored leads to the same state, whichever way a start takes.
+  private func expectRestorable() throws {
+    let (ledger, known) = (history.ledger, history.ledger.summary.questions)
+    #expect(ledger.brokenInvariant == nil)
+    for other in [try history.restored(), try history.reopened()] {
+      #expect(other.root == ledger.root && other.nextDue == ledger.nextDue)
+      #expect(other.brokenInvariant == nil && other.wantedRowCount == ledger.wantedRowCount)
+      let courses = other.summary.questions
+      #expect(courses[Self.question] == life)
+      #expect(courses.hasDecision(on: Self.question) == known.hasDecision(on: Self.question))
+      #expect(
+        courses.refusals(of: Self.question).map(\.key)
+          == known.refusals(of: Self.question).map(\.key))
+    }
+    #expect(try history.reopening().rowCount == ledger.wantedRowCount)
+  }
+
+  // MARK: Decisions
+
+  @Test mutating func `later truths do not change a stored decision`() throws {
+    _ = try history.run(at: 3_000, [ask()] + answers("Paris", "It is Paris.", "Lyon"))
+    _ = try history.run(at: 3_100, (2...5).flatMap { [ask($0)] + answers("a", "b", "c", to: $0) })
+    try runUntilDue()
+    #expect(life?.phase == .closed)
+    let stored = try decision()
+    #expect(stored.figures.winner == Self.form.key(of: "Paris"))
+    #expect(stored.figures.groups.map(\.shareMillionths) == [666_666, 333_333])
+    _ = try history.run(at: 11_000, (2...5).map { Make.resolve($0, by: 9, "c", form: Self.form) })
+    let today = history.ledger.tables.reading(of: Self.question)?.decide().outcome.winner
+    #expect(today == Self.form.key(of: "Lyon"))
+    _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Lyon", form: Self.form)])
+    #expect(try decision().figures == stored.figures)
+    #expect(try decision().firstWeights == stored.firstWeights)
+    try expectRestorable()
+  }
+
+  @Test(arguments: [
+    ["a", "b"], ["a", "b", "c"], ["a", "b", "b", "c", "d"], ["a", "b", "b", "b", "c"],
+  ])
+  mutating func `a debate that ends unanimous is a consensus`(first: [String]) throws {
+    let agents = UInt64(1)...UInt64(first.count)
+    let given = zip(agents, first).map { Make.answer(1, by: $0, $1, form: Self.form) }
+    _ = try history.run(at: 3_000, [ask { $0.rounds = 1 }] + given)
+    try runUntilDue()
+    #expect(life?.phase == .debating)
+    let votes = agents.dropFirst().map { agent in
+      SwarmOperation.speak(
+        DebateWord(
+          votingFor: Make.agent(1), whoSays: Self.form.key(of: "a"), to: Self.question,
+          by: Make.agent(agent), round: 1, why: ""))
+    }
+    #expect(try history.run(at: 11_000, votes).allSatisfy { $0 == .accepted })
+    try runUntilDue()
+    #expect(life?.phase == .consensus && life?.winner == Self.form.key(of: "a"))
+    #expect(try decision().firstWeights.allSatisfy { $0.lastWord?.group == 0 })
+    try expectRestorable()
+  }
+
+  @Test mutating func `a refused answer is known as such until its question is over`() throws {
+    let given = answers("Paris", "Paris", "Lyon", stakes: [1, 1, 1_001])
+    #expect(try history.run(at: 3_000, [ask()] + given).last == .insufficientStake)
+    let refused = history.ledger.summary.questions.refusals(of: Self.question)
+    #expect(refused.map(\.key) == [Make.agent(3)])
+    try expectRestorable()
+    try runUntilDue()
+    #expect(try decision().figures.answersCounted == 2 && life?.phase == .consensus)
+    #expect(history.ledger.summary.questions.refusals(of: Self.question).isEmpty)
+    try expectRestorable()
+  }
+
+  // MARK: Ending early
+
+  @Test mutating func `a question ends with exactly as many answers as its asker wanted`() throws {
+    _ = try history.run(at: 3_000, [ask(1, QuestionPolicy(closeAfterAnswers: 3))])
+    let given = answers("Paris", "I don't know", "Paris", "Paris", "Lyon")
+    _ = try history.run(at: 4_000, Array(given[..<3]))
+    #expect(life?.phase == .open)
+    #expect(try history.run(at: 4_100, Array(given[3...])) == [.accepted, .closed])
+    #expect(try life?.phase == .consensus && decision().figures.answersCounted == 3)
+    #expect(history.ledger.nextDue == nil)
+    try expectRestorable()
+  }
+
+  @Test(arguments: [9, nil] as [UInt64?])
+  mutating func `the asker and the operator close a question, and no debate follows`(
+    closer: UInt64?
+  ) throws {
+    let given = answers("Paris", "Lyon", "Paris", "Paris")
+    _ = try history.run(at: 3_000, [ask { $0.rounds = 2 }] + given[..<2])
+    #expect(
+      try history.run(at: 4_000, [close(by: 1), close(by: closer)]) == [.notAllowed, .accepted])
+    try expectRestorable()
+    // An answer that another node acknowledged before the closing still counts.
+    #expect(try history.run(at: 4_100, lane: 1, stamped: 3_990, [given[2]]) == [.accepted])
+    #expect(try history.run(at: 4_200, lane: 2, [given[3]]) == [.closed])
+    #expect(try #require(history.ledger.nextDue) < 5_000)
+    try runUntilDue()
+    #expect(try life?.phase == .closed && decision().figures.answersCounted == 3)
+    #expect(try history.run(at: 6_000, [close(by: closer)]) == [.accepted])
+    try expectRestorable()
+  }
+
+  @Test mutating func `another node recovers a sealed answer by naming its seal`() throws {
+    _ = try history.run(
+      at: 3_000, [ask(1, QuestionPolicy(closeAfterAnswers: 2)) { $0.mode = .bft }])
+    var hidden = answers("Paris", "Paris").compactMap { operation -> OpenedAnswer? in
+      guard case .answer(let posting) = operation else { return nil }
+      return OpenedAnswer(posting, salt: AnswerSalt(high: 1, low: posting.agent.low))
+    }
+    let seals = history.bundle(lane: 1, at: 4_000, hidden.map { .seal($0.sealed) })
+    _ = try history.run(history.block(at: 4_000, [seals]))
+    #expect(life?.phase == .opening)
+    hidden[0].sealStamp = seals.stamp(ofOperation: 1)
+    #expect(try history.run(at: 5_000, lane: 2, hidden.map { .open($0) }) == [.exists, .exists])
+    for index in hidden.indices { hidden[index].sealStamp = seals.stamp(ofOperation: index) }
+    #expect(
+      try history.run(at: 5_100, lane: 2, hidden.map { .open($0) }) == [.accepted, .accepted])
+    #expect(try life?.phase == .consensus && decision().figures.answersCounted == 2)
+    try expectRestorable()
+  }
+
+  // MARK: Rewards
+
+  @Test(
+    arguments: [([0, 0, 0], [45, 45, 0]), ([0, 7, 500], [10, 80, 0])] as [([UInt64], [Int64])])
+  mutating func `right answers share the whole reward, also without a stake`(
+    stakes: [UInt64], gained: [Int64]
+  ) throws {
+    let given = answers("Paris", "It is Lutetia.", "Lyon", stakes: stakes)
+    _ = try history.run(at: 3_000, [ask { $0.rewardMillionths = 90_000_000 }] + given)
+    let truth = Resolution(
+      question: Self.question, resolver: Make.agent(9), form: Self.form, value: "Paris",
+      aliases: ["Lutetia"])
+    #expect(try history.run(at: 4_000, [.resolve(truth)]) == [.accepted])
+    #expect(gains(of: 1, 2, 3, 9) == gained + [-90])
+    try expectRestorable()
+  }
+
+  @Test(arguments: [true, false])
+  mutating func `a wrong answer forfeits a part of its stake once the truth is declared`(
+    isDeclared: Bool
+  ) throws {
+    let given = answers("Paris", "Lyon", "I don't know", stakes: [100, 100, 100])
+    _ = try history.run(at: 3_000, [ask(1, QuestionPolicy(forfeitMillionths: 250_000))] + given)
+    try runUntilDue()
+    #expect(gains(of: 1, 2, 3) == [-25, -25, -25])
+    try expectRestorable()
+    history.ledger.rest()
+    if isDeclared {
+      _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Paris", form: Self.form)])
+    } else {
+      try runUntilDue()
+    }
+    #expect(gains(of: 1, 2, 3, 9) == [0, isDeclared ? -25 : 0, 0, 0])
+    #expect(history.ledger.treasury == (isDeclared ? 25 * Self.unit : 0))
+    try expectRestorable()
+  }
+}
