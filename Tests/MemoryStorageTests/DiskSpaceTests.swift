@@ -34,7 +34,7 @@ struct DiskSpaceTests {
     #expect(try MemoryStore(reading: directory.path, secret: secret).holding(texts) == texts)
     var random = Xoshiro256(seed: seed, purpose: "migration")
     var dropped: [SealedText] = []
-    // The first run ends in the middle of the copy, like a crash. The second has steps to spare.
+    // The first run ends in the middle of the copy, like a crash. The second ends with the copy.
     for (run, stepCount) in [(0, 4), (1, 64)] as [(UInt64, UInt64)] {
       let store = try directory.open()
       var maintainer = Maintainer(store)
@@ -49,6 +49,7 @@ struct DiskSpaceTests {
         let old = texts[random.next(below: texts.count)]
         try store.keep(added + [SealedText(memory: old.memory, space: old.space, bytes: [1])])
         texts += added
+        if run == 1, !directory.names.contains("texts.db.rewrite") { break }
       }
       try store.emptyLogs()
       #expect(directory.names.contains("texts.db.rewrite") == (run == 0))
