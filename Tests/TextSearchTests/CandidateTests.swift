@@ -12,9 +12,9 @@ struct CandidateTests {
     _ seed: UInt64, few: Int32, many: Int32, slack: Int32, allowed: [UInt64]?
   ) -> (worths: [UInt16], places: [UInt32]) {
     var random = Xoshiro256(seed: seed)
-    let blockCount = (Self.count + 63) / 64
-    let bytes = blockCount * Int(CVECTORS_BLOCK_BYTES)
-    var worths = [UInt16](repeating: 0, count: blockCount * 64)
+    let stride = (Self.count + 63) / 64 * 64
+    let bytes = stride * Int(CVECTORS_SKETCH_BYTES)
+    var worths = [UInt16](repeating: 0, count: stride)
     var places = [UInt32](repeating: 0, count: Self.count)
     var counts = [UInt32](repeating: 0, count: Int(CVECTORS_WORTH_MAX) + 1)
     let question = Samples.vector(&random)?.numbers ?? []
@@ -22,13 +22,14 @@ struct CandidateTests {
     cvectors_table(question, &table)
     let found = counts.withUnsafeMutableBufferPointer { counts in
       withUnsafeTemporaryAllocation(byteCount: bytes, alignment: 64) { memory in
-        let blocks = memory.bindMemory(to: UInt8.self)
-        for place in 0..<bytes { blocks[place] = UInt8(truncatingIfNeeded: random.next()) }
+        let columns = memory.bindMemory(to: UInt8.self)
+        for place in 0..<bytes { columns[place] = UInt8(truncatingIfNeeded: random.next()) }
         var list = cvectors_shortlist(
           best: cvectors_level(wanted: 10, worth: 0, reaching: 0),
           few: cvectors_level(wanted: few, worth: 0, reaching: 0), many: many, slack: slack,
           counts: counts.baseAddress)
-        cvectors_scan(blocks.baseAddress, nil, Self.count, allowed, table, nil, &worths, &list)
+        let start = columns.baseAddress
+        cvectors_scan(start, start, stride, Self.count, allowed, table, nil, &worths, &list)
         return cvectors_pick(worths, Self.count, allowed, &list, &places)
       }
     }

@@ -25,12 +25,12 @@ struct KernelTests {
 
   /// The sketches of all vectors, in memory that begins where kernels want it.
   private static func withBlock(_ body: (UnsafeMutablePointer<UInt8>) -> Void) {
-    let count = Int(CVECTORS_BLOCK_BYTES)
+    let count = 64 * Int(CVECTORS_SKETCH_BYTES)
     withUnsafeTemporaryAllocation(byteCount: count, alignment: 64) { memory in
       let block = memory.bindMemory(to: UInt8.self)
       block.initialize(repeating: 0)
       guard let start = block.baseAddress else { return }
-      for (place, vector) in vectors.enumerated() { cvectors_sketch(vector, start, place) }
+      for (place, vector) in vectors.enumerated() { cvectors_sketch(vector, start + place, 64) }
       body(start)
     }
   }
@@ -83,13 +83,13 @@ struct KernelTests {
         // The heads and all other bytes add up to the whole.
         var sums = [UInt16](repeating: 0, count: 64)
         for first in stride(from: 0, to: UInt8(CVECTORS_SKETCH_BYTES), by: 8) {
-          scan(block, block, 1, table, Array(first..<first + 8), 0, &worths, &reaching)
+          scan(block, block, 64, 1, table, Array(first..<first + 8), 0, &worths, &reaching)
           sums = zip(sums, worths).map(+)
         }
-        scan(block, block, 1, table, nil, 0, &worths, &reaching)
+        scan(block, block, 64, 1, table, nil, 0, &worths, &reaching)
         #expect(reaching == .max && sums == worths)
         let least = worths[17]
-        scan(block, block, 1, table, nil, Int32(least), &worths, &reaching)
+        scan(block, block, 64, 1, table, nil, Int32(least), &worths, &reaching)
         #expect((0..<64).allSatisfy { reaching >> $0 & 1 == (worths[$0] >= least ? 1 : 0) })
         Self.kernels[kernel].reaching?(worths, 1, Int32(least), &again)
         #expect(again == reaching)
@@ -106,7 +106,7 @@ struct KernelTests {
         cvectors_table(question, &table)
         var worths = [UInt16](repeating: 0, count: 64)
         var reaching: UInt64 = 0
-        cvectors_chosen().pointee.scan?(block, block, 1, table, nil, 0, &worths, &reaching)
+        cvectors_chosen().pointee.scan?(block, block, 64, 1, table, nil, 0, &worths, &reaching)
         #expect(worths.max() == worths[place])
         #expect(worths.allSatisfy { $0 <= UInt16(CVECTORS_WORTH_MAX) })
       }

@@ -21,8 +21,10 @@ final class VectorChunk: @unchecked Sendable {
   /// How much memory it has.
   let byteCount: Int
   private let memory: UnsafeMutableRawPointer
-  /// Blocks of sketches, as `CVectors` wants them.
-  let blocks: UnsafeMutablePointer<UInt8>
+  /// The bytes of one column of sketches.
+  let stride: Int
+  /// The sketches, by column.
+  let columns: UnsafeMutablePointer<UInt8>
   let numbers: UnsafeMutablePointer<Int8>
   /// See `Cosine`.
   let inverses: UnsafeMutablePointer<UInt64>
@@ -33,27 +35,27 @@ final class VectorChunk: @unchecked Sendable {
     precondition(capacity.isMultiple(of: Self.least), "room for \(capacity) vectors")
     self.numberCount = numberCount
     self.capacity = capacity
-    let blockBytes = Self.blockBytes(capacity)
-    byteCount = blockBytes + capacity * (numberCount + 8 + 4)
+    stride = (capacity + Self.blockVectors - 1) / Self.blockVectors * Self.blockVectors
+    let sketchBytes = stride * Int(CVECTORS_SKETCH_BYTES)
+    byteCount = sketchBytes + capacity * (numberCount + 8 + 4)
     memory = .allocate(byteCount: byteCount, alignment: 128)
-    memory.initializeMemory(as: UInt8.self, repeating: 0, count: blockBytes)
-    blocks = memory.assumingMemoryBound(to: UInt8.self)
-    var start = memory + blockBytes
+    memory.initializeMemory(as: UInt8.self, repeating: 0, count: sketchBytes)
+    columns = memory.assumingMemoryBound(to: UInt8.self)
+    var start = memory + sketchBytes
     numbers = start.bindMemory(to: Int8.self, capacity: capacity * numberCount)
     start += capacity * numberCount
     inverses = start.bindMemory(to: UInt64.self, capacity: capacity)
     owners = (start + capacity * 8).bindMemory(to: UInt32.self, capacity: capacity)
   }
 
-  private static func blockBytes(_ count: Int) -> Int {
-    (count + blockVectors - 1) / blockVectors * Int(CVECTORS_BLOCK_BYTES)
-  }
-
   /// Copies a chunk into another room.
   convenience init(_ other: VectorChunk, capacity: Int) {
     self.init(numberCount: other.numberCount, capacity: capacity)
     precondition(other.count <= capacity, "\(other.count) vectors in the room of \(capacity)")
-    blocks.update(from: other.blocks, count: Self.blockBytes(other.count))
+    for column in 0..<Int(CVECTORS_SKETCH_BYTES) {
+      (columns + column * stride).update(
+        from: other.columns + column * other.stride, count: other.count)
+    }
     numbers.update(from: other.numbers, count: other.count * numberCount)
     inverses.update(from: other.inverses, count: other.count)
     owners.update(from: other.owners, count: other.count)
@@ -73,7 +75,7 @@ final class VectorChunk: @unchecked Sendable {
       guard let start = source.baseAddress else { return }
       (numbers + count * numberCount).update(from: start, count: numberCount)
     }
-    cvectors_sketch(vector, block(count), count % Self.blockVectors)
+    cvectors_sketch(vector, columns + count, stride)
     inverses[count] = Cosine.inverse(cvectors_product(vector, vector, numberCount))
     owners[count] = owner
     count += 1
@@ -81,19 +83,15 @@ final class VectorChunk: @unchecked Sendable {
 
   /// Puts the last vector of a chunk, the same or another one, in the place of one of this chunk.
   func replace(_ place: Int, byLastOf other: VectorChunk) {
+    precondition(stride == other.stride, "strides of \(stride) and \(other.stride)")
     let last = other.count - 1
     if other !== self || last != place {
       (numbers + place * numberCount).update(
         from: other.vector(last), count: numberCount)
-      cvectors_move(
-        other.block(last), last % Self.blockVectors, block(place), place % Self.blockVectors)
+      cvectors_move(other.columns + last, columns + place, stride)
       inverses[place] = other.inverses[last]
       owners[place] = other.owners[last]
     }
     other.count = last
-  }
-
-  private func block(_ place: Int) -> UnsafeMutablePointer<UInt8> {
-    blocks + place / Self.blockVectors * Int(CVECTORS_BLOCK_BYTES)
   }
 }

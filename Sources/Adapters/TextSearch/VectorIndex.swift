@@ -136,11 +136,11 @@ struct VectorIndex: Sendable {
       func pass(_ head: UnsafePointer<UInt8>?, _ shortlist: inout cvectors_shortlist) {
         for (index, chunk) in chunks.enumerated() {
           let first = index * VectorChunk.limit
-          // Beyond the first, all chunks have the same room.
+          // Where there are several chunks, all have the same stride.
           let next = chunks[min(index + 1, chunks.count - 1)]
           cvectors_scan(
-            chunk.blocks, next.blocks, chunk.count, bits.map { $0 + first / UInt64.bitWidth },
-            table, head, worths + first, &shortlist)
+            chunk.columns, next.columns, chunk.stride, chunk.count,
+            bits.map { $0 + first / UInt64.bitWidth }, table, head, worths + first, &shortlist)
         }
       }
       var head = [UInt8](repeating: 0, count: Int(CVECTORS_HEAD_BYTES))

@@ -73,7 +73,7 @@ final class Workspace: @unchecked Sendable {
   private static let many = 1_600
   private static let slack: Int32 = 40
 
-  /// What a head is worth is off by some 10. With this slack 99.9 % of the nearest ten were among
+  /// The score of a head is off by about 10. With this slack 99.9 % of the nearest ten were among
   /// the candidates in clustered data.
   static let headSlack: Int32 = 24
   /// Up to so many candidates, comparing them exactly is faster than scanning whole sketches.

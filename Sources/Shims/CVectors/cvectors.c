@@ -48,37 +48,36 @@ const cvectors_kernels *cvectors_kernels_at(size_t place) {
 
 const cvectors_kernels *cvectors_chosen(void) { return chosen; }
 
-void cvectors_sketch(const int8_t *vector, uint8_t *block, size_t place) {
+void cvectors_sketch(const int8_t *vector, uint8_t *to, size_t stride) {
   int32_t rotated[CVECTORS_NUMBERS];
   chosen->rotate(vector, rotated);
   for (int i = 0; i < CVECTORS_SKETCH_BYTES; i++) {
     int signs = 0;
     for (int bit = 0; bit < 8; bit++) signs |= (rotated[i * 8 + bit] > 0) << bit;
-    block[i * CVECTORS_BLOCK_VECTORS + place] = (uint8_t)signs;
+    to[i * stride] = (uint8_t)signs;
   }
 }
 
-void cvectors_move(const uint8_t *from, size_t from_place, uint8_t *to, size_t to_place) {
-  for (int i = 0; i < CVECTORS_SKETCH_BYTES; i++)
-    to[i * CVECTORS_BLOCK_VECTORS + to_place] = from[i * CVECTORS_BLOCK_VECTORS + from_place];
+void cvectors_move(const uint8_t *from, uint8_t *to, size_t stride) {
+  for (int i = 0; i < CVECTORS_SKETCH_BYTES; i++) to[i * stride] = from[i * stride];
 }
 
 void cvectors_table(const int8_t *question, uint8_t *table) { chosen->table(question, table); }
 
 void cvectors_head(const uint8_t *table, uint8_t *head) {
-  // Bytes go in pairs, since processors fetch cache lines so. A pair weighs as much as the worths
-  // of its patterns are far from their middle.
-  enum { pairs = CVECTORS_SKETCH_BYTES / 2 };
-  int weights[pairs] = {0};
-  for (int i = 0; i < CVECTORS_TABLE_BYTES; i++)
-    weights[i / 64] += (2 * table[i] - 15) * (2 * table[i] - 15);
-  for (int i = 0; i < pairs; i++) {
+  // A byte's weight is the variance of its patterns' worths; its index breaks ties.
+  int weights[CVECTORS_SKETCH_BYTES];
+  for (int byte = 0; byte < CVECTORS_SKETCH_BYTES; byte++) {
+    int sum = 0;
+    for (int i = byte * 32; i < byte * 32 + 32; i++)
+      sum += (2 * table[i] - 15) * (2 * table[i] - 15);
+    weights[byte] = sum * CVECTORS_SKETCH_BYTES - byte;
+  }
+  for (int byte = 0; byte < CVECTORS_SKETCH_BYTES; byte++) {
     int heavier = 0;
-    for (int other = 0; other < pairs; other++)
-      heavier += weights[other] > weights[i] || (weights[other] == weights[i] && other < i);
-    if (2 * heavier >= CVECTORS_HEAD_BYTES) continue;
-    *head++ = (uint8_t)(2 * i);
-    *head++ = (uint8_t)(2 * i + 1);
+    for (int other = 0; other < CVECTORS_SKETCH_BYTES; other++)
+      heavier += weights[other] > weights[byte];
+    if (heavier < CVECTORS_HEAD_BYTES) *head++ = (uint8_t)byte;
   }
 }
 
@@ -124,11 +123,12 @@ static void note(uint64_t reaching, const uint16_t *worths, cvectors_shortlist *
   }
 }
 
-void cvectors_scan(const uint8_t *blocks, const uint8_t *next, size_t count,
+void cvectors_scan(const uint8_t *columns, const uint8_t *next, size_t stride, size_t count,
                    const uint64_t *allowed, const uint8_t *table, const uint8_t *head,
                    uint16_t *worths, cvectors_shortlist *shortlist) {
   uint64_t bits[CVECTORS_SCAN_MAX / 64];
-  chosen->scan(blocks, next, (count + 63) / 64, table, head, shortlist->few.worth, worths, bits);
+  chosen->scan(columns, next, stride, (count + 63) / 64, table, head, shortlist->few.worth, worths,
+               bits);
   for (size_t place = 0; place < count; place += 64)
     if (bits[place / 64])
       note(bits[place / 64] & counting(place, count, allowed), worths + place, shortlist);

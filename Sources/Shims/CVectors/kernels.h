@@ -64,32 +64,37 @@ static inline __attribute__((always_inline)) void cvectors_table_here(const int8
 }
 
 // The worths of some bytes of one block's sketches; all of them without an `order`.
-typedef uint64_t cvectors_block_scan(const uint8_t *block, const uint8_t *table,
+typedef uint64_t cvectors_block_scan(const uint8_t *block, size_t stride, const uint8_t *table,
                                      const uint8_t *order, int length, int32_t least,
                                      uint16_t *worths);
 
 // The loop around a kernel for one block. It is inlined, so that a head's table stays in registers.
 static inline __attribute__((always_inline)) void
-cvectors_scan_here(cvectors_block_scan scan, const uint8_t *blocks, const uint8_t *next,
-                   size_t count, const uint8_t *restrict table, const uint8_t *restrict head,
-                   int32_t least, uint16_t *restrict worths, uint64_t *restrict bits) {
-  for (size_t i = 0; !head && i < count; i++)
-    bits[i] = scan(blocks + i * CVECTORS_BLOCK_BYTES, table, NULL, CVECTORS_SKETCH_BYTES, least,
-                   worths + i * CVECTORS_BLOCK_VECTORS);
-  for (size_t i = 0; head && i < count; i++) {
-    // The processor does not foresee the jumps from head to head.
+cvectors_scan_here(cvectors_block_scan scan, const uint8_t *columns, const uint8_t *next,
+                   size_t stride, size_t count, const uint8_t *restrict table,
+                   const uint8_t *restrict head, int32_t least, uint16_t *restrict worths,
+                   uint64_t *restrict bits) {
+  // A column is too short for the hardware prefetcher.
+  for (size_t i = 0, first = 0; !head && i < count; i++, first += CVECTORS_BLOCK_VECTORS) {
+    for (int line = 0; line < CVECTORS_SKETCH_BYTES; line++)
+      __builtin_prefetch(next + first * CVECTORS_SKETCH_BYTES + line * CVECTORS_BLOCK_VECTORS);
+    bits[i] =
+        scan(columns + first, stride, table, NULL, CVECTORS_SKETCH_BYTES, least, worths + first);
+  }
+  for (size_t i = 0, first = 0; head && i < count; i++, first += CVECTORS_BLOCK_VECTORS) {
     for (int byte = 0; byte < CVECTORS_HEAD_BYTES; byte++)
-      __builtin_prefetch(next + i * CVECTORS_BLOCK_BYTES + head[byte] * CVECTORS_BLOCK_VECTORS);
-    bits[i] = scan(blocks + i * CVECTORS_BLOCK_BYTES, table, head, CVECTORS_HEAD_BYTES, least,
-                   worths + i * CVECTORS_BLOCK_VECTORS);
+      __builtin_prefetch(next + head[byte] * stride + first);
+    bits[i] =
+        scan(columns + first, stride, table, head, CVECTORS_HEAD_BYTES, least, worths + first);
   }
 }
 
 // Defines the kernel `name` for many blocks by the one for a block.
 #define CVECTORS_SCAN(name, scan)                                                                  \
-  static void name(const uint8_t *blocks, const uint8_t *next, size_t count, const uint8_t *table, \
-                   const uint8_t *head, int32_t least, uint16_t *worths, uint64_t *bits) {         \
-    cvectors_scan_here(scan, blocks, next, count, table, head, least, worths, bits);               \
+  static void name(const uint8_t *columns, const uint8_t *next, size_t stride, size_t count,       \
+                   const uint8_t *table, const uint8_t *head, int32_t least, uint16_t *worths,     \
+                   uint64_t *bits) {                                                               \
+    cvectors_scan_here(scan, columns, next, stride, count, table, head, least, worths, bits);      \
   }
 #define CVECTORS_REACHING(name, reaching)                                                          \
   static void name(const uint16_t *worths, size_t count, int32_t least, uint64_t *bits) {          \

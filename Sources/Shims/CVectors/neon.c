@@ -35,7 +35,7 @@ static uint64_t reaching(const uint16_t *worths, int32_t least) {
   return result;
 }
 
-CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+CVECTORS_INLINE uint64_t scan(const uint8_t *block, size_t stride, const uint8_t *table,
                               const uint8_t *order, int length, int32_t least,
                               uint16_t *worths) {
   const uint8x16_t mask = vdupq_n_u8(15);
@@ -46,7 +46,7 @@ CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
       uint8x16_t sum = vdupq_n_u8(0);
       for (int step = place; step < place + 8; step++) {
         int i = order ? order[step] : step;
-        uint8x16_t signs = vld1q_u8(block + i * CVECTORS_BLOCK_VECTORS + start);
+        uint8x16_t signs = vld1q_u8(block + i * stride + start);
         sum = vaddq_u8(sum, vqtbl1q_u8(vld1q_u8(table + i * 32), vandq_u8(signs, mask)));
         sum = vaddq_u8(sum, vqtbl1q_u8(vld1q_u8(table + i * 32 + 16), vshrq_n_u8(signs, 4)));
       }

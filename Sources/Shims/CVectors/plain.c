@@ -20,13 +20,13 @@ static uint64_t reaching(const uint16_t *worths, int32_t least) {
   return bits;
 }
 
-CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+CVECTORS_INLINE uint64_t scan(const uint8_t *block, size_t stride, const uint8_t *table,
                               const uint8_t *order, int length, int32_t least,
                               uint16_t *worths) {
   for (int i = 0; i < CVECTORS_BLOCK_VECTORS; i++) worths[i] = 0;
   for (int place = 0; place < length; place++) {
     int byte = order ? order[place] : place;
-    const uint8_t *bytes = block + byte * CVECTORS_BLOCK_VECTORS;
+    const uint8_t *bytes = block + byte * stride;
     const uint8_t *low = table + byte * 32, *high = low + 16;
     for (int i = 0; i < CVECTORS_BLOCK_VECTORS; i++)
       worths[i] += low[bytes[i] & 15] + high[bytes[i] >> 4];

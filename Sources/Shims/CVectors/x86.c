@@ -65,7 +65,7 @@ AVX2 static inline uint32_t finish(__m256i even, __m256i odd, __m256i below, uin
   return above(low, high, below);
 }
 
-AVX2 CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
+AVX2 CVECTORS_INLINE uint64_t scan(const uint8_t *block, size_t stride, const uint8_t *table,
                                    const uint8_t *order, int length, int32_t least,
                                    uint16_t *worths) {
   const __m256i bytes = _mm256_set1_epi16(255);
@@ -77,7 +77,7 @@ AVX2 CVECTORS_INLINE uint64_t scan(const uint8_t *block, const uint8_t *table,
     // Eight bytes are worth at most 240, which a byte holds.
     for (int step = place; step < place + 8; step++) {
       int i = order ? order[step] : step;
-      const __m256i *signs = (const __m256i *)(block + i * CVECTORS_BLOCK_VECTORS);
+      const __m256i *signs = (const __m256i *)(block + i * stride);
       sum[0] = _mm256_add_epi8(sum[0], worth32(_mm256_load_si256(signs), table + i * 32));
       sum[1] = _mm256_add_epi8(sum[1], worth32(_mm256_load_si256(signs + 1), table + i * 32));
     }
@@ -105,16 +105,16 @@ AVX512 static inline __m512i worth64(__m512i signs, const uint8_t *table) {
   return _mm512_add_epi8(low, high);
 }
 
-AVX512 CVECTORS_INLINE uint64_t scan_avx512(const uint8_t *block, const uint8_t *table,
-                                            const uint8_t *order, int length, int32_t least,
-                                            uint16_t *worths) {
+AVX512 CVECTORS_INLINE uint64_t scan_avx512(const uint8_t *block, size_t stride,
+                                            const uint8_t *table, const uint8_t *order, int length,
+                                            int32_t least, uint16_t *worths) {
   const __m512i bytes = _mm512_set1_epi16(255);
   __m512i even = _mm512_setzero_si512(), odd = even;
   for (int place = 0; place < length; place += 8) {
     __m512i sum = _mm512_setzero_si512();
     for (int step = place; step < place + 8; step++) {
       int i = order ? order[step] : step;
-      __m512i signs = _mm512_load_si512((const void *)(block + i * CVECTORS_BLOCK_VECTORS));
+      __m512i signs = _mm512_load_si512((const void *)(block + i * stride));
       sum = _mm512_add_epi8(sum, worth64(signs, table + i * 32));
     }
     even = _mm512_add_epi16(even, _mm512_and_si512(sum, bytes));

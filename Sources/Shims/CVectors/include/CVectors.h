@@ -2,8 +2,9 @@
 // integer arithmetic: every processor comes to the same numbers, whichever kernels it has.
 // Products take the first `numbers` of them, a multiple of 32; where the rest is zero, that is all.
 //
-// A sketch is the signs of a vector after a fixed rotation: 384 bits. A block holds the sketches of
-// 64 vectors, byte by byte: first the first byte of each, then the second of each.
+// A sketch is the signs of a vector after a fixed rotation: 384 bits. Sketches are kept by column:
+// the first byte of each, then the second of each, so that a scan of some bytes reads memory
+// sequentially. A column has `stride` bytes, a multiple of 64. A block is 64 consecutive sketches.
 #ifndef CVECTORS_H
 #define CVECTORS_H
 
@@ -17,7 +18,6 @@ enum {
   // the nearest vectors from all others.
   CVECTORS_HEAD_BYTES = 8,
   CVECTORS_BLOCK_VECTORS = 64,
-  CVECTORS_BLOCK_BYTES = 3072,
   CVECTORS_SCAN_MAX = 1024,
   // For each four signs what their sixteen patterns are worth, 0 to 15.
   CVECTORS_TABLE_BYTES = 1536,
@@ -25,17 +25,18 @@ enum {
   CVECTORS_WORTH_MAX = 1440,
 };
 
-// What differs from processor to processor. Blocks start at multiples of 64 bytes.
+// What differs from processor to processor. Columns start at multiples of 64 bytes.
 typedef struct cvectors_kernels {
   const char *name;
   void (*rotate)(const int8_t *vector, int32_t *rotated);
   void (*table)(const int8_t *question, uint8_t *table);
   int32_t (*product)(const int8_t *first, const int8_t *second, size_t numbers);
   // Writes the worths of the 64 sketches of each of `count` blocks, and for each block a bit for
-  // each that reaches `least`. With a `head` only those bytes count, and the same bytes of the
-  // blocks at `next` are prefetched.
-  void (*scan)(const uint8_t *blocks, const uint8_t *next, size_t count, const uint8_t *table,
-               const uint8_t *head, int32_t least, uint16_t *worths, uint64_t *bits);
+  // each that reaches `least`. With a `head` only those bytes count. The same columns at `next`
+  // are prefetched.
+  void (*scan)(const uint8_t *columns, const uint8_t *next, size_t stride, size_t count,
+               const uint8_t *table, const uint8_t *head, int32_t least, uint16_t *worths,
+               uint64_t *bits);
   // For each of `count` times 64 worths, a bit for each that reaches `least`.
   void (*reaching)(const uint16_t *worths, size_t count, int32_t least, uint64_t *bits);
 } cvectors_kernels;
@@ -45,10 +46,10 @@ const cvectors_kernels *cvectors_kernels_at(size_t place);
 // Those that all functions below use: the last ones. Chosen when the program starts.
 const cvectors_kernels *cvectors_chosen(void);
 
-// Puts a vector's sketch at a place of a block, 0 to 63.
-void cvectors_sketch(const int8_t *vector, uint8_t *block, size_t place);
-// Copies a sketch to a place of the same or another block.
-void cvectors_move(const uint8_t *from, size_t from_place, uint8_t *to, size_t to_place);
+// Writes a vector's sketch; `to` is its place in the first column.
+void cvectors_sketch(const int8_t *vector, uint8_t *to, size_t stride);
+// Copies a sketch between columns of the same stride.
+void cvectors_move(const uint8_t *from, uint8_t *to, size_t stride);
 // What patterns of signs are worth to a question: `table` has CVECTORS_TABLE_BYTES.
 void cvectors_table(const int8_t *question, uint8_t *table);
 
@@ -81,7 +82,7 @@ typedef struct cvectors_shortlist {
 
 // Writes the worths of `count` sketches, up to CVECTORS_SCAN_MAX, and of what follows them in their
 // last block. `allowed` has a bit for each that counts; NULL: all do. See the kernel for the rest.
-void cvectors_scan(const uint8_t *blocks, const uint8_t *next, size_t count,
+void cvectors_scan(const uint8_t *columns, const uint8_t *next, size_t stride, size_t count,
                    const uint64_t *allowed, const uint8_t *table, const uint8_t *head,
                    uint16_t *worths, cvectors_shortlist *shortlist);
 // Writes the places of the worths that reach `least`, and returns how many there are. It stops once
