@@ -80,6 +80,71 @@ struct ClientCodeTests {
     #expect(code.contains(text), "\(code)")
   }
 
+  private static let registration = """
+    {"paths": {"/v1/agents/register": {"post": {"operationId": "registerAgent",
+      "requestBody": {"content": {"application/json": {"schema":
+        {"$ref": "#/components/schemas/Registration"}}}},
+      "responses": {"201": {"content": {"application/json": {"schema": {"type": "object"}}}}}}}},
+     "components": {"schemas": {"Registration": {"type": "object", "required": ["name"],
+      "properties": {
+        "name": {"type": "string"},
+        "description": {"type": "string", "nullable": true},
+        "platform": {"nullable": true, "anyOf": [
+          {"type": "string", "nullable": true, "enum": ["custom", null]}, {"type": "string"}]},
+        "value": {"anyOf": [{"type": "string"}, {"type": "number"}, {"type": "null"}]},
+        "shape": {"anyOf": [{"type": "string"}, {"type": "object", "properties": {}}]},
+        "at": {"type": "string", "format": "date-time"}}}}}}
+    """
+
+  @Test(arguments: [
+    (
+      ClientLanguage.python,
+      "description: str | None = None,\n"
+        + "        platform: Literal[\"custom\"] | str | None = None,\n        *,"
+    ),
+    (.python, "value: str | float | None = None"), (.python, "shape: Any | None = None"),
+    (.python, "at: Timestamp | None = None"),
+    (.javascript, #"args: ["name"], optionalArgs: ["description", "platform"]"#),
+    (.typescript, "register(name: string, options?:"),
+    (.typescript, #"platform: "custom" | string | null, options?:"#),
+    (.typescript, "value?: string | number | null; shape?: unknown; at?: string | Date"),
+  ])
+  func `unions, dates and optional positional arguments are typed`(
+    language: ClientLanguage, text: String
+  ) throws {
+    let code = language.code(for: try JSONValue.parse(Array(Self.registration.utf8)))
+    #expect(code.contains(text), "\(code)")
+  }
+
+  /// Clients retry these on any node without a key, so a write among them could happen twice.
+  @Test func `operations without an idempotency key write nothing`() throws {
+    let lines = ClientLanguage.javascript.code(for: try Self.description()).split(separator: "\n")
+    let paths = lines.filter { $0.contains("read: true") }.map { $0.split(separator: "\"")[3] }
+    #expect(paths == ["/v1/sessions", "/v1/memories/recall"])
+  }
+
+  @Test func `every event of the reference has a type`() throws {
+    let reference = try Self.text("docs/reference/events.md")
+    let code = ClientLanguage.typescript.code(for: try Self.description())
+    let types = reference.matches(of: /`([a-z]+:[a-z]+)`/).map(\.1)
+    #expect(types.count > 20)
+    for type in types { #expect(code.contains("{ type: \"\(type)\""), "\(type)") }
+  }
+
+  @Test(arguments: [
+    ("JavaScript/package.json", "\"version\": "), ("Python/pyproject.toml", "\nversion = "),
+    ("Python/src/swarmoracle/__init__.py", "__version__ = "),
+  ])
+  func `packages have the version of the server`(path: String, prefix: String) throws {
+    let program = try Self.text("Sources/Programs/ProgramKit/Arguments/ThisProgram.swift")
+    let version = try #require(program.firstMatch(of: /let version = (.+)/)).1
+    #expect(try Self.text("Sources/Clients/" + path).contains(prefix + version))
+  }
+
+  private static func text(_ path: String) throws -> String {
+    try String(contentsOf: root.appending(path: path), encoding: .utf8)
+  }
+
   @Test func `operations of one resource have names of their own`() throws {
     let code = ClientLanguage.python.code(for: try Self.description())
     var names: Set<String> = []

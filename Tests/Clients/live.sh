@@ -4,19 +4,21 @@
 #
 #   Tests/Clients/live.sh [EXECUTABLE]      default: .build/release/swarmoracle
 #
-# Needs python3 with venv, PyPI for packages, node and tsc. It works in a directory of its
+# Needs python3 with venv, PyPI for packages, node, tsc and openssl. It works in a directory of its
 # own, stops what it started and ends with status 0 only if every step did what it should.
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
+unset SWARMORACLE_TOKEN
 
 step 'the Python client is installed' bash -c '
   python3 -m venv "$0/venv" && "$0/venv/bin/pip" install --quiet --disable-pip-version-check \
     "./Sources/Clients/Python[langgraph,openai-agents,autogen]" "mypy>=1.15"' "$work"
 python="$work/venv/bin/python"
 step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
-step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/client.test.mjs
+step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/*.test.mjs
 mypy=("$work/venv/bin/mypy" --strict --cache-dir "$work/mypy")
 step 'types within the Python client' "${mypy[@]}" --package swarmoracle
-step 'types for users of the Python client' "${mypy[@]}" Tests/Clients/follow_through_kills.py
+step 'types for users of the Python client' "${mypy[@]}" Tests/Clients/follow_through_kills.py \
+  Tests/Clients/typed_usage.py
 step 'types of the JavaScript client' tsc --noEmit --strict --target es2022 --module nodenext \
   --lib es2022,dom,dom.iterable Tests/Clients/JavaScript/types.mts
 
@@ -31,5 +33,6 @@ grep -q Canberra "$work/output"
 step 'a loop of AutoGen' "$python" Sources/Clients/Python/examples/autogen_loop.py
 grep -q Canberra "$work/output"
 step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
+step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"

@@ -1,3 +1,4 @@
+import Foundation
 import ServerTestKit
 import SwarmOracleClient
 import Testing
@@ -49,6 +50,51 @@ struct SwarmClientTests {
     }
     #expect(ids == ["a", "b", "c"])
     #expect(node.requests.count == 2)
+  }
+
+  @Test func `a recall fails over although it is a POST`() throws {
+    let nodes = [try FakeServer(bytes: { _ in [] }), try FakeServer([(200, Self.posted)])]
+    defer { for node in nodes { node.stop() } }
+    let swarm = Self.client(nodes[0], nodes[1])
+    #expect(try swarm.send(["query": "tea"], to: "/v1/memories/recall", as: Posted.self).id == "q")
+  }
+
+  @Test func `an attempt lasts as long as the request needs`() {
+    let waiting = Persistence.lasting(milliseconds: 30_000, waitMilliseconds: 60_000)
+    #expect(waiting.tryMilliseconds == 68_000 && waiting.milliseconds == 90_000)
+    let slow = Persistence.lasting(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
+    let attempts = (0...2).map { slow.attemptMilliseconds(afterTimeouts: $0, left: 50_000) }
+    #expect(attempts == [23_000, 46_000, 50_000])
+  }
+
+  @Test func `dates and numbers are native in both directions`() throws {
+    struct Times: Decodable { let times: [Date] }
+    let times = #"["2001-01-01T00:00:01.000Z", "2001-01-01T00:00:01Z", 1]"#
+    let node = try FakeServer([(200, #"{"times": \#(times)}"#)])
+    defer { node.stop() }
+    let date = Date(timeIntervalSinceReferenceDate: 1)
+    let read: Times = try Self.client(node).send(["at": date, "value": 4], to: "/v1/things")
+    #expect(node.requests.first?.body == #"{"at":"2001-01-01T00:00:01.000Z","value":4}"#)
+    #expect(read.times == [date, date, date])
+  }
+
+  @Test func `the variables of the command line are read as it reads them`() {
+    let environment = ClientEnvironment([
+      "SWARMORACLE_API": " a:1, ,b:2\n", "SWARMORACLE_TOKEN": "so_x\n", "SSL_CERT_FILE": "",
+    ])
+    #expect(environment.nodes == ["a:1", "b:2"] && environment.token == "so_x")
+    #expect(environment.certificateAuthorityPath == nil)
+  }
+
+  @Test func `a forked child neither uses nor closes the connection of its parent`() {
+    final class Connection {}
+    var process: Int32 = 1
+    let local = ProcessLocal(currentProcess: { process }) { Connection() }
+    weak let inherited = local.value
+    #expect(local.value === inherited)
+    process = 2
+    #expect(local.value !== inherited)
+    #expect(inherited != nil)
   }
 
   @Test func `nobody answers`() throws {

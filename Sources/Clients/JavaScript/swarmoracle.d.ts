@@ -8,7 +8,7 @@ export interface CallOptions {
 /** Why a call came to nothing; its message says what to do. */
 export class SwarmOracleError extends Error {
   /** The last part of the problem's type, such as "already-answered"; or "unreachable", "closed". */
-  kind: string;
+  kind: ErrorKind;
   status?: number;
   /** What the node said. */
   problem?: Problem;
@@ -16,16 +16,26 @@ export class SwarmOracleError extends Error {
   retryAfter?: number;
   /** Repeating the call with it writes nothing twice. */
   idempotencyKey?: string;
+  /** The new key of a registration or key replacement that may have taken effect. */
+  apiKey?: string;
 }
 
-/** Something that happened, with the members of its type. */
+/** Any event, untyped. Streams yield `RoomEvent` or `WatchEvent`, which `type` discriminates. */
 export interface SwarmEvent {
   type: string;
   id?: string;
   [member: string]: unknown;
 }
 
-export interface EventStream extends AsyncIterableIterator<SwarmEvent> {
+type MembersOf<Union> = Union extends unknown ? keyof Union : never;
+
+/** A union in which a member of another alternative reads as `undefined`, so that code need not narrow
+ * before it reads one. A member that no alternative has is an error. */
+export type OneOf<Union, All = Union> = Union extends unknown
+  ? Union & { [Member in Exclude<MembersOf<All>, keyof Union>]?: undefined }
+  : never;
+
+export interface EventStream<Event = RoomEvent> extends AsyncIterableIterator<Event> {
   /** Where to go on later, with `{ after: cursor }`. */
   readonly cursor: string | undefined;
 }
@@ -38,10 +48,56 @@ export interface EventOptions {
   signal?: AbortSignal;
 }
 
+export interface WatchOptions extends Omit<EventOptions, "after"> {
+  /** Locks that start with this. */
+  locks?: string;
+  /** Whether to report leases that end. */
+  leases?: boolean;
+  /** A revision or a stream's cursor. Without it the watch begins with the first iteration. */
+  after?: number | string;
+}
+
+export interface KeysResource {
+  /** Streams changes of the keys that start with `prefix` in revision order, each once, across failovers.
+   * Throws "compacted" when the history after `after` is gone. */
+  watch(prefix?: string, options?: WatchOptions): EventStream<WatchEvent>;
+  watch(options: WatchOptions & { prefix?: string }): EventStream<WatchEvent>;
+}
+
+export interface HeldLock {
+  readonly name: string;
+  /** The lease that holds it. Keys attached to the lease are deleted when the lock is released. */
+  readonly lease: number;
+  /** The fencing token, which grows with every holder. */
+  readonly token: number;
+  /** Whether the lease has ended, or could not be renewed in time. */
+  readonly lost: boolean;
+  /** Aborts when the lock is lost. */
+  readonly signal: AbortSignal;
+  /** Throws "lock-lost" if the lock is lost. */
+  check(): void;
+}
+
+export interface HoldOptions {
+  /** How long the lock outlives a holder that has died. Default: 15,000. */
+  ttlMilliseconds?: number;
+  /** How long to wait for the lock. Default: indefinitely. */
+  waitMilliseconds?: number;
+  /** Ends the wait. */
+  signal?: AbortSignal;
+}
+
+export interface LocksResource {
+  /** Runs `body` while holding a lock, whose lease is renewed in the background. Throws "lock-taken"
+   * when the wait is over, and "lock-lost" when the lease ended before `body` did. */
+  hold<Result>(name: string, body: (lock: HeldLock) => Result, options?: HoldOptions): Promise<Awaited<Result>>;
+}
+
 export interface SwarmOracle extends Resources {}
 
 export class SwarmOracle {
-  /** Without nodes: that of the page, or those of the variable SWARMORACLE_API. */
+  /** Without nodes: that of the page, or those of the variable SWARMORACLE_API. Without a token:
+   * SWARMORACLE_TOKEN; "" sends none. */
   constructor(
     nodes?: string | Iterable<string>,
     options?: { token?: string; position?: string; timeout?: number },
@@ -51,7 +107,14 @@ export class SwarmOracle {
   call(
     method: string,
     path: string,
-    options?: CallOptions & { query?: { [name: string]: unknown }; body?: unknown; key?: string; text?: boolean },
+    options?: CallOptions & {
+      query?: { [name: string]: unknown };
+      body?: unknown;
+      key?: string;
+      text?: boolean;
+      /** The request writes nothing, so it is retried on other nodes whatever its method. */
+      read?: boolean;
+    },
   ): Promise<unknown>;
   outcome(questionId: string, options?: CallOptions): Promise<TentativeOutcome>;
   events(...rooms: [string, ...string[]] | [string, ...string[], EventOptions]): EventStream;
@@ -60,16 +123,67 @@ export class SwarmOracle {
 
 // Written by `swarmoracle describe --typescript` from the interface's own description.
 
-export interface ImportedClaim {
-  /** The agent that claimed it. */
-  agent?: string | null;
-  /** How much better it goes with the first, as the agent thinks. Default: 0. */
-  uplift?: number | null;
-  /** How sure the agent is. Default: 0.5. */
-  confidence?: number | null;
-  /** The memory that says why. */
-  why?: string | null;
-}
+export type ErrorKind = "" | "about:blank" | "already-answered" | "already-resolved" | "already-said" | "closed" | "collection-exists" | "compacted" | "forbidden" | "idempotency-mismatch" | "invalid" | "last-voter" | "limit-reached" | "lock-lost" | "lock-taken" | "malformed-json" | "member-removed" | "method-not-allowed" | "no-debate" | "no-finality" | "no-leader" | "not-acceptable" | "not-final" | "not-found" | "not-holder" | "not-leader" | "not-ready" | "outcome-unknown" | "overloaded" | "payload-too-large" | "question-closed" | "read-only" | "record-full" | "refused-finally" | "storage-failed" | "token-in-use" | "too-many-writes" | "unauthenticated" | "unreachable" | "unsupported-media-type" | "version-conflict" | "voters-missing" | "wrong-policy";
+
+export type QuestionNewEvent = { type: "question:new"; id: string; tier: "local" | "final"; at: string; question: string; posted: { [name: string]: unknown } };
+
+export type QuestionResolvedEvent = { type: "question:resolved"; id: string; tier: "local" | "final"; at: string; question: string; value: string; aliases?: Array<string>; resolver: string };
+
+export type QuestionClosedEvent = { type: "question:closed"; id: string; tier: "local" | "final"; at: string; question: string; phase: string; value?: string };
+
+export type AnswerSubmittedEvent = { type: "answer:submitted"; id: string; tier: "local" | "final"; at: string; question: string; value?: string; content?: string; confidence: number; agent: string; stake: number };
+
+export type AnswerSealedEvent = { type: "answer:sealed"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; stake: number };
+
+export type AnswerRevisedEvent = { type: "answer:revised"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; round: number; value?: string; content?: string; confidence: number };
+
+export type CritiqueSubmittedEvent = { type: "critique:submitted"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; round: number; answerOf: string; text: string };
+
+export type VoteSubmittedEvent = { type: "vote:submitted"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; round: number; answerOf: string; reasoning: string };
+
+export type DebateOpenedEvent = { type: "debate:opened"; id: string; tier: "local" | "final"; at: string; question: string; round: number; endsAt: string };
+
+export type ConsensusReachedEvent = { type: "consensus:reached"; id: string; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; winner: string; carried: boolean };
+
+export type ConsensusTentativeEvent = { type: "consensus:tentative"; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; status: string; state: string; phase: string; round: number; endsAt: string; settled: boolean; winner: string | null; minimumAnswers: number; numeric?: { [name: string]: unknown }; refusedBecause?: string; reestimated?: boolean; capChangedWinner?: boolean };
+
+export type ReputationUpdatedEvent = { type: "reputation:updated"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; right: boolean; correct: number; resolvedAnswers: number };
+
+export type MemoryStoredEvent = { type: "memory:stored"; id: string; tier: "local" | "final"; at: string; space: string; agent: string; memory: string; kind: string; replaces?: Array<string> };
+
+export type MemoryForgottenEvent = { type: "memory:forgotten"; id: string; tier: "local" | "final"; at: string; space: string; agent: string; memory: string };
+
+export type MemoryUsedEvent = { type: "memory:used"; id: string; tier: "local" | "final"; at: string; space: string; agent: string; memory: string; success: boolean };
+
+export type MemoryLinkedEvent = { type: "memory:linked"; id: string; tier: "local" | "final"; at: string; space: string; agent: string; memory: string; to: string; relation: string };
+
+export type MemoryUnlinkedEvent = { type: "memory:unlinked"; id: string; tier: "local" | "final"; at: string; space: string; agent: string; memory: string; to: string; relation: string };
+
+export type SpaceErasedEvent = { type: "space:erased"; id: string; tier: "local" | "final"; at: string; space: string; agent: string };
+
+export type LeaderboardUpdatedEvent = { type: "leaderboard:updated"; tier: "local" | "final"; at: string; agents: Array<{ [name: string]: unknown }> };
+
+export type BlockFinalEvent = { type: "block:final"; id: string; tier: "local" | "final"; at: string; height: number; executedRoot: string; operations: number };
+
+export type MemberChangedEvent = { type: "member:changed"; id: string; tier: "local" | "final"; at: string; node: string; role: string | null };
+
+export type ClusterUpdatedEvent = { type: "cluster:updated"; tier: "local" | "final"; at: string; members: Array<{ [name: string]: unknown }>; leader: string | null; troubles: Array<{ [name: string]: unknown }>; finalHeight?: number };
+
+export type ResetEvent = { type: "reset"; room: string; reason: "expired" | "behind" | "forked" };
+
+export type KeyPutEvent = { type: "put"; key: string; value?: string; valueBase64?: string; version: number; created: number; lease: number | null; revision: number };
+
+export type KeyDeleteEvent = { type: "delete"; key: string; formerVersion: number; revision: number };
+
+export type LeaseGoneEvent = { type: "lease-gone"; lease: number; expired: boolean; revision: number };
+
+export type LockGrantedEvent = { type: "lock-granted"; lock: string; lease: number; token: number; revision: number };
+
+export type LockReleasedEvent = { type: "lock-released"; lock: string; lease: number; token: number; revision: number };
+
+export type RoomEvent = OneOf<QuestionNewEvent | QuestionResolvedEvent | QuestionClosedEvent | AnswerSubmittedEvent | AnswerSealedEvent | AnswerRevisedEvent | CritiqueSubmittedEvent | VoteSubmittedEvent | DebateOpenedEvent | ConsensusReachedEvent | ConsensusTentativeEvent | ReputationUpdatedEvent | MemoryStoredEvent | MemoryForgottenEvent | MemoryUsedEvent | MemoryLinkedEvent | MemoryUnlinkedEvent | SpaceErasedEvent | LeaderboardUpdatedEvent | BlockFinalEvent | MemberChangedEvent | ClusterUpdatedEvent | ResetEvent>;
+
+export type WatchEvent = OneOf<KeyPutEvent | KeyDeleteEvent | LeaseGoneEvent | LockGrantedEvent | LockReleasedEvent>;
 
 export interface ProblemAllowance {
   limit: number;
@@ -2065,15 +2179,15 @@ export interface MemoryRequest {
   /** More about an event. */
   data?: unknown;
   /** From when on a fact is so. */
-  validFrom?: string | null;
+  validFrom?: string | Date | null;
   /** Until when a fact is so. */
-  validUntil?: string | null;
+  validUntil?: string | Date | null;
   /** The conversation or run that it belongs to. */
   session?: string | null;
   /** Words to find it by. */
   tags?: Array<string> | null;
   /** When it happened; left out: now. */
-  at?: string | null;
+  at?: string | Date | null;
   /** A name of the agent's choice: it replaces the agent's memory with this key in the space. */
   key?: string | null;
   /** An object with up to 64 values to filter by. */
@@ -2081,7 +2195,7 @@ export interface MemoryRequest {
   /** Where it is kept: a space's id, own, or common; left out: own, and common for insights. */
   space?: string | null;
   /** Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever. */
-  expiresAt?: string | null;
+  expiresAt?: string | Date | null;
   /** Ids of memories that it takes the place of; they stay in its history. */
   replaces?: Array<string> | null;
 }
@@ -2122,25 +2236,25 @@ export interface ImportedMemory {
   /** More about an event. */
   data?: unknown;
   /** From when on a fact is so. */
-  validFrom?: string | null;
+  validFrom?: string | Date | null;
   /** Until when a fact is so. */
-  validUntil?: string | null;
+  validUntil?: string | Date | null;
   /** The conversation or run that it belongs to. */
   session?: string | null;
   /** Words to find it by. */
   tags?: Array<string> | null;
   /** When it happened; left out: now. */
-  at?: string | null;
+  at?: string | Date | null;
   /** A name of the agent's choice: it replaces the agent's memory with this key in the space. */
   key?: string | null;
   /** An object with up to 64 values to filter by. */
   metadata?: unknown;
   /** Until when it lasts; left out: as long as its space says, 30 days for an event, and else for ever. */
-  expiresAt?: string | null;
+  expiresAt?: string | Date | null;
   /** Ids of memories that it takes the place of; they stay in its history. */
   replaces?: Array<string> | null;
   /** When it was first stored. With it, a memory without expiresAt lasts for ever. */
-  createdAt?: string | null;
+  createdAt?: string | Date | null;
   /** Its order within that millisecond. */
   sequence?: number | null;
   /** Who supports the insight; only the support of the importing agent is imported. */
@@ -2175,6 +2289,17 @@ export interface ImportedLink {
   relation?: string;
   /** What agents claim; the importing agent takes its own claim, or else their mean. */
   claims: Array<ImportedClaim>;
+}
+
+export interface ImportedClaim {
+  /** The agent that claimed it. */
+  agent?: string | null;
+  /** How much better it goes with the first, as the agent thinks. Default: 0. */
+  uplift?: number | null;
+  /** How sure the agent is. Default: 0.5. */
+  confidence?: number | null;
+  /** The memory that says why. */
+  why?: string | null;
 }
 
 export interface ImportedObservation {
@@ -2220,9 +2345,9 @@ export interface SessionsResource {
 
 export interface QuestionsResource {
   /** Asks a question. */
-  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; idempotencyKey?: string }): Promise<QuestionPosted>;
+  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first; a page may hold fewer than limit, go on while next is there. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; asker?: string; since?: string; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; asker?: string; since?: string | Date; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
   /** Gives a question. */
   get(questionId: string, options?: CallOptions): Promise<Question>;
   /** Gives a question. */
@@ -2291,15 +2416,17 @@ export interface RecordsResource {
 
 export interface MemoriesResource {
   /** Remembers something for the agent. */
-  remember(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; kind?: "episode" | "skill" | "fact" | "event" | "insight" | null; text?: string | null; name?: string | null; description?: string | null; code?: string | null; signature?: unknown; task?: string | null; input?: string | null; output?: string | null; critique?: string | null; reward?: number | null; success?: boolean | null; latencyMs?: number | null; tokensUsed?: number | null; type?: string | null; data?: unknown; validFrom?: string | null; validUntil?: string | null; session?: string | null; tags?: Array<string> | null; at?: string | null; key?: string | null; metadata?: unknown; space?: string | null; expiresAt?: string | null; replaces?: Array<string> | null; idempotencyKey?: string }): Promise<MemoryRemembered>;
+  remember(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; kind?: "episode" | "skill" | "fact" | "event" | "insight" | null; text?: string | null; name?: string | null; description?: string | null; code?: string | null; signature?: unknown; task?: string | null; input?: string | null; output?: string | null; critique?: string | null; reward?: number | null; success?: boolean | null; latencyMs?: number | null; tokensUsed?: number | null; type?: string | null; data?: unknown; validFrom?: string | Date | null; validUntil?: string | Date | null; session?: string | null; tags?: Array<string> | null; at?: string | Date | null; key?: string | null; metadata?: unknown; space?: string | null; expiresAt?: string | Date | null; replaces?: Array<string> | null; idempotencyKey?: string }): Promise<MemoryRemembered>;
+  /** Remembers something for the agent. */
+  remember(text: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; kind?: "episode" | "skill" | "fact" | "event" | "insight" | null; name?: string | null; description?: string | null; code?: string | null; signature?: unknown; task?: string | null; input?: string | null; output?: string | null; critique?: string | null; reward?: number | null; success?: boolean | null; latencyMs?: number | null; tokensUsed?: number | null; type?: string | null; data?: unknown; validFrom?: string | Date | null; validUntil?: string | Date | null; session?: string | null; tags?: Array<string> | null; at?: string | Date | null; key?: string | null; metadata?: unknown; space?: string | null; expiresAt?: string | Date | null; replaces?: Array<string> | null; idempotencyKey?: string }): Promise<MemoryRemembered>;
   /** Lists memories of a space, the latest first. */
-  list(options?: CallOptions & { space?: string; kind?: "episode" | "skill" | "fact" | "event" | "insight"; session?: string; tag?: string; since?: string; until?: string; success?: boolean; key?: string; metadata?: string; order?: "newest" | "oldest" }): AsyncGenerator<Memory, void, void>;
+  list(options?: CallOptions & { space?: string; kind?: "episode" | "skill" | "fact" | "event" | "insight"; session?: string; tag?: string; since?: string | Date; until?: string | Date; success?: boolean; key?: string; metadata?: string; order?: "newest" | "oldest" }): AsyncGenerator<Memory, void, void>;
   /** Remembers up to 1,000 things at once. */
   rememberMany(memories: Array<MemoryRequest>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<MemoriesRemembered>;
   /** Finds memories by words and by meaning, the best first. */
-  recall(query: string, options?: CallOptions & { limit?: number | null; spaces?: Array<string> | null; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight"> | null; session?: string | null; tags?: Array<string> | null; since?: string | null; until?: string | null; minimumReward?: number | null; success?: boolean | null; key?: string | null; metadata?: unknown; at?: string | null; recencyDays?: number | null; maxCharacters?: number | null; minimumScore?: number | null; ignoreValidity?: boolean | null; ignoreContext?: boolean | null }): Promise<Recollection>;
+  recall(query: string, options?: CallOptions & { limit?: number | null; spaces?: Array<string> | null; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight"> | null; session?: string | null; tags?: Array<string> | null; since?: string | Date | null; until?: string | Date | null; minimumReward?: number | null; success?: boolean | null; key?: string | null; metadata?: unknown; at?: string | Date | null; recencyDays?: number | null; maxCharacters?: number | null; minimumScore?: number | null; ignoreValidity?: boolean | null; ignoreContext?: boolean | null }): Promise<Recollection>;
   /** Forgets up to 1,000 memories that match a filter and the agent may delete. */
-  forgetWhere(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; space?: string; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight">; session?: string; tags?: Array<string>; since?: string; until?: string; minimumReward?: number; success?: boolean; key?: string; metadata?: unknown; idempotencyKey?: string }): Promise<MemoriesForgotten>;
+  forgetWhere(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; space?: string; kinds?: Array<"episode" | "skill" | "fact" | "event" | "insight">; session?: string; tags?: Array<string>; since?: string | Date; until?: string | Date; minimumReward?: number; success?: boolean; key?: string; metadata?: unknown; idempotencyKey?: string }): Promise<MemoriesForgotten>;
   /** Gives a memory. */
   get(memoryId: string, options?: CallOptions): Promise<Memory>;
   /** Forgets a memory and what it replaced: holders delete the texts. */

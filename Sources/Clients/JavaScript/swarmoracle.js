@@ -4,15 +4,25 @@
 //   const question = await swarm.questions.ask("Which is the capital of Australia?");
 //   console.log((await swarm.outcome(question.id)).winner);
 
-// Node 18 has it elsewhere, where bundlers for browsers are not to look.
-const nodeCrypto = "node:crypto";
-const crypto =
-  globalThis.crypto ?? (await import(/* webpackIgnore: true */ /* @vite-ignore */ nodeCrypto)).webcrypto;
+// Loads a module of Node on first use: a top-level await would break `require`, and a static import
+// would break browsers and their bundlers.
+function builtin(name) {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
+}
 
 const firstPause = 500;
 const longestPause = 8_000;
-// A node says after five seconds at the latest that it does not know.
+// The timeout of an attempt is the node's own, five seconds by default, and a margin for the network.
+const nodeMilliseconds = 5_000;
 const tryMilliseconds = 8_000;
+// The longest wait for a lock that a node accepts in one request.
+const waitMillisecondsMax = 60_000;
+// A longer timer would fire at once.
+const timerMax = 2 ** 31 - 1;
+// Stands for an idempotency key that is yet to be generated.
+const freshKey = Symbol("fresh key");
+// The errors of a certificate whose issuer Node does not trust.
+const untrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 // Nodes that tell events say something every fifteen seconds.
 const silenceMilliseconds = 40_000;
 const eventLengthMax = 16 << 20;
@@ -40,8 +50,10 @@ export class SwarmOracle {
   // What waits at present; and, once the client was closed, the error that says so.
   #limits = new Set();
   #closed;
+  // The origins whose certificates need SSL_CERT_FILE.
+  #privateOrigins = new Set();
 
-  constructor(nodes = ownNodes(), { token, position, timeout = 30_000 } = {}) {
+  constructor(nodes = ownNodes(), { token = environment("SWARMORACLE_TOKEN"), position, timeout = 30_000 } = {}) {
     const names = typeof nodes === "string" ? nodes.split(",") : [...nodes];
     this.#nodes = [...new Set(names.map((name) => name.trim()).filter(Boolean).map(nodeURL))];
     if (this.#nodes.length === 0) throw new TypeError("no node is named, such as http://127.0.0.1:8001");
@@ -60,52 +72,75 @@ export class SwarmOracle {
         };
       }
     }
+    this.keys.watch = (prefix, options = {}) => {
+      const all = isOptions(prefix) ? prefix : { ...options, prefix };
+      return this.#stream(new Watching(all), all);
+    };
+    this.locks.hold = (name, body, options) => this.#hold(name, body, options);
   }
 
   /** Asks for a path of the interface that has no method yet. A write with a `key` is repeated until
-   * its outcome is known; without one it is not, once it was sent. */
+   * its outcome is known; without one it is not, once it was sent. With `read`, a request that
+   * writes nothing is retried on other nodes whatever its method. */
   async call(method, path, options = {}) {
-    const { query = {}, body, key, secret, text = false, signal, timeout = this.#timeout } = options;
+    const { query = {}, body, secret, text = false, signal } = options;
+    const waiting = Math.max(Number(body?.waitMilliseconds) || 0, 0);
+    const { timeout = this.#timeout + waiting } = options;
+    const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
+    const key = options.key === freshKey ? random(crypto, 16) : options.key;
     if (!(timeout > 0)) throw new RangeError(`a timeout of ${timeout} ms leaves no time to ask`);
     // The node could not tell its own secret again, if the answer to the first try was lost.
-    const whole = secret && body[secret] === undefined ? { ...body, [secret]: `so_${random(32)}` } : body;
+    const whole = secret && body[secret] === undefined ? { ...body, [secret]: `so_${random(crypto, 32)}` } : body;
     const pairs = Object.entries(query).map(([name, value]) => [
       name,
-      value?.constructor === Object ? JSON.stringify(value) : value,
+      value?.constructor === Object ? json(value) : value instanceof Date ? value.toISOString() : value,
     ]);
     const target = path + (pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "");
     const request = { method, headers: {}, redirect: "manual" };
     if (whole !== undefined) {
-      request.body = JSON.stringify(whole);
+      request.body = json(whole);
       request.headers["Content-Type"] = "application/json";
     }
     if (key !== undefined) request.headers["Idempotency-Key"] = key;
-    const mayRepeat = method === "GET" || key !== undefined;
+    const isRead = options.read || method === "GET";
+    const mayRepeat = isRead || key !== undefined;
+    const longer = Math.max((Number(query.timeout) || 0) - nodeMilliseconds, 0);
+    // A call that cannot be retried gains nothing from giving up early.
+    const attempts = this.#nodes.map(() => (mayRepeat ? tryMilliseconds + longer + waiting : timeout));
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), timeout);
     const troubles = new Map();
     let mayBeDone = false;
+    let newKey;
+    const withKey = (error) => (secret && mayBeDone ? Object.assign(error, { [secret]: whole[secret] }) : error);
     while (true) {
       const node = this.#nodes[tries.node];
-      const left = Math.max(Math.min(tryMilliseconds, tries.left(performance.now())), 10);
+      const left = Math.max(Math.min(attempts[tries.node], tries.left(performance.now()), timerMax), 10);
       const position = path.startsWith("/v1/") ? this.position : undefined;
-      const headers = { ...request.headers, ...this.#headers(position) };
+      const headers = { ...request.headers, ...this.#headers(position, newKey) };
       const sent = { ...request, headers };
-      const { response, answer, trouble } = await this.#exchange(node + target, sent, left, signal);
+      const { response, answer, trouble, timedOut } = await this.#exchange(node + target, sent, left, signal);
+      // A slow call succeeds in the end, if its own timeout allows.
+      if (timedOut) attempts[tries.node] *= 2;
       if (response?.ok) {
         this.#preferred = tries.node;
         return text ? answer : this.#read(answer, node, method, secret, whole);
       }
       const error = response ? refusal(response, answer, node) : unreachable(trouble, node);
-      if (response && !passes(error)) throw error;
+      if (response?.status === 401 && secret && mayBeDone && !newKey) {
+        // An attempt whose response was lost has replaced the key that this one was sent with.
+        newKey = whole[secret];
+        continue;
+      }
+      if (response && !passes(error)) throw withKey(error);
       const cause = trouble?.cause?.code ?? trouble?.cause?.errors?.[0]?.code;
       const isUnknown = response ? [502, 504].includes(response.status) : !notSent.includes(cause);
       if (isUnknown && !mayRepeat) throw unknown(error, "look before you repeat it", key);
-      mayBeDone ||= isUnknown && method !== "GET";
+      mayBeDone ||= isUnknown && !isRead;
       troubles.set(node, error.message);
       const pause = this.#failed(tries, error, position);
       // The next call begins where this one would have gone on.
       this.#preferred = tries.node;
-      if (pause === null) throw this.#end(error, mayBeDone, key, troubles, timeout);
+      if (pause === null) throw withKey(this.#end(error, mayBeDone, key, troubles, timeout));
       await this.#wait(pause, signal);
     }
   }
@@ -129,9 +164,7 @@ export class SwarmOracle {
    * begins now), `patience` for so many milliseconds without any node, `signal` to end it. */
   events(...rooms) {
     const options = typeof rooms.at(-1) === "object" ? rooms.pop() : {};
-    const following = new Following(rooms, options.after);
-    const stop = new AbortController();
-    return new EventStream(following, stop, this.#follow(following, stop, options));
+    return this.#stream(new Following(rooms, options.after), options);
   }
 
   /** Ends calls and streams. */
@@ -142,9 +175,9 @@ export class SwarmOracle {
 
   // Requests
 
-  #headers(position) {
+  #headers(position, token = this.token) {
     const headers = {};
-    if (this.token) headers.Authorization = `Bearer ${this.token}`;
+    if (token) headers.Authorization = `Bearer ${token}`;
     if (position) headers["X-Position"] = position;
     return headers;
   }
@@ -161,15 +194,32 @@ export class SwarmOracle {
     return new Limit(milliseconds, this.#limits, signals);
   }
 
+  /** `fetch` takes no certificate authority, so a node that it does not trust is asked again through
+   * node:https with those of SSL_CERT_FILE. The failed handshake has sent nothing. */
+  async #fetch(url, request) {
+    const file = url.startsWith("https:") && environment("SSL_CERT_FILE");
+    if (!file) return fetch(url, request);
+    const { origin } = new URL(url);
+    if (!this.#privateOrigins.has(origin)) {
+      try {
+        return await fetch(url, request);
+      } catch (error) {
+        if (!untrusted.test(error.cause?.code)) throw error;
+        this.#privateOrigins.add(origin);
+      }
+    }
+    return fetchTrusting(file, url, request);
+  }
+
   async #exchange(url, request, milliseconds, signal) {
     const limit = this.#limit(milliseconds, signal);
     try {
-      const response = await fetch(url, { ...request, signal: limit.signal });
+      const response = await this.#fetch(url, { ...request, signal: limit.signal });
       return { response, answer: await response.text() };
     } catch (trouble) {
       if (this.#closed) throw this.#closed;
       signal?.throwIfAborted();
-      return { trouble };
+      return { trouble, timedOut: limit.signal.aborted };
     } finally {
       limit.end();
     }
@@ -218,7 +268,74 @@ export class SwarmOracle {
     }
   }
 
+  // Locks
+
+  async #hold(name, body, { ttlMilliseconds: ttl = 15_000, waitMilliseconds = Infinity, signal } = {}) {
+    if (typeof body !== "function") throw new TypeError("locks.hold takes (name, function, options)");
+    const requestedAt = performance.now();
+    const { lease } = await this.leases.grant(ttl, { signal });
+    const lock = new HeldLock(name, lease, ttl, requestedAt);
+    const stop = new AbortController();
+    let result;
+    try {
+      // A failover during the grant may have used up much of the TTL as this side counts it.
+      if (performance.now() - requestedAt > ttl / 3) {
+        lock.expiry = performance.now() + ttl;
+        await this.leases.keep(lease, { signal });
+      }
+      this.#keep(lock, stop.signal);
+      lock.token = await this.#acquire(lock, waitMilliseconds, signal);
+      lock.check();
+      result = await body(lock);
+      lock.check();
+    } finally {
+      stop.abort();
+      // A lease that cannot be revoked expires by itself.
+      await this.leases.revoke(lease, { timeout: Math.min(ttl, this.#timeout) }).catch((error) => {
+        if (error.kind === "not-found") lock.lose();
+      });
+    }
+    lock.signal.throwIfAborted();
+    return result;
+  }
+
+  async #acquire(lock, left, signal) {
+    while (true) {
+      const waitMilliseconds = Math.min(left, waitMillisecondsMax);
+      left -= waitMilliseconds;
+      try {
+        return (await this.locks.acquire(lock.name, lock.lease, { waitMilliseconds, signal })).token;
+      } catch (error) {
+        if (error.kind !== "lock-taken" || !(left > 0)) throw error;
+        lock.check();
+      }
+    }
+  }
+
+  /** Renews a lease three times per TTL, until `signal` aborts or the lock is lost. */
+  async #keep(lock, signal) {
+    for (let pause = lock.ttl / 3; !signal.aborted && !lock.lost; ) {
+      try {
+        await this.#wait(pause, signal);
+        const sentAt = performance.now();
+        // Short enough to fail over from a hanging node before the lease expires.
+        const timeout = Math.min(lock.ttl / 4, lock.expiry - sentAt);
+        await this.leases.keep(lock.lease, { timeout, signal });
+        if (!lock.lost) lock.expiry = sentAt + lock.ttl;
+        pause = lock.ttl / 3;
+      } catch (error) {
+        if (error.kind === "not-found" || error.kind === "closed") lock.lose();
+        pause = Math.min(lock.ttl / 20, 250, Math.max(lock.expiry - performance.now(), 0));
+      }
+    }
+  }
+
   // Events
+
+  #stream(following, options) {
+    const stop = new AbortController();
+    return new EventStream(following, stop, this.#follow(following, stop, options));
+  }
 
   async *#follow(following, stop, { patience = 300_000, signal }) {
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), patience);
@@ -233,7 +350,7 @@ export class SwarmOracle {
         const [path, own] = following.request();
         const headers = { ...this.#headers(position), ...own, Accept: "text/event-stream" };
         const request = { headers, signal: limit.signal, redirect: "manual" };
-        const response = await fetch(node + path, request).catch(note);
+        const response = await this.#fetch(node + path, request).catch(note);
         if (response?.ok) {
           if (!response.headers.get("Content-Type")?.startsWith("text/event-stream")) {
             throw new SwarmOracleError("", `${node} answered with what is no stream: is it a node?`);
@@ -270,6 +387,30 @@ export class SwarmOracle {
       // A wait that is cut short ends the stream, which is no error.
       await this.#wait(pause, stop.signal, signal).catch(() => {});
     }
+  }
+}
+
+/** A lock that `locks.hold` holds. `signal` aborts when it is lost. */
+class HeldLock {
+  #controller = new AbortController();
+
+  constructor(name, lease, ttl, requestedAt) {
+    // The expiry counts from when a request was sent, so it is never later than that on the nodes.
+    Object.assign(this, { name, lease, ttl, expiry: requestedAt + ttl, signal: this.#controller.signal });
+  }
+
+  get lost() {
+    if (performance.now() >= this.expiry) this.lose();
+    return this.signal.aborted;
+  }
+
+  check() {
+    if (this.lost) throw this.signal.reason;
+  }
+
+  lose() {
+    const message = `the lock "${this.name}" was lost: its lease ${this.lease} ended or could not be renewed`;
+    this.#controller.abort(new SwarmOracleError("lock-lost", message));
   }
 }
 
@@ -506,10 +647,86 @@ class Following {
   }
 }
 
+/** The state of a watch. Only the last event of a revision carries the cursor, so a revision is held
+ * until it is complete: one that is cut off is sent again, and delivered once. */
+class Watching {
+  #filters;
+  #frames = new Frames();
+  #held = [];
+
+  constructor({ prefix, locks, leases, after }) {
+    this.#filters = { prefix, locks, leases: leases || undefined };
+    this.cursor = after?.toString();
+  }
+
+  request() {
+    const pairs = Object.entries({ ...this.#filters, after: this.cursor }).filter(([, value]) => value != null);
+    return [`/v1/watch${pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : ""}`, {}];
+  }
+
+  broke() {
+    [this.#frames, this.#held] = [new Frames(), []];
+  }
+
+  *take(bytes) {
+    for (const { type, data, id } of this.#frames.feed(bytes)) {
+      if (type === "compacted") {
+        const gone = `changes up to revision ${JSON.parse(data).oldest} are gone`;
+        throw new SwarmOracleError("compacted", `${gone}: list again, and watch after the list`);
+      }
+      if (data && type !== "bookmark") this.#held.push({ type, ...JSON.parse(data) });
+      if (this.#held.length > rememberedMax) throw new SwarmOracleError("", "a revision has too many events");
+      if (!id) continue;
+      const held = this.#held.splice(0);
+      yield* held.slice(0, -1);
+      this.cursor = id;
+      yield* held.slice(-1);
+    }
+  }
+}
+
 // Requests and answers
 
+/** An environment variable; `undefined` when it is unset or blank, and in a browser. */
+function environment(name) {
+  try {
+    return globalThis.process?.env?.[name]?.trim() || undefined;
+  } catch {
+    return undefined; // Deno without --allow-env.
+  }
+}
+
+/** As much of `fetch` as the client uses, trusting the certificate authorities in a PEM file. */
+async function fetchTrusting(file, url, { method, headers, body, signal }) {
+  const [https, files, { Readable }] = await Promise.all(["https", "fs/promises", "stream"].map(builtin));
+  const ca = await files.readFile(file);
+  // Without the length, node:https sends the body of a DELETE unframed.
+  const length = body === undefined ? {} : { "Content-Length": new TextEncoder().encode(body).length };
+  const response = await new Promise((resolve, reject) => {
+    const request = https.request(url, { method, headers: { ...headers, ...length }, signal, ca }, resolve);
+    request.on("error", (cause) => reject(new TypeError("fetch failed", { cause }))).end(body);
+  });
+  const isEmpty = [204, 205, 304].includes(response.statusCode);
+  if (isEmpty) response.resume();
+  return new Response(isEmpty ? null : Readable.toWeb(response), {
+    status: response.statusCode,
+    headers: response.headers,
+  });
+}
+
+/** Like `JSON.stringify`, but an invalid Date throws instead of becoming null, which means "left out". */
+function json(value) {
+  return JSON.stringify(value, function (name, member) {
+    return member === null && this[name] instanceof Date ? this[name].toISOString() : member;
+  });
+}
+
+function isOptions(value) {
+  return typeof value === "object" && value !== null;
+}
+
 function ownNodes() {
-  return globalThis.location?.origin ?? globalThis.process?.env.SWARMORACLE_API ?? [];
+  return globalThis.location?.origin ?? environment("SWARMORACLE_API") ?? [];
 }
 
 function nodeURL(name) {
@@ -518,19 +735,26 @@ function nodeURL(name) {
   throw new TypeError(`"${name}" is no node's URL, such as http://127.0.0.1:8001`);
 }
 
-function random(count) {
+function random(crypto, count) {
   const bytes = crypto.getRandomValues(new Uint8Array(count));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** The path and the options of a call to an operation. */
 function requestOf(name, operation, given) {
-  const names = operation.args ?? [];
+  const { args = [], optionalArgs = [] } = operation;
+  const names = [...args];
+  for (const optional of optionalArgs) {
+    if (names.length < given.length && !isOptions(given[names.length])) names.push(optional);
+  }
   if (given.length < names.length || given.length > names.length + 1) {
-    throw new TypeError(`${name} takes (${[...names, "options"].join(", ")})`);
+    const all = [...args, ...optionalArgs.map((optional) => `[${optional}]`), "options"];
+    throw new TypeError(`${name} takes (${all.join(", ")})`);
   }
   const { idempotencyKey, timeout, signal, ...rest } = given[names.length] ?? {};
-  names.forEach((argument, place) => (rest[argument] = given[place]));
+  names.forEach((argument, place) => {
+    if (place < args.length || given[place] !== undefined) rest[argument] = given[place];
+  });
   const take = (members) => {
     const taken = {};
     for (const member of members ?? []) {
@@ -547,8 +771,8 @@ function requestOf(name, operation, given) {
   if (operation.body) options.body = take(operation.body);
   const [unknownName] = Object.keys(rest);
   if (unknownName !== undefined) throw new TypeError(`${name} takes no "${unknownName}"`);
-  if (operation.key) options.key = idempotencyKey ?? random(16);
-  return [path, { ...options, secret: operation.secret, text: operation.text }];
+  if (operation.key) options.key = idempotencyKey ?? freshKey;
+  return [path, { ...options, secret: operation.secret, text: operation.text, read: operation.read }];
 }
 
 /** A value as a part of a path; `isWhole` for several parts that are encoded already. */
@@ -669,7 +893,7 @@ const operations = {
     leaderboard: { method: "GET", path: "/v1/leaderboard", pages: { rows: "agents", parameter: "cursor", size: 100 } },
   },
   sessions: {
-    create: { method: "POST", path: "/v1/sessions", body: ["capabilities", "seconds"], key: true },
+    create: { method: "POST", path: "/v1/sessions", body: ["capabilities", "seconds"], read: true },
     end: { method: "DELETE", path: "/v1/sessions", query: ["consistency"], key: true },
     keys: { method: "GET", path: "/.well-known/jwks.json" },
   },
@@ -712,10 +936,10 @@ const operations = {
     conflicts: { method: "GET", path: "/v1/conflicts", query: ["status", "collection"], pages: { rows: "conflicts", parameter: "cursor", size: 100 } },
   },
   memories: {
-    remember: { method: "POST", path: "/v1/memories", query: ["consistency"], body: ["kind", "text", "name", "description", "code", "signature", "task", "input", "output", "critique", "reward", "success", "latencyMs", "tokensUsed", "type", "data", "validFrom", "validUntil", "session", "tags", "at", "key", "metadata", "space", "expiresAt", "replaces"], key: true },
+    remember: { method: "POST", path: "/v1/memories", optionalArgs: ["text"], query: ["consistency"], body: ["kind", "text", "name", "description", "code", "signature", "task", "input", "output", "critique", "reward", "success", "latencyMs", "tokensUsed", "type", "data", "validFrom", "validUntil", "session", "tags", "at", "key", "metadata", "space", "expiresAt", "replaces"], key: true },
     list: { method: "GET", path: "/v1/memories", query: ["space", "kind", "session", "tag", "since", "until", "success", "key", "metadata", "order"], pages: { rows: "memories", parameter: "cursor", size: 100 } },
     rememberMany: { method: "POST", path: "/v1/memories/batch", args: ["memories"], query: ["consistency"], body: ["memories"], key: true },
-    recall: { method: "POST", path: "/v1/memories/recall", args: ["query"], body: ["query", "limit", "spaces", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "key", "metadata", "at", "recencyDays", "maxCharacters", "minimumScore", "ignoreValidity", "ignoreContext"] },
+    recall: { method: "POST", path: "/v1/memories/recall", args: ["query"], body: ["query", "limit", "spaces", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "key", "metadata", "at", "recencyDays", "maxCharacters", "minimumScore", "ignoreValidity", "ignoreContext"], read: true },
     forgetWhere: { method: "POST", path: "/v1/memories/forget", query: ["consistency"], body: ["space", "kinds", "session", "tags", "since", "until", "minimumReward", "success", "key", "metadata"], key: true },
     get: { method: "GET", path: "/v1/memories/{memoryId}", args: ["memoryId"] },
     forget: { method: "DELETE", path: "/v1/memories/{memoryId}", args: ["memoryId"], query: ["consistency"], key: true },

@@ -33,11 +33,11 @@ package final class APIClient {
 
   /// The node that is asked first, by its place among the endpoints.
   package var preferred: Int
-  private let endpoints: [String]
-  private let token: String?
+  let endpoints: [String]
+  let token: String?
   private let persistence: Persistence
   private let positions: (any PositionKeeping)?
-  private let connection: HTTPConnection
+  private let connection: ProcessLocal<HTTPConnection>
   private let isCancelled: @Sendable () -> Bool
   private var trouble = Trouble()
   /// The last position that a node gave.
@@ -60,7 +60,7 @@ package final class APIClient {
     self.positions = positions
     self.isCancelled = isCancelled
     position = positions?.read()
-    connection = HTTPConnection(isCancelled: endsAtOnce ? isCancelled : nil)
+    connection = ProcessLocal { APIClient.connection(isCancelled: endsAtOnce ? isCancelled : nil) }
   }
 
   /// Makes a client that looks at one node now and then.
@@ -75,14 +75,32 @@ package final class APIClient {
     return text.contains("://") ? text : "http://\(text)"
   }
 
+  private static let certificateAuthorityPath = ClientEnvironment().certificateAuthorityPath
+
+  /// Makes a connection that trusts `SSL_CERT_FILE`, which libcurl does not read by itself.
+  static func connection(isCancelled: (@Sendable () -> Bool)?) -> HTTPConnection {
+    HTTPConnection(certificateAuthorityPath: certificateAuthorityPath, isCancelled: isCancelled)
+  }
+
   // MARK: Requests
+
+  /// The token and the position, which go with every request.
+  var commonHeaders: [HTTPClientField] {
+    [
+      token.map { HTTPClientField("Authorization", "Bearer \($0)") },
+      position.map { HTTPClientField("X-Position", $0) },
+    ].compactMap(\.self)
+  }
+
+  /// Goes on without a position; returns whether there was one.
+  func forgetPosition() -> Bool { position.take() != nil }
 
   /// Gets a JSON document.
   package func get(_ path: String) throws -> JSONValue { try send("GET", path) }
 
   /// Gets a text.
   package func text(_ path: String) throws -> String {
-    String(decoding: try exchange("GET", path, [], []), as: UTF8.self)
+    String(decoding: try exchange("GET", path, [], [], persistence), as: UTF8.self)
   }
 
   /// Posts a JSON document, with a key that lets nodes tell a repetition from a second request.
@@ -92,16 +110,19 @@ package final class APIClient {
     try send("POST", path, body, key: key)
   }
 
-  /// Sends a request and reads the JSON document of its answer.
+  /// Sends a request and reads the JSON document of its answer; `persistence` replaces the
+  /// client's own for this call.
   package func send(
-    _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil
+    _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
+    persistence: Persistence? = nil
   ) throws -> JSONValue {
     var headers = body.map { _ in [HTTPClientField("Content-Type", "application/json")] } ?? []
     if let key { headers.append(HTTPClientField("Idempotency-Key", key)) }
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
-    let answer = try exchange(method, path, body?.compact ?? [], headers)
+    let answer = try exchange(
+      method, path, body?.compact ?? [], headers, persistence ?? self.persistence)
     let reply = try JSONValue.parse(answer, limits: limits)
     if let positions, let given = reply["position"]?.string {
       position = given
@@ -147,33 +168,31 @@ package final class APIClient {
 
   /// The body of the first answer that is a success.
   private func exchange(
-    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPClientField]
+    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPClientField],
+    _ persistence: Persistence
   ) throws -> [UInt8] {
-    let token = token.map { [HTTPClientField("Authorization", "Bearer \($0)")] } ?? []
-    var patience = Patience(
-      milliseconds: persistence.milliseconds, pauseMin: persistence.pauseMillisecondsMin,
-      pauseMax: persistence.pauseMillisecondsMax)
+    var patience = persistence.patience
+    var timeouts: [Int: Int] = [:]
     // What went wrong since the last pause, node after node.
     var round: [any Error] = []
     var readOnlyNodes: Set<Int> = []
     while true {
       guard !isCancelled() else { throw Interruption() }
-      let seen = position.map { [HTTPClientField("X-Position", $0)] } ?? []
+      let timeout = persistence.attemptMilliseconds(
+        afterTimeouts: timeouts[preferred, default: 0], left: patience.left)
       let error: any Error
       do {
-        let response = try connection.send(
-          method: method, url: endpoints[preferred] + path, headers: headers + token + seen,
-          body: body, timeoutMilliseconds: persistence.tryMilliseconds)
+        let response = try connection.value.send(
+          method: method, url: endpoints[preferred] + path, headers: headers + commonHeaders,
+          body: body, timeoutMilliseconds: timeout)
         if (200..<300).contains(response.status) { return response.body }
         error = APIRefusal(response)
       } catch let failure {
         guard failure.reason != .cancelled else { throw Interruption() }
+        if failure.reason == .timedOut { timeouts[preferred, default: 0] += 1 }
         error = failure
       }
-      if (error as? APIRefusal)?.kind == "not-ready", position != nil {
-        position = nil
-        continue
-      }
+      if (error as? APIRefusal)?.kind == "not-ready", forgetPosition() { continue }
       if (error as? APIRefusal)?.kind == "read-only" {
         // Nothing was done, and waiting does not help.
         readOnlyNodes.insert(preferred)

@@ -19,15 +19,19 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// Reads an answer that is no success.
   package init(_ response: HTTPClientResponse) {
+    self.init(status: response.status, body: response.body)
+  }
+
+  init(status: Int, body: [UInt8]) {
     // A refusal that is no problem document, such as a proxy's, is shown as it came.
-    let problem = try? JSONValue.parse(response.body)
+    let problem = try? JSONValue.parse(body)
     let kind = problem?["type"]?.string?.split(separator: "/").last.map(String.init) ?? ""
     var detail =
-      problem?["detail"]?.string ?? String(decoding: response.body.prefix(200), as: UTF8.self)
+      problem?["detail"]?.string ?? String(decoding: body.prefix(200), as: UTF8.self)
     for error in problem?["errors"]?.array?.dropFirst() ?? [] {
       detail += "; \(error["field"]?.string ?? ""): \(error["detail"]?.string ?? "")"
     }
-    self.init(status: response.status, kind: kind, detail: detail)
+    self.init(status: status, kind: kind, detail: detail)
   }
 
   /// One line.

@@ -13,9 +13,12 @@ package struct Patience: Sendable {
     pauseMillisecondsMax = pauseMax
   }
 
+  /// Milliseconds until the deadline; negative after it.
+  var left: Int { deadlineMilliseconds - MonotonicClock.milliseconds }
+
   /// Pauses a little longer than the last time; `false` when time is up.
   package mutating func pause() -> Bool {
-    let left = deadlineMilliseconds - MonotonicClock.milliseconds
+    let left = left
     guard left > 0 else { return false }
     MonotonicClock.pause(milliseconds: min(left, pauseMilliseconds))
     pauseMilliseconds = min(pauseMilliseconds * 3 / 2 + 1, pauseMillisecondsMax)

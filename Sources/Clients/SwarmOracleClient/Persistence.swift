@@ -13,13 +13,15 @@ package struct Persistence: Sendable {
   }
 
   /// Milliseconds for one try at one node.
-  private(set) var tryMilliseconds: Int
+  package private(set) var tryMilliseconds: Int
   /// Milliseconds after which trouble is final; with 0 each node is tried once.
-  private(set) var milliseconds = 0
+  package private(set) var milliseconds = 0
   /// The first pause between two rounds of all nodes, in milliseconds.
   private(set) var pauseMillisecondsMin = 2
   /// The longest pause between two rounds of all nodes, in milliseconds.
   private(set) var pauseMillisecondsMax = 100
+  /// Whether a node that timed out gets twice as long the next time.
+  private var triesGrow = false
   /// Statuses that may pass at the same node.
   private var waited: Set<Int> = []
   /// Statuses of a node that cannot help now.
@@ -61,9 +63,16 @@ package struct Persistence: Sendable {
   }
 
   /// For programs that want a result, of nodes that may be far away.
-  static func lasting(milliseconds: Int) -> Persistence {
-    var persistence = Persistence(tryMilliseconds: min(8_000, milliseconds))
-    persistence.milliseconds = milliseconds
+  ///
+  /// An attempt outlasts the node's own timeout by three seconds. The time that the request asks
+  /// the node to wait, as for a lock, is added to each attempt and to the whole call.
+  package static func lasting(
+    milliseconds: Int, nodeTimeoutMilliseconds: Int = 5_000, waitMilliseconds: Int = 0
+  ) -> Persistence {
+    let attempt = min(nodeTimeoutMilliseconds + 3_000, milliseconds)
+    var persistence = Persistence(tryMilliseconds: attempt + waitMilliseconds)
+    persistence.milliseconds = milliseconds + waitMilliseconds
+    persistence.triesGrow = true
     persistence.pauseMillisecondsMin = 500
     persistence.pauseMillisecondsMax = 8_000
     persistence.left = [500, 502, 503, 504]
@@ -73,6 +82,18 @@ package struct Persistence: Sendable {
 
   private init(tryMilliseconds: Int) {
     self.tryMilliseconds = tryMilliseconds
+  }
+
+  /// The backoff of one call, starting now.
+  var patience: Patience {
+    Patience(
+      milliseconds: milliseconds, pauseMin: pauseMillisecondsMin, pauseMax: pauseMillisecondsMax)
+  }
+
+  /// The timeout of an attempt at a node that has timed out before during this call.
+  package func attemptMilliseconds(afterTimeouts count: Int, left: Int) -> Int {
+    guard triesGrow else { return tryMilliseconds }
+    return max(tryMilliseconds, min(tryMilliseconds << min(count, 10), left))
   }
 
   /// What follows from an error of a request.

@@ -1,4 +1,3 @@
-internal import Foundation
 internal import HTTPClient
 internal import JSONText
 
@@ -17,34 +16,48 @@ internal import JSONText
 /// shows what the client has written before; a node that does not get to know of it in time
 /// answers without.
 ///
-/// Calls wait for their results. One instance serves one thread at a time.
+/// A `Date` is sent and read as an RFC 3339 timestamp. Calls block. One instance serves one thread
+/// at a time; after a fork the child opens connections of its own.
 public final class SwarmClient {
   private struct Unkept: PositionKeeping {
     func read() -> String? { nil }
     func write(_ position: String) {}
   }
 
-  private let client: APIClient
+  let client: APIClient
+  let timeoutMilliseconds: Int
 
   /// Makes a client of one node or more.
   ///
   /// - Parameters:
   ///   - nodes: Their URLs, such as `http://127.0.0.1:8001`; the first is asked first.
-  ///   - token: The agent's API key, or the operator's token.
-  ///   - timeoutMilliseconds: How long a call is repeated while it comes to nothing.
+  ///   - token: The agent's API key, or the operator's token. `nil` takes `SWARMORACLE_TOKEN`; the
+  ///     empty string sends none.
+  ///   - timeoutMilliseconds: How long a call is repeated while it comes to nothing, besides the
+  ///     `waitMilliseconds` in its body.
   public init(nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000) {
     precondition(!nodes.isEmpty, "a client needs the URL of a node")
     precondition(timeoutMilliseconds > 0, "\(timeoutMilliseconds) ms leave no time to ask")
+    self.timeoutMilliseconds = timeoutMilliseconds
     client = APIClient(
-      endpoints: nodes, token: token, persistence: .lasting(milliseconds: timeoutMilliseconds),
-      positions: Unkept())
+      endpoints: nodes, token: token == "" ? nil : token ?? ClientEnvironment().token,
+      persistence: .lasting(milliseconds: timeoutMilliseconds), positions: Unkept())
+  }
+
+  /// Makes a client of the nodes in `SWARMORACLE_API`; without any, throws ``SwarmUnreachable``.
+  public convenience init(token: String? = nil, timeoutMilliseconds: Int = 30_000) throws {
+    let nodes = ClientEnvironment().nodes
+    guard !nodes.isEmpty else {
+      throw SwarmUnreachable(description: "no node is named: pass nodes, or set SWARMORACLE_API")
+    }
+    self.init(nodes: nodes, token: token, timeoutMilliseconds: timeoutMilliseconds)
   }
 
   /// Gets what a path names. Throws ``APIRefusal`` or ``SwarmUnreachable``.
   public func get<Answer: Decodable>(
     _ path: String, as type: Answer.Type = Answer.self
   ) throws -> Answer {
-    try decode(try reaching { try client.get(path) })
+    try call("GET", path, nil, key: nil)
   }
 
   /// Sends a body, and gives the answer. Throws ``APIRefusal`` or ``SwarmUnreachable``; whoever
@@ -53,8 +66,17 @@ public final class SwarmClient {
     _ body: some Encodable, to path: String, method: String = "POST",
     key: String = SwarmClient.freshKey(), as type: Answer.Type = Answer.self
   ) throws -> Answer {
-    let body = try JSONValue.parse([UInt8](JSONEncoder().encode(body)))
-    return try decode(try reaching { try client.send(method, path, body, key: key) })
+    try call(method, path, try JSONValue.parse(Coding.encode(body)), key: key)
+  }
+
+  /// Sends a dictionary whose values differ in type, such as `["value": 4, "content": "four"]`.
+  @_disfavoredOverload
+  public func send<Answer: Decodable>(
+    _ members: [String: any Encodable], to path: String, method: String = "POST",
+    key: String = SwarmClient.freshKey(), as type: Answer.Type = Answer.self
+  ) throws -> Answer {
+    let body = try JSONValue.parse(Coding.encode(Coding.Members(members: members)))
+    return try call(method, path, body, key: key)
   }
 
   /// Gives the rows of a list one by one, page after page, until `body` returns `false`.
@@ -81,11 +103,26 @@ public final class SwarmClient {
   /// A name for a write that no other write has.
   public static func freshKey() -> String { APIClient.freshKey() }
 
-  private func decode<Answer: Decodable>(_ value: JSONValue) throws -> Answer {
-    try JSONDecoder().decode(Answer.self, from: Data(value.compact))
+  private func call<Answer: Decodable>(
+    _ method: String, _ path: String, _ body: JSONValue?, key: String?
+  ) throws -> Answer {
+    let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
+    let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
+    let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 0)
+    // The node refuses values outside these ranges at once.
+    let persistence = Persistence.lasting(
+      milliseconds: timeoutMilliseconds,
+      nodeTimeoutMilliseconds: min(max(timeout ?? 5_000, 0), 30_000),
+      waitMilliseconds: min(max(wait, 0), SwarmClient.waitMillisecondsMax))
+    return try decode(
+      try reaching { try client.send(method, path, body, key: key, persistence: persistence) })
   }
 
-  private func reaching<Result>(_ body: () throws -> Result) throws -> Result {
+  private func decode<Answer: Decodable>(_ value: JSONValue) throws -> Answer {
+    try Coding.decode(value.compact)
+  }
+
+  func reaching<Result>(_ body: () throws -> Result) throws -> Result {
     do {
       return try body()
     } catch let error as HTTPClientError {

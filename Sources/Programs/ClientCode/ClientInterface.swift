@@ -25,6 +25,12 @@ struct ClientInterface: Sendable {
   let problems: [ClientProblem]
   let resources: [ClientResource]
 
+  /// The values of an error's `kind`: those of the nodes, and those that clients raise themselves.
+  var errorKinds: ClientType {
+    let kinds = Set(problems.map(\.kind)).union(ClientNames.otherErrorKinds)
+    return .words(kinds.sorted())
+  }
+
   /// Reads an OpenAPI 3.0 document.
   init(_ description: JSONValue) {
     var reader = SchemaReader()
@@ -53,13 +59,24 @@ struct ClientInterface: Sendable {
         }
       }
     }
-    let parts = Set(
-      reader.schemas.filter { bodies.contains($0.name) }
-        .flatMap { $0.members.compactMap(\.type.name) })
+    let parts = ClientInterface.parts(of: bodies, in: schemas)
     results = reader.schemas.filter { !bodies.contains($0.name) && !parts.contains($0.name) }
     inputs = reader.schemas.filter { parts.contains($0.name) }
     self.problems = problems.sorted { $0.kind < $1.kind }
     self.resources = resources
+  }
+
+  /// The schemas nested in request bodies, at any depth.
+  private static func parts(of bodies: Set<String>, in schemas: [String: ClientSchema]) -> Set<
+    String
+  > {
+    var parts: Set<String> = []
+    var pending = Array(bodies)
+    while let name = pending.popLast() {
+      let inner = schemas[name]?.members.compactMap(\.type.name) ?? []
+      pending += inner.filter { parts.insert($0).inserted }
+    }
+    return parts
   }
 
   private static func bodyName(of operation: JSONValue) -> String? {

@@ -6,6 +6,7 @@ enum ClientNames {
     "agents": [
       "registerAgent": "register", "listAgents": "list", "getOwnAgent": "me", "getAgent": "get",
       "getLeaderboard": "leaderboard", "listCorrelations": "correlations",
+      "replaceKey": "replaceKey", "setSuspension": "setSuspension",
     ],
     "questions": [
       "postQuestion": "ask", "listQuestions": "list", "getQuestion": "get",
@@ -66,8 +67,16 @@ enum ClientNames {
     ],
   ]
 
-  /// Operations that may be repeated without a key, since nodes write nothing for them.
-  static let writeNothing: Set<String> = ["createSession"]
+  /// Optional members that may also be passed by position, after the required ones. Those of
+  /// `registerAgent` were released as required positional arguments.
+  static let positional: [String: [String]] = [
+    "registerAgent": ["description", "platform"], "remember": ["text"],
+  ]
+
+  /// Error kinds that no operation lists. The empty one is a response that is not a node's.
+  static let otherErrorKinds = [
+    "", "about:blank", "closed", "compacted", "lock-lost", "method-not-allowed", "unreachable",
+  ]
 
   /// Operations whose key only the same node knows again, so that clients must not retry them on
   /// another one. They are sent without a key.

@@ -30,8 +30,10 @@ struct ClientOperation: Sendable {
   let body: [ClientMember]?
   /// Whether a key makes repeating it safe.
   let takesKey: Bool
-  /// Whether repeating it is safe.
-  let isRepeatable: Bool
+  /// Whether it writes nothing, whatever its method, and so can be retried on any node.
+  let isRead: Bool
+  /// The names of optional members that may be passed by position.
+  private let positionalNames: [String]
   /// The member that is a secret which the client makes, and tells with the result.
   let secret: String?
   /// What it gives; `nil` for plain text.
@@ -47,6 +49,11 @@ struct ClientOperation: Sendable {
 
   /// What a caller may give besides.
   var optional: [ClientMember] { (query + (body ?? [])).filter { !$0.isRequired } }
+
+  /// The optional members that may follow the required ones by position.
+  var positional: [ClientMember] {
+    positionalNames.compactMap { name in optional.first { $0.name == name } }
+  }
 
   /// Reads an operation. One that gives either of two shapes is two: the second asks for what is
   /// final.
@@ -90,9 +97,10 @@ struct ClientOperation: Sendable {
     let query = ClientOperation.parameters(parameters, in: "query")
     let header = ClientOperation.parameters(parameters, in: "header")
     let id = operation["operationId"]?.string ?? ""
-    takesKey =
-      header.contains { $0.name == "Idempotency-Key" } && !ClientNames.keyedPerNode.contains(id)
-    isRepeatable = takesKey || ClientNames.writeNothing.contains(id)
+    // Every route that changes something honours the header.
+    isRead = !header.contains { $0.name == "Idempotency-Key" }
+    takesKey = !isRead && !ClientNames.keyedPerNode.contains(id)
+    positionalNames = ClientNames.positional[id] ?? []
     let bodyName = operation["requestBody"]?["content"]?["application/json"]?["schema"]?["$ref"]?
       .string?.split(separator: "/").last
     body = bodyName.flatMap { schemas[String($0)]?.members }

@@ -3,6 +3,10 @@ internal import JSONText
 /// A type of the interface, as far as clients tell types apart.
 indirect enum ClientType: Equatable, Sendable {
   case text, integer, number, flag, anything
+  /// An RFC 3339 timestamp: a string in results, a string or a native date in arguments.
+  case time
+  /// A union of scalar types.
+  case either([ClientType])
   /// One of some words.
   case words([String])
   /// A schema with a name.
@@ -18,7 +22,15 @@ indirect enum ClientType: Equatable, Sendable {
     switch self {
     case .named(let name): name
     case .list(let inner), .map(let inner), .optional(let inner): inner.name
-    case .text, .integer, .number, .flag, .anything, .words: nil
+    case .text, .integer, .number, .flag, .anything, .words, .time, .either: nil
+    }
+  }
+
+  /// Whether values are plain JSON strings, numbers or booleans.
+  var isScalar: Bool {
+    switch self {
+    case .text, .integer, .number, .flag, .words, .time, .either: true
+    case .anything, .named, .list, .map, .optional: false
     }
   }
 }
@@ -68,7 +80,25 @@ struct SchemaReader {
   /// The type that a schema stands for; an object that has no name yet gets this one.
   mutating func type(of schema: JSONValue, named name: String) -> ClientType {
     let type = plainType(of: schema, named: name)
+    if case .optional = type { return type }
     return schema["nullable"]?.bool == true && type != .anything ? .optional(type) : type
+  }
+
+  /// The union of an `anyOf`; `nil` unless every alternative is a scalar or null.
+  private static func union(of alternatives: [JSONValue]) -> ClientType? {
+    // Objects among the alternatives are not to become schemas of the interface.
+    var reader = SchemaReader()
+    var types: [ClientType] = []
+    var isNullable = false
+    for alternative in alternatives {
+      let type = reader.plainType(of: alternative, named: "")
+      let isNull = alternative["type"]?.string == "null" || type == .words([])
+      isNullable = isNullable || isNull || alternative["nullable"]?.bool == true
+      if !isNull && !types.contains(type) { types.append(type) }
+    }
+    guard let first = types.first, types.allSatisfy(\.isScalar) else { return nil }
+    let union = types.count == 1 ? first : .either(types)
+    return isNullable ? .optional(union) : union
   }
 
   private mutating func plainType(of schema: JSONValue, named name: String) -> ClientType {
@@ -79,8 +109,9 @@ struct SchemaReader {
       return type(of: parts[0], named: name)
     }
     if let words = schema["enum"]?.array { return .words(words.compactMap(\.string)) }
+    if let union = schema["anyOf"]?.array.flatMap(SchemaReader.union) { return union }
     switch schema["type"]?.string {
-    case "string": return .text
+    case "string": return schema["format"]?.string == "date-time" ? .time : .text
     case "integer": return .integer
     case "number": return .number
     case "boolean": return .flag

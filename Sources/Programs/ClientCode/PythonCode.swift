@@ -12,18 +12,21 @@ struct PythonCode {
       from __future__ import annotations
 
       from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-      from typing import Any, Literal, Required, TypedDict
+      from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
       from ._errors import SwarmOracleError
       from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
+      from ._model import Timestamp, TypedEvent, camel_case
 
 
       """
+    line("ErrorKind = \(PythonCode.result(interface.errorKinds))")
     for schema in interface.results { writeAlias(schema) }
     for problem in interface.problems { write(problem) }
     for schema in interface.inputs { writeInput(schema) }
     let objects = Set(interface.results.filter { $0.alias == nil }.map(\.name))
     for schema in interface.results where schema.alias == nil { write(schema, objects) }
+    writeEvents()
     writeExports(of: interface)
     for isAsync in [false, true] {
       for resource in interface.resources { write(resource, isAsync: isAsync) }
@@ -31,12 +34,14 @@ struct PythonCode {
     }
   }
 
-  private mutating func line(_ line: String = "") { text += line + "\n" }
+  mutating func line(_ line: String = "") { text += line + "\n" }
 
   /// What users of the package see: not what is imported here.
   private mutating func writeExports(of interface: ClientInterface) {
     let names =
       interface.problems.map(\.errorName) + (interface.inputs + interface.results).map(\.name)
+      + (ClientEvent.rooms + ClientEvent.watches).map(\.name)
+      + ["ErrorKind", "RoomEvent", "WatchEvent"]
     line("\n\n__all__ = [")
     for name in names.sorted() { line("    \"\(name)\",") }
     line("]")
@@ -54,19 +59,29 @@ struct PythonCode {
     line("    \"\"\"\(problem.title).\"\"\"")
   }
 
+  /// The keys of an input object. One with two spellings cannot be required in either.
+  private static func keys(of schema: ClientSchema) -> [ClientMember] {
+    schema.members.flatMap { member -> [ClientMember] in
+      guard member.name.contains(where: \.isUppercase) else { return [member] }
+      return [member.name.inSnakeCase, member.name].map {
+        ClientMember(name: $0, type: member.type, isRequired: false, note: member.note)
+      }
+    }
+  }
+
   private mutating func writeInput(_ schema: ClientSchema) {
     // A reserved word such as `from` can be a key only in the functional syntax.
     if schema.members.contains(where: { $0.name.inSnakeCase == $0.name + "_" }) {
       line("\n\n\(schema.name) = TypedDict(\"\(schema.name)\", {")
-      for member in schema.members {
+      for member in PythonCode.keys(of: schema) {
         let type = "\"\(PythonCode.input(member.type).replacing("\"", with: "'"))\""
         line("    \"\(member.name)\": \(member.isRequired ? "Required[\(type)]" : type),")
       }
       return line("}, total=False)")
     }
     line("\n\nclass \(schema.name)(TypedDict, total=False):")
-    line("    \"\"\"Members keep the names that nodes know.\"\"\"\n")
-    for member in schema.members {
+    line("    \"\"\"Keys may be in snake_case or camelCase.\"\"\"\n")
+    for member in PythonCode.keys(of: schema) {
       let type = PythonCode.input(member.type)
       line("    \(member.name): \(member.isRequired ? "Required[\(type)]" : type)")
     }
@@ -88,12 +103,13 @@ struct PythonCode {
   }
 
   /// A type of what nodes give.
-  private static func result(_ type: ClientType) -> String {
+  static func result(_ type: ClientType) -> String {
     switch type {
     case .list(let element): "list[\(result(element))]"
     case .map(let value): "dict[str, \(result(value))]"
     case .optional(let inner): "\(result(inner)) | None"
-    case .text, .integer, .number, .flag, .anything, .words, .named: plain(type)
+    case .either(let types): types.map(result).joined(separator: " | ")
+    case .text, .time, .integer, .number, .flag, .anything, .words, .named: plain(type)
     }
   }
 
@@ -104,19 +120,21 @@ struct PythonCode {
     case .map(let value): "Mapping[str, \(input(value))]"
     // What is left out is not sent.
     case .optional(let inner): input(inner)
+    case .either(let types): types.map(input).joined(separator: " | ")
+    case .time: "Timestamp"
     case .text, .integer, .number, .flag, .anything, .words, .named: plain(type)
     }
   }
 
   private static func plain(_ type: ClientType) -> String {
     switch type {
-    case .text: "str"
+    case .text, .time: "str"
     case .integer: "int"
     case .number: "float"
     case .flag: "bool"
     case .words(let words): "Literal[\(words.map { "\"\($0)\"" }.joined(separator: ", "))]"
     case .named(let name): name
-    case .anything, .list, .map, .optional: "Any"
+    case .anything, .list, .map, .optional, .either: "Any"
     }
   }
 
@@ -141,9 +159,14 @@ struct PythonCode {
     for member in operation.required {
       line("        \(member.name.inSnakeCase): \(PythonCode.input(member.type)),")
     }
+    let optional = { (member: ClientMember) in
+      "        \(member.name.inSnakeCase): \(PythonCode.input(member.type)) | None = None,"
+    }
+    let positional = operation.positional
+    for member in positional { line(optional(member)) }
     line("        *,")
-    for member in operation.optional {
-      line("        \(member.name.inSnakeCase): \(PythonCode.input(member.type)) | None = None,")
+    for member in operation.optional where !positional.contains(where: { $0.name == member.name }) {
+      line(optional(member))
     }
     if operation.takesKey { line("        idempotency_key: str | None = None,") }
     line("        timeout: float | None = None,")
@@ -191,9 +214,8 @@ struct PythonCode {
     if let body = operation.body {
       line("            body=\(PythonCode.members(body) ?? "{}"),")
     }
-    if operation.isRepeatable {
-      line("            key=named(\(operation.takesKey ? "idempotency_key" : "None")),")
-    }
+    if operation.takesKey { line("            key=named(idempotency_key),") }
+    if operation.isRead && operation.method != "GET" { line("            read=True,") }
     if let secret = operation.secret { line("            secret=\"\(secret)\",") }
     line("            timeout=timeout,")
     line("        )")
@@ -202,7 +224,10 @@ struct PythonCode {
   /// A dictionary of what was given, with what is required even if it is `None`.
   private static func members(_ members: [ClientMember], _ fixed: [String] = []) -> String? {
     func entries(_ members: [ClientMember]) -> [String] {
-      members.map { "\"\($0.name)\": \($0.name.inSnakeCase)" }
+      members.map { member in
+        let value = member.name.inSnakeCase
+        return "\"\(member.name)\": \(member.type.name == nil ? value : "camel_case(\(value))")"
+      }
     }
     let optional = entries(members.filter { !$0.isRequired }).joined(separator: ", ")
     let required = entries(members.filter(\.isRequired)) + fixed

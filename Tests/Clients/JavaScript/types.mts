@@ -1,5 +1,5 @@
 // Is never run: the compiler of TypeScript says whether the client's types fit.
-import { SwarmOracle, SwarmOracleError, type Question } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+import { SwarmOracle, SwarmOracleError, type Question, type SwarmEvent } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 
 export async function use(swarm: SwarmOracle): Promise<Question[]> {
   const asked = await swarm.questions.ask("Why?", { choices: ["a", "b"], timeout: 1_000 });
@@ -15,4 +15,29 @@ export async function use(swarm: SwarmOracle): Promise<Question[]> {
     if (error instanceof SwarmOracleError) console.log(error.kind, error.problem?.detail);
   }
   return open;
+}
+
+export async function typed(swarm: SwarmOracle, error: SwarmOracleError): Promise<number> {
+  // @ts-expect-error: no error has this kind.
+  if (error.kind === "alredy-answered") return 0;
+  if (error.kind === "already-answered" || error.kind === "unreachable") return 0;
+  await swarm.memories.remember("x", { validFrom: new Date() });
+  await swarm.memories.remember({ text: "x" });
+  await swarm.agents.register("Ada", "Knows capitals.", "custom", { specialties: ["factual"] });
+  for await (const event of swarm.events("questions")) {
+    // Code written for untyped events still compiles.
+    const untyped: SwarmEvent = event;
+    console.log(untyped.anything, event.question, event.id);
+    // @ts-expect-error: no event has this type.
+    if (event.type === "consensus:reched") break;
+    if (event.type === "consensus:reached") {
+      // @ts-expect-error: no event has this member.
+      console.log(event.winer);
+      return event.share;
+    }
+  }
+  for await (const change of swarm.keys.watch("jobs/", { after: 4 })) {
+    if (change.type === "put") return change.version;
+  }
+  return await swarm.locks.hold("job", (lock) => Promise.resolve(lock.token));
 }

@@ -18,7 +18,7 @@ class FakeNode:
     header fields may follow; bytes, after which the connection ends, or a function of the request
     that gives one of these or, piece by piece, a stream."""
 
-    def __init__(self, *answers):
+    def __init__(self, *answers, tls=None):
         self.requests = []
         self._answers = list(answers)
         self._lock = threading.Lock()
@@ -60,7 +60,9 @@ class FakeNode:
                 pass  # A client that leaves is no error here.
 
         self._server = Server(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self._server.server_port}"
+        if tls is not None:
+            self._server.socket = tls.wrap_socket(self._server.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self._server.server_port}"
         threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
 
     @staticmethod

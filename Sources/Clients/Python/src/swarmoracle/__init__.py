@@ -7,21 +7,25 @@ with SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], token=...) 
 
 from . import _generated
 from ._client import AsyncSwarmOracle, SwarmOracle
-from ._errors import ClientClosed, SwarmOracleError, Unreachable
-from ._events import AsyncEventStream, Event, EventStream
+from ._errors import ClientClosed, Compacted, LockLost, SwarmOracleError, Unreachable
+from ._events import AsyncEventStream, EventStream
 from ._generated import *  # noqa: F403: results and errors
-from ._model import Model
+from ._locks import HeldLock
+from ._model import Event, Model
 
 __all__ = [
     "AsyncEventStream",
     "AsyncSwarmOracle",
     "ClientClosed",
+    "Compacted",
     "Event",
     "EventStream",
+    "HeldLock",
+    "LockLost",
     "Model",
     "SwarmOracle",
     "SwarmOracleError",
     "Unreachable",
 ]
 __all__ += _generated.__all__
-__version__ = "1.0.0"
+__version__ = "0.8.0"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import ssl
 import threading
 import time
@@ -13,10 +14,13 @@ from typing import Any, TypeVar, cast
 import httpx2
 
 from ._errors import ClientClosed, SwarmOracleError
-from ._events import AsyncEventStream, EventStream, Following, Stop
-from ._generated import AsyncResources, Resources, TentativeOutcome
+from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
+from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
+from ._generated import RoomEvent, TentativeOutcome, WatchEvent
+from ._locks import AsyncLocks, Locks
 from ._model import Model
-from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes
+from ._process import ProcessLocal
+from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, waiting_seconds
 
 T = TypeVar("T")
 UNDECIDED = ("OPEN", "OPENING", "DEBATING")
@@ -43,6 +47,9 @@ class _Client:
         self._timeout = timeout
         # Nodes are asked directly, whatever proxies the environment names.
         is_plain = all(url.startswith("http://") for url in self._nodes.urls)
+        authorities = os.environ.get("SSL_CERT_FILE", "")
+        if verify is True and not is_plain and os.path.isfile(authorities):
+            verify = ssl.create_default_context(cafile=authorities)
         self._options: dict[str, Any] = {
             "verify": False if is_plain else verify,
             "trust_env": False,
@@ -75,11 +82,12 @@ class _Client:
         body: dict[str, Any] | None,
         key: str | None,
         secret: str | None,
+        read: bool,
         timeout: float | None,
     ) -> Call:
-        timeout = self._timeout if timeout is None else timeout
+        timeout = self._timeout + waiting_seconds(body) if timeout is None else timeout
         now = time.monotonic()
-        return Call(self._nodes, method, path, query, body, key, secret, now, timeout)
+        return Call(self._nodes, method, path, query, body, key, secret, now, timeout, read)
 
 
 def _request(
@@ -123,8 +131,70 @@ def _rows(model: type[T], page: Any, pages: tuple[Any, ...]) -> tuple[list[T], A
     return [cast(Any, model)(row) for row in rows], after
 
 
+class Keys(KeysResource):
+    """Keys, and watches of them."""
+
+    _client: SwarmOracle
+
+    def watch(
+        self,
+        prefix: str | None = None,
+        *,
+        locks: str | None = None,
+        leases: bool = False,
+        after: int | str | None = None,
+        seconds: float | None = None,
+        patience: float = 300.0,
+    ) -> EventStream[WatchEvent]:
+        """Streams changes in revision order, each once, across failovers. Raises `Compacted` when
+        the history after `after` is gone.
+
+        prefix: Keys that start with this; with no filter at all, every key.
+        locks: Locks that start with this.
+        leases: Whether to report leases that end.
+        after: A revision or a stream's cursor. Without it the watch begins with the first iteration.
+        seconds: After these the stream ends.
+        patience: Seconds without any node before `Unreachable` is raised.
+        """
+        return self._client._stream(Watching(prefix, locks, leases, after), seconds, patience)
+
+
+class AsyncKeys(AsyncKeysResource):
+    """Keys, and watches of them."""
+
+    _client: AsyncSwarmOracle
+
+    def watch(
+        self,
+        prefix: str | None = None,
+        *,
+        locks: str | None = None,
+        leases: bool = False,
+        after: int | str | None = None,
+        seconds: float | None = None,
+        patience: float = 300.0,
+    ) -> AsyncEventStream[WatchEvent]:
+        """Streams changes; see `Keys.watch`."""
+        return self._client._stream(Watching(prefix, locks, leases, after), seconds, patience)
+
+
+class _Pool:
+    """The connections of a `SwarmOracle` in one process, and what guards them."""
+
+    def __init__(self, options: dict[str, Any], is_closed: bool) -> None:
+        self.http = httpx2.Client(**options)
+        self.closed = threading.Event()
+        self.lock = threading.Lock()
+        self.streams: weakref.WeakSet[Stop] = weakref.WeakSet()
+        if is_closed:
+            self.closed.set()
+
+
 class SwarmOracle(_Client, Resources):
-    """A client that waits for its answers. Any threads may share it."""
+    """A client that waits for its answers. Threads may share it, and forked processes inherit it."""
+
+    keys: Keys
+    locks: Locks
 
     def __init__(
         self,
@@ -137,16 +207,23 @@ class SwarmOracle(_Client, Resources):
         """Makes a client of some nodes; it asks the first, and the next ones when that is gone.
 
         nodes: Their URLs; without them those of the variable SWARMORACLE_API.
-        token: The agent's `api_key`, or the operator's token.
+        token: The agent's `api_key`, or the operator's token. Default: SWARMORACLE_TOKEN; "" for none.
         timeout: Seconds that a call may take, with all that is repeated; calls may say otherwise.
-        verify: Certificates to trust, for nodes behind https.
+        verify: Certificates to trust, for nodes behind https. Default: SSL_CERT_FILE, or the system's.
         """
         _Client.__init__(self, nodes, token, timeout, verify)
         Resources.__init__(self, self)
-        self._http = httpx2.Client(**self._options)
-        self._closed = threading.Event()
-        self._lock = threading.Lock()
-        self._streams: weakref.WeakSet[Stop] = weakref.WeakSet()
+        self.keys, self.locks = Keys(self), Locks(self)
+        self._is_closed = False
+        self._pool = ProcessLocal(lambda: _Pool(self._options, self._is_closed))
+
+    @property
+    def _http(self) -> httpx2.Client:
+        return self._pool.get().http
+
+    @property
+    def _closed(self) -> threading.Event:
+        return self._pool.get().closed
 
     def call(
         self,
@@ -158,10 +235,12 @@ class SwarmOracle(_Client, Resources):
         body: dict[str, Any] | None = None,
         key: str | None = None,
         secret: str | None = None,
+        read: bool = False,
         timeout: float | None = None,
     ) -> T:
-        """Asks for a path of the interface that has no method yet; `model` may be `dict`."""
-        call = self._begin(method, path, query, body, key, secret, timeout)
+        """Asks for a path of the interface that has no method yet; `model` may be `dict`. With
+        `read`, a request that writes nothing is retried on other nodes whatever its method."""
+        call = self._begin(method, path, query, body, key, secret, read, timeout)
         while True:
             if self._closed.is_set():
                 raise ClientClosed("the client was closed")
@@ -174,6 +253,8 @@ class SwarmOracle(_Client, Resources):
             except UNSENDABLE as error:
                 raise SwarmOracleError(f"this cannot be sent: {error}") from error
             except httpx2.TransportError as error:
+                if isinstance(error, httpx2.ReadTimeout | httpx2.WriteTimeout):
+                    call.timed_out()
                 pause = call.broke(error, not isinstance(error, NOT_SENT), time.monotonic())
             else:
                 again = call.answered(status, after, data, time.monotonic())
@@ -232,25 +313,30 @@ class SwarmOracle(_Client, Resources):
         after: str | None = None,
         seconds: float | None = None,
         patience: float = 300.0,
-    ) -> EventStream:
+    ) -> EventStream[RoomEvent]:
         """Follows rooms: `questions`, `question:ID`, `agent:ID`, `leaderboard`, `ledger`, `cluster`.
 
         after: A cursor; "0" for all that is known. Without it the stream begins now.
         seconds: After these the stream ends.
         patience: How many seconds no node may tell anything before that is an error.
         """
-        following, stop = Following(rooms, after), Stop()
-        with self._lock:
+        return self._stream(Following(rooms, after), seconds, patience)
+
+    def _stream(self, following: Subscription, seconds: float | None, patience: float) -> EventStream[Any]:
+        pool, stop = self._pool.get(), Stop()
+        with pool.lock:
             if self._closed.is_set():
                 raise ClientClosed("the client was closed")
-            self._streams.add(stop)
+            pool.streams.add(stop)
         return EventStream(self._http, self._nodes, following, stop, seconds, patience)
 
     def close(self) -> None:
         """Ends streams and waits, and closes connections."""
-        with self._lock:
-            self._closed.set()
-            streams = list(self._streams)
+        pool = self._pool.get()
+        with pool.lock:
+            self._is_closed = True
+            pool.closed.set()
+            streams = list(pool.streams)
         for stop in streams:
             stop.set()
         self._http.close()
@@ -265,6 +351,9 @@ class SwarmOracle(_Client, Resources):
 class AsyncSwarmOracle(_Client, AsyncResources):
     """A client for asyncio. It belongs to one event loop, whose tasks may share it."""
 
+    keys: AsyncKeys
+    locks: AsyncLocks
+
     def __init__(
         self,
         nodes: str | Sequence[str] | None = None,
@@ -276,13 +365,19 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         """Makes a client of some nodes; it asks the first, and the next ones when that is gone.
 
         nodes: Their URLs; without them those of the variable SWARMORACLE_API.
-        token: The agent's `api_key`, or the operator's token.
+        token: The agent's `api_key`, or the operator's token. Default: SWARMORACLE_TOKEN; "" for none.
         timeout: Seconds that a call may take, with all that is repeated; calls may say otherwise.
-        verify: Certificates to trust, for nodes behind https.
+        verify: Certificates to trust, for nodes behind https. Default: SSL_CERT_FILE, or the system's.
         """
         _Client.__init__(self, nodes, token, timeout, verify)
         AsyncResources.__init__(self, self)
-        self._http = httpx2.AsyncClient(**self._options)
+        self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
+        self._is_closed = False
+        self._pool = ProcessLocal(lambda: httpx2.AsyncClient(**self._options))
+
+    @property
+    def _http(self) -> httpx2.AsyncClient:
+        return self._pool.get()
 
     async def call(
         self,
@@ -294,12 +389,14 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         body: dict[str, Any] | None = None,
         key: str | None = None,
         secret: str | None = None,
+        read: bool = False,
         timeout: float | None = None,
     ) -> T:
-        """Asks for a path of the interface that has no method yet; `model` may be `dict`."""
-        call = self._begin(method, path, query, body, key, secret, timeout)
+        """Asks for a path of the interface that has no method yet; `model` may be `dict`. With
+        `read`, a request that writes nothing is retried on other nodes whatever its method."""
+        call = self._begin(method, path, query, body, key, secret, read, timeout)
         while True:
-            if self._http.is_closed:
+            if self._is_closed:
                 raise ClientClosed("the client was closed")
             try:
                 status, after, data = await self._exchange(call)
@@ -310,6 +407,8 @@ class AsyncSwarmOracle(_Client, AsyncResources):
             except UNSENDABLE as error:
                 raise SwarmOracleError(f"this cannot be sent: {error}") from error
             except httpx2.TransportError as error:
+                if isinstance(error, httpx2.ReadTimeout | httpx2.WriteTimeout):
+                    call.timed_out()
                 pause = call.broke(error, not isinstance(error, NOT_SENT), time.monotonic())
             else:
                 again = call.answered(status, after, data, time.monotonic())
@@ -369,20 +468,23 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         after: str | None = None,
         seconds: float | None = None,
         patience: float = 300.0,
-    ) -> AsyncEventStream:
+    ) -> AsyncEventStream[RoomEvent]:
         """Follows rooms: `questions`, `question:ID`, `agent:ID`, `leaderboard`, `ledger`, `cluster`.
 
         after: A cursor; "0" for all that is known. Without it the stream begins now.
         seconds: After these the stream ends.
         patience: How many seconds no node may tell anything before that is an error.
         """
-        if self._http.is_closed:
+        return self._stream(Following(rooms, after), seconds, patience)
+
+    def _stream(self, following: Subscription, seconds: float | None, patience: float) -> AsyncEventStream[Any]:
+        if self._is_closed:
             raise ClientClosed("the client was closed")
-        following = Following(rooms, after)
         return AsyncEventStream(self._http, self._nodes, following, seconds, patience)
 
     async def aclose(self) -> None:
         """Closes connections."""
+        self._is_closed = True
         await self._http.aclose()
 
     async def __aenter__(self) -> AsyncSwarmOracle:

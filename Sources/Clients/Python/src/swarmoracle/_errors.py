@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from ._model import Model
 
 if TYPE_CHECKING:
-    from ._generated import Problem
+    from ._generated import ErrorKind, Problem
 
 
 class SwarmOracleError(Exception):
     """Why a call came to nothing; its text says what to do."""
 
-    kind: ClassVar[str] = ""
+    kind: ClassVar[ErrorKind] = ""
     _kinds: ClassVar[dict[str, type[SwarmOracleError]]] = {}
 
     status: int | None = None
@@ -25,8 +25,10 @@ class SwarmOracleError(Exception):
     """Seconds after which the node wants to be asked again."""
     idempotency_key: str | None = None
     """The name of a write; repeating the call with it writes nothing twice."""
+    api_key: str | None = None
+    """The new key of a registration or key replacement that may have taken effect."""
 
-    def __init_subclass__(cls, kind: str = "") -> None:
+    def __init_subclass__(cls, kind: ErrorKind = "") -> None:
         if kind:
             cls.kind = kind
             SwarmOracleError._kinds[kind] = cls
@@ -48,6 +50,14 @@ class Unreachable(SwarmOracleError):
 
 class ClientClosed(SwarmOracleError):
     """The client was closed before or during the call."""
+
+
+class Compacted(SwarmOracleError, kind="compacted"):
+    """The history that a watch asked for is gone: list again, and watch after the list's revision."""
+
+
+class LockLost(SwarmOracleError, kind="lock-lost"):
+    """The lease of a held lock ended, or could not be renewed: another holder may have had the lock."""
 
 
 def refusal(status: int, retry_after: str | None, body: bytes, node: str) -> SwarmOracleError:

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import socket
 import threading
 import time
 from collections import Counter
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Generic, Protocol, TypeVar, cast
 from urllib.parse import urlencode
 
 import httpx2
 
-from ._errors import SwarmOracleError, Unreachable, refusal
-from ._model import Model
+from ._errors import Compacted, SwarmOracleError, Unreachable, refusal
+from ._model import Event, event_of, given
 from ._retry import CONNECT_SECONDS, TRY_SECONDS, Nodes, Tries, passes
 
 SILENCE_SECONDS = 40.0
@@ -24,17 +25,15 @@ EVENT_BYTES = 16 << 20
 REMEMBERED = 100_000
 
 
-class Event(Model):
-    """Something that happened. Besides these members it has those of its type: `event.question`.
+if TYPE_CHECKING:
+    # With a default, a bare `EventStream` stays a complete annotation. Python 3.11 has none at run time.
+    import typing_extensions
 
-    After `reset` the node could not tell all that happened since: list anew what you follow."""
+    from ._generated import RoomEvent
 
-    type: str
-    id: str | None
-
-    if TYPE_CHECKING:
-
-        def __getattr__(self, name: str) -> Any: ...
+    E = typing_extensions.TypeVar("E", covariant=True, default=RoomEvent)
+else:
+    E = TypeVar("E", covariant=True)
 
 
 class Frames:
@@ -63,6 +62,51 @@ class Frames:
                 whole = (self._type or "message", "\n".join(self._data), self._id)
                 self._type, self._data, self._id = "", [], None
                 yield whole
+
+
+class Subscription(Protocol):
+    """What a stream asks for, and what it has delivered."""
+
+    cursor: str | None
+
+    def request(self) -> tuple[str, dict[str, str]]: ...
+
+    def broke(self) -> None: ...
+
+    def take(self, data: bytes) -> Iterator[Event]: ...
+
+
+class Watching:
+    """The state of a watch. Only the last event of a revision carries the cursor, so a revision is
+    held until it is complete: one that is cut off is sent again, and delivered once."""
+
+    def __init__(self, prefix: str | None, locks: str | None, leases: bool, after: int | str | None) -> None:
+        self.cursor = None if after is None else str(after)
+        self._filters = {"prefix": prefix, "locks": locks, "leases": "true" if leases else None}
+        self._frames = Frames()
+        self._held: list[Event] = []
+
+    def request(self) -> tuple[str, dict[str, str]]:
+        query = urlencode(given({**self._filters, "after": self.cursor}))
+        return "/v1/watch" + (f"?{query}" if query else ""), {}
+
+    def broke(self) -> None:
+        self._frames, self._held = Frames(), []
+
+    def take(self, data: bytes) -> Iterator[Event]:
+        for name, text, cursor in self._frames.feed(data):
+            if name == "compacted":
+                oldest = json.loads(text)["oldest"]
+                raise Compacted(f"changes up to revision {oldest} are gone: list again, and watch after the list")
+            if text and name != "bookmark":
+                self._held.append(event_of(name, json.loads(text)))
+            if len(self._held) > REMEMBERED:
+                raise SwarmOracleError(f"a revision has over {REMEMBERED} events")
+            if cursor:
+                held, self._held = self._held, []
+                yield from held[:-1]
+                self.cursor = cursor
+                yield from held[-1:]
 
 
 class Following:
@@ -101,7 +145,7 @@ class Following:
         """Gives what is new."""
         for name, text, cursor in self._frames.feed(data):
             raw = json.loads(text) if text else None
-            event = Event({"type": name, **raw}) if isinstance(raw, dict) else None
+            event = event_of(name, raw) if isinstance(raw, dict) else None
             is_new = event is not None and name != "bookmark" and not self._is_known(event.id)
             if name == "reset":
                 self._given.clear()
@@ -130,8 +174,11 @@ class Stop:
     def __init__(self) -> None:
         self.flag = threading.Event()
         self.response: httpx2.Response | None = None
+        self.process = os.getpid()
 
     def set(self) -> None:
+        if self.process != os.getpid():
+            return  # Shutting the socket down would end the parent's stream.
         self.flag.set()
         response = self.response
         stream = None if response is None else response.extensions.get("network_stream")
@@ -146,7 +193,7 @@ class Stop:
 class _Rounds:
     """The tries of a stream, for both clients."""
 
-    def __init__(self, nodes: Nodes, following: Following, patience: float) -> None:
+    def __init__(self, nodes: Nodes, following: Subscription, patience: float) -> None:
         self._nodes = nodes
         self._following = following
         self._tries = Tries(nodes, time.monotonic(), patience)
@@ -191,14 +238,19 @@ class _Rounds:
         return pause
 
 
-class EventStream(Iterator[Event]):
+def _check_process(process: int) -> None:
+    if process != os.getpid():
+        raise SwarmOracleError("this stream was opened before a fork: open a new one with after=stream.cursor")
+
+
+class EventStream(Iterator[E], Generic[E]):
     """Events one by one. It belongs to one thread; `close()` may come from any."""
 
     def __init__(
         self,
         http: httpx2.Client,
         nodes: Nodes,
-        following: Following,
+        following: Subscription,
         stop: Stop,
         seconds: float | None,
         patience: float,
@@ -213,14 +265,15 @@ class EventStream(Iterator[Event]):
         """Where to go on later, with `events(..., after=cursor)`."""
         return self._following.cursor
 
-    def __next__(self) -> Event:
-        return next(self._events)
+    def __next__(self) -> E:
+        _check_process(self._stop.process)
+        return cast(E, next(self._events))
 
     def close(self) -> None:
         """Ends the stream, and a wait for its next event."""
         self._stop.set()
 
-    def __enter__(self) -> EventStream:
+    def __enter__(self) -> EventStream[E]:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -230,7 +283,7 @@ class EventStream(Iterator[Event]):
 def _follow(
     http: httpx2.Client,
     nodes: Nodes,
-    following: Following,
+    following: Subscription,
     stop: Stop,
     seconds: float | None,
     patience: float,
@@ -275,18 +328,19 @@ def _follow(
             timer.cancel()
 
 
-class AsyncEventStream(AsyncIterator[Event]):
+class AsyncEventStream(AsyncIterator[E], Generic[E]):
     """Events one by one. Leave its loop, cancel its task or call `aclose()` to end it."""
 
     def __init__(
         self,
         http: httpx2.AsyncClient,
         nodes: Nodes,
-        following: Following,
+        following: Subscription,
         seconds: float | None,
         patience: float,
     ) -> None:
         self._following = following
+        self._process = os.getpid()
         self._events = _follow_async(http, nodes, following, seconds, patience)
 
     @property
@@ -294,14 +348,16 @@ class AsyncEventStream(AsyncIterator[Event]):
         """Where to go on later, with `events(..., after=cursor)`."""
         return self._following.cursor
 
-    async def __anext__(self) -> Event:
-        return await anext(self._events)
+    async def __anext__(self) -> E:
+        _check_process(self._process)
+        return cast(E, await anext(self._events))
 
     async def aclose(self) -> None:
         """Ends the stream."""
-        await self._events.aclose()
+        if self._process == os.getpid():
+            await self._events.aclose()
 
-    async def __aenter__(self) -> AsyncEventStream:
+    async def __aenter__(self) -> AsyncEventStream[E]:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -311,7 +367,7 @@ class AsyncEventStream(AsyncIterator[Event]):
 async def _follow_async(
     http: httpx2.AsyncClient,
     nodes: Nodes,
-    following: Following,
+    following: Subscription,
     seconds: float | None,
     patience: float,
 ) -> AsyncGenerator[Event, None]:

@@ -6,11 +6,13 @@ Written by `swarmoracle describe --python` from the interface's own description:
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import Any, Literal, Required, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
+from ._model import Timestamp, TypedEvent, camel_case
 
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "closed", "collection-exists", "compacted", "forbidden", "idempotency-mismatch", "invalid", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "read-only", "record-full", "refused-finally", "storage-failed", "token-in-use", "too-many-writes", "unauthenticated", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -160,7 +162,7 @@ class WrongPolicy(SwarmOracleError, kind="wrong-policy"):
 
 
 class BatchAnswer(TypedDict, total=False):
-    """Members keep the names that nodes know."""
+    """Keys may be in snake_case or camelCase."""
 
     question: Required[str]
     value: str
@@ -171,7 +173,7 @@ class BatchAnswer(TypedDict, total=False):
 
 
 class MemoryRequest(TypedDict, total=False):
-    """Members keep the names that nodes know."""
+    """Keys may be in snake_case or camelCase."""
 
     kind: Literal["episode", "skill", "fact", "event", "insight"]
     text: str
@@ -185,24 +187,29 @@ class MemoryRequest(TypedDict, total=False):
     critique: str
     reward: float
     success: bool
+    latency_ms: int
     latencyMs: int
+    tokens_used: int
     tokensUsed: int
     type: str
     data: Any
-    validFrom: str
-    validUntil: str
+    valid_from: Timestamp
+    validFrom: Timestamp
+    valid_until: Timestamp
+    validUntil: Timestamp
     session: str
     tags: Sequence[str]
-    at: str
+    at: Timestamp
     key: str
     metadata: Any
     space: str
-    expiresAt: str
+    expires_at: Timestamp
+    expiresAt: Timestamp
     replaces: Sequence[str]
 
 
 class ImportedMemory(TypedDict, total=False):
-    """Members keep the names that nodes know."""
+    """Keys may be in snake_case or camelCase."""
 
     id: str
     kind: Literal["episode", "skill", "fact", "event", "insight"]
@@ -217,34 +224,42 @@ class ImportedMemory(TypedDict, total=False):
     critique: str
     reward: float
     success: bool
+    latency_ms: int
     latencyMs: int
+    tokens_used: int
     tokensUsed: int
     type: str
     data: Any
-    validFrom: str
-    validUntil: str
+    valid_from: Timestamp
+    validFrom: Timestamp
+    valid_until: Timestamp
+    validUntil: Timestamp
     session: str
     tags: Sequence[str]
-    at: str
+    at: Timestamp
     key: str
     metadata: Any
-    expiresAt: str
+    expires_at: Timestamp
+    expiresAt: Timestamp
     replaces: Sequence[str]
-    createdAt: str
+    created_at: Timestamp
+    createdAt: Timestamp
     sequence: int
     supporters: Sequence[str]
     erased: bool
 
 
 class ImportedUse(TypedDict, total=False):
-    """Members keep the names that nodes know."""
+    """Keys may be in snake_case or camelCase."""
 
     id: str
     memory: Required[str]
     ordinal: int
     success: Required[bool]
     reward: float
+    latency_ms: int
     latencyMs: int
+    tokens_used: int
     tokensUsed: int
 
 
@@ -256,6 +271,15 @@ ImportedLink = TypedDict("ImportedLink", {
 }, total=False)
 
 
+class ImportedClaim(TypedDict, total=False):
+    """Keys may be in snake_case or camelCase."""
+
+    agent: str
+    uplift: float
+    confidence: float
+    why: str
+
+
 ImportedObservation = TypedDict("ImportedObservation", {
     "id": Required["str"],
     "from": Required["str"],
@@ -263,17 +287,6 @@ ImportedObservation = TypedDict("ImportedObservation", {
     "with": Required["bool"],
     "outcome": Required["float"],
 }, total=False)
-
-
-class ImportedClaim(Model):
-    agent: str | None
-    """The agent that claimed it."""
-    uplift: float | None
-    """How much better it goes with the first, as the agent thinks. Default: 0."""
-    confidence: float | None
-    """How sure the agent is. Default: 0.5."""
-    why: str | None
-    """The memory that says why."""
 
 
 class ProblemAllowance(Model):
@@ -2371,6 +2384,376 @@ class MemberSet(Model):
     position: str
 
 
+class _RoomEvent(TypedEvent):
+    """Lets code that does not narrow by `type` read any member of any event."""
+
+    if TYPE_CHECKING:
+        agent: Any
+        agents: Any
+        aliases: Any
+        answer_of: Any
+        answers_counted: Any
+        at: Any
+        cap_changed_winner: Any
+        carried: Any
+        confidence: Any
+        content: Any
+        correct: Any
+        ends_at: Any
+        executed_root: Any
+        final_height: Any
+        height: Any
+        kind: Any
+        leader: Any
+        margin: Any
+        members: Any
+        memory: Any
+        minimum_answers: Any
+        node: Any
+        numeric: Any
+        operations: Any
+        phase: Any
+        posted: Any
+        question: Any
+        reason: Any
+        reasoning: Any
+        reestimated: Any
+        refused_because: Any
+        relation: Any
+        replaces: Any
+        resolved_answers: Any
+        resolver: Any
+        right: Any
+        role: Any
+        room: Any
+        round: Any
+        settled: Any
+        share: Any
+        space: Any
+        stake: Any
+        state: Any
+        status: Any
+        success: Any
+        text: Any
+        tier: Any
+        to: Any
+        troubles: Any
+        value: Any
+        winner: Any
+
+
+class QuestionNewEvent(_RoomEvent, tag="question:new"):
+    type: Literal["question:new"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    posted: dict[str, Any]
+
+
+class QuestionResolvedEvent(_RoomEvent, tag="question:resolved"):
+    type: Literal["question:resolved"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    value: str
+    aliases: list[str]
+    """May be absent: use `getattr(event, 'aliases', None)`."""
+    resolver: str
+
+
+class QuestionClosedEvent(_RoomEvent, tag="question:closed"):
+    type: Literal["question:closed"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    phase: str
+    value: str
+    """May be absent: use `getattr(event, 'value', None)`."""
+
+
+class AnswerSubmittedEvent(_RoomEvent, tag="answer:submitted"):
+    type: Literal["answer:submitted"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    value: str
+    """May be absent: use `getattr(event, 'value', None)`."""
+    content: str
+    """May be absent: use `getattr(event, 'content', None)`."""
+    confidence: float
+    agent: str
+    stake: float
+
+
+class AnswerSealedEvent(_RoomEvent, tag="answer:sealed"):
+    type: Literal["answer:sealed"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    agent: str
+    stake: float
+
+
+class AnswerRevisedEvent(_RoomEvent, tag="answer:revised"):
+    type: Literal["answer:revised"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    agent: str
+    round: int
+    value: str
+    """May be absent: use `getattr(event, 'value', None)`."""
+    content: str
+    """May be absent: use `getattr(event, 'content', None)`."""
+    confidence: float
+
+
+class CritiqueSubmittedEvent(_RoomEvent, tag="critique:submitted"):
+    type: Literal["critique:submitted"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    agent: str
+    round: int
+    answer_of: str
+    text: str
+
+
+class VoteSubmittedEvent(_RoomEvent, tag="vote:submitted"):
+    type: Literal["vote:submitted"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    agent: str
+    round: int
+    answer_of: str
+    reasoning: str
+
+
+class DebateOpenedEvent(_RoomEvent, tag="debate:opened"):
+    type: Literal["debate:opened"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    round: int
+    ends_at: str
+
+
+class ConsensusReachedEvent(_RoomEvent, tag="consensus:reached"):
+    type: Literal["consensus:reached"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    share: float
+    margin: float
+    answers_counted: int
+    winner: str
+    carried: bool
+
+
+class ConsensusTentativeEvent(_RoomEvent, tag="consensus:tentative"):
+    type: Literal["consensus:tentative"]
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    share: float
+    margin: float
+    answers_counted: int
+    status: str
+    state: str
+    phase: str
+    round: int
+    ends_at: str
+    settled: bool
+    winner: str | None
+    minimum_answers: int
+    numeric: dict[str, Any]
+    """May be absent: use `getattr(event, 'numeric', None)`."""
+    refused_because: str
+    """May be absent: use `getattr(event, 'refused_because', None)`."""
+    reestimated: bool
+    """May be absent: use `getattr(event, 'reestimated', None)`."""
+    cap_changed_winner: bool
+    """May be absent: use `getattr(event, 'cap_changed_winner', None)`."""
+
+
+class ReputationUpdatedEvent(_RoomEvent, tag="reputation:updated"):
+    type: Literal["reputation:updated"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    question: str
+    agent: str
+    right: bool
+    correct: int
+    resolved_answers: int
+
+
+class MemoryStoredEvent(_RoomEvent, tag="memory:stored"):
+    type: Literal["memory:stored"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+    memory: str
+    kind: str
+    replaces: list[str]
+    """May be absent: use `getattr(event, 'replaces', None)`."""
+
+
+class MemoryForgottenEvent(_RoomEvent, tag="memory:forgotten"):
+    type: Literal["memory:forgotten"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+    memory: str
+
+
+class MemoryUsedEvent(_RoomEvent, tag="memory:used"):
+    type: Literal["memory:used"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+    memory: str
+    success: bool
+
+
+class MemoryLinkedEvent(_RoomEvent, tag="memory:linked"):
+    type: Literal["memory:linked"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+    memory: str
+    to: str
+    relation: str
+
+
+class MemoryUnlinkedEvent(_RoomEvent, tag="memory:unlinked"):
+    type: Literal["memory:unlinked"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+    memory: str
+    to: str
+    relation: str
+
+
+class SpaceErasedEvent(_RoomEvent, tag="space:erased"):
+    type: Literal["space:erased"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    space: str
+    agent: str
+
+
+class LeaderboardUpdatedEvent(_RoomEvent, tag="leaderboard:updated"):
+    type: Literal["leaderboard:updated"]
+    tier: Literal["local", "final"]
+    at: str
+    agents: list[dict[str, Any]]
+
+
+class BlockFinalEvent(_RoomEvent, tag="block:final"):
+    type: Literal["block:final"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    height: int
+    executed_root: str
+    operations: int
+
+
+class MemberChangedEvent(_RoomEvent, tag="member:changed"):
+    type: Literal["member:changed"]
+    id: str
+    tier: Literal["local", "final"]
+    at: str
+    node: str
+    role: str | None
+
+
+class ClusterUpdatedEvent(_RoomEvent, tag="cluster:updated"):
+    type: Literal["cluster:updated"]
+    tier: Literal["local", "final"]
+    at: str
+    members: list[dict[str, Any]]
+    leader: str | None
+    troubles: list[dict[str, Any]]
+    final_height: int
+    """May be absent: use `getattr(event, 'final_height', None)`."""
+
+
+class ResetEvent(_RoomEvent, tag="reset"):
+    type: Literal["reset"]
+    room: str
+    reason: Literal["expired", "behind", "forked"]
+
+
+class KeyPutEvent(TypedEvent, tag="put", absent_is_none=True):
+    type: Literal["put"]
+    key: str
+    value: str | None
+    value_base64: str | None
+    version: int
+    created: int
+    lease: int | None
+    revision: int
+
+
+class KeyDeleteEvent(TypedEvent, tag="delete", absent_is_none=True):
+    type: Literal["delete"]
+    key: str
+    former_version: int
+    revision: int
+
+
+class LeaseGoneEvent(TypedEvent, tag="lease-gone", absent_is_none=True):
+    type: Literal["lease-gone"]
+    lease: int
+    expired: bool
+    revision: int
+
+
+class LockGrantedEvent(TypedEvent, tag="lock-granted", absent_is_none=True):
+    type: Literal["lock-granted"]
+    lock: str
+    lease: int
+    token: int
+    revision: int
+
+
+class LockReleasedEvent(TypedEvent, tag="lock-released", absent_is_none=True):
+    type: Literal["lock-released"]
+    lock: str
+    lease: int
+    token: int
+    revision: int
+
+
+RoomEvent = QuestionNewEvent | QuestionResolvedEvent | QuestionClosedEvent | AnswerSubmittedEvent | AnswerSealedEvent | AnswerRevisedEvent | CritiqueSubmittedEvent | VoteSubmittedEvent | DebateOpenedEvent | ConsensusReachedEvent | ConsensusTentativeEvent | ReputationUpdatedEvent | MemoryStoredEvent | MemoryForgottenEvent | MemoryUsedEvent | MemoryLinkedEvent | MemoryUnlinkedEvent | SpaceErasedEvent | LeaderboardUpdatedEvent | BlockFinalEvent | MemberChangedEvent | ClusterUpdatedEvent | ResetEvent
+WatchEvent = KeyPutEvent | KeyDeleteEvent | LeaseGoneEvent | LockGrantedEvent | LockReleasedEvent
+
+
 __all__ = [
     "Agent",
     "AgentList",
@@ -2384,18 +2767,25 @@ __all__ = [
     "AnswerList",
     "AnswerPattern",
     "AnswerPosted",
+    "AnswerRevisedEvent",
+    "AnswerSealedEvent",
+    "AnswerSubmittedEvent",
     "BatchAnswer",
     "BatchItemResult",
     "BatchResult",
+    "BlockFinalEvent",
     "Certainty",
     "Certificate",
     "ClosedQuestion",
+    "ClusterUpdatedEvent",
     "Collection",
     "CollectionDefined",
     "CollectionExists",
     "CollectionList",
     "Conflict",
     "ConflictList",
+    "ConsensusReachedEvent",
+    "ConsensusTentativeEvent",
     "Consistency",
     "Control",
     "ControlMembers",
@@ -2405,11 +2795,14 @@ __all__ = [
     "Correlation",
     "CorrelationList",
     "Critique",
+    "CritiqueSubmittedEvent",
     "DeadEvent",
+    "DebateOpenedEvent",
     "DebateRound",
     "DebateRoundList",
     "DebateWordPosted",
     "DecisionStatus",
+    "ErrorKind",
     "Estimate",
     "EstimateAsOf",
     "EstimateBasedOn",
@@ -2443,18 +2836,22 @@ __all__ = [
     "ImportedUse",
     "Invalid",
     "Key",
+    "KeyDeleteEvent",
     "KeyDeleted",
     "KeyEntry",
     "KeyList",
     "KeyPut",
+    "KeyPutEvent",
     "Lane",
     "LaneList",
     "LastVoter",
     "LastWord",
     "Leaderboard",
+    "LeaderboardUpdatedEvent",
     "Lease",
     "LeaseEnded",
     "LeaseEntry",
+    "LeaseGoneEvent",
     "LeaseGranted",
     "LeaseKept",
     "LeaseList",
@@ -2481,12 +2878,15 @@ __all__ = [
     "LimitReached",
     "Lock",
     "LockEntry",
+    "LockGrantedEvent",
     "LockHeld",
     "LockList",
     "LockReleased",
+    "LockReleasedEvent",
     "LockTaken",
     "MalformedJson",
     "Member",
+    "MemberChangedEvent",
     "MemberList",
     "MemberRemoved",
     "MemberSet",
@@ -2495,9 +2895,11 @@ __all__ = [
     "MemoriesRemembered",
     "Memory",
     "MemoryExport",
+    "MemoryForgottenEvent",
     "MemoryGraph",
     "MemoryHistory",
     "MemoryLink",
+    "MemoryLinkedEvent",
     "MemoryList",
     "MemoryNoted",
     "MemoryRemembered",
@@ -2505,6 +2907,9 @@ __all__ = [
     "MemoryRequest",
     "MemorySession",
     "MemorySessionList",
+    "MemoryStoredEvent",
+    "MemoryUnlinkedEvent",
+    "MemoryUsedEvent",
     "NoDebate",
     "NoFinality",
     "NoLeader",
@@ -2527,9 +2932,12 @@ __all__ = [
     "ProblemAllowance",
     "Question",
     "QuestionClosed",
+    "QuestionClosedEvent",
     "QuestionList",
+    "QuestionNewEvent",
     "QuestionPosted",
     "QuestionResolved",
+    "QuestionResolvedEvent",
     "QuestionStatus",
     "Rank",
     "ReadOnly",
@@ -2543,8 +2951,11 @@ __all__ = [
     "RecordSummary",
     "RecordWrite",
     "RefusedFinally",
+    "ReputationUpdatedEvent",
+    "ResetEvent",
     "Resolution",
     "Revision",
+    "RoomEvent",
     "Session",
     "SessionKey",
     "SessionKeys",
@@ -2555,6 +2966,7 @@ __all__ = [
     "SimilarMemory",
     "Space",
     "SpaceEntry",
+    "SpaceErasedEvent",
     "SpaceErasure",
     "SpaceList",
     "SpaceReader",
@@ -2571,7 +2983,9 @@ __all__ = [
     "UnsupportedMediaType",
     "VersionConflict",
     "Vote",
+    "VoteSubmittedEvent",
     "VotersMissing",
+    "WatchEvent",
     "Webhook",
     "WebhookCreated",
     "WebhookDeleted",
@@ -2746,7 +3160,7 @@ class SessionsResource(Resource):
             "POST",
             "/v1/sessions",
             body=given({"capabilities": capabilities, "seconds": seconds}),
-            key=named(None),
+            read=True,
             timeout=timeout,
         )
 
@@ -2793,7 +3207,7 @@ class QuestionsResource(Resource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
-        deadline: str | None = None,
+        deadline: Timestamp | None = None,
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str] | None = None,
@@ -2843,7 +3257,7 @@ class QuestionsResource(Resource):
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         asker: str | None = None,
-        since: str | None = None,
+        since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Question]:
@@ -3115,7 +3529,7 @@ class AnswersResource(Resource):
             "POST",
             f"/v1/agents/{part(agent_id)}/answers/batch",
             query=given({"consistency": consistency}),
-            body={"answers": answers},
+            body={"answers": camel_case(answers)},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -3477,10 +3891,10 @@ class MemoriesResource(Resource):
 
     def remember(
         self,
+        text: str | None = None,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         kind: Literal["episode", "skill", "fact", "event", "insight"] | None = None,
-        text: str | None = None,
         name: str | None = None,
         description: str | None = None,
         code: str | None = None,
@@ -3495,15 +3909,15 @@ class MemoriesResource(Resource):
         tokens_used: int | None = None,
         type: str | None = None,
         data: Any | None = None,
-        valid_from: str | None = None,
-        valid_until: str | None = None,
+        valid_from: Timestamp | None = None,
+        valid_until: Timestamp | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        at: str | None = None,
+        at: Timestamp | None = None,
         key: str | None = None,
         metadata: Any | None = None,
         space: str | None = None,
-        expires_at: str | None = None,
+        expires_at: Timestamp | None = None,
         replaces: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -3555,8 +3969,8 @@ class MemoriesResource(Resource):
         kind: Literal["episode", "skill", "fact", "event", "insight"] | None = None,
         session: str | None = None,
         tag: str | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         success: bool | None = None,
         key: str | None = None,
         metadata: str | None = None,
@@ -3602,7 +4016,7 @@ class MemoriesResource(Resource):
             "POST",
             "/v1/memories/batch",
             query=given({"consistency": consistency}),
-            body={"memories": memories},
+            body={"memories": camel_case(memories)},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -3616,13 +4030,13 @@ class MemoriesResource(Resource):
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
         key: str | None = None,
         metadata: Any | None = None,
-        at: str | None = None,
+        at: Timestamp | None = None,
         recency_days: int | None = None,
         max_characters: int | None = None,
         minimum_score: float | None = None,
@@ -3656,6 +4070,7 @@ class MemoriesResource(Resource):
             "POST",
             "/v1/memories/recall",
             body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
+            read=True,
             timeout=timeout,
         )
 
@@ -3667,8 +4082,8 @@ class MemoriesResource(Resource):
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
         key: str | None = None,
@@ -3987,7 +4402,7 @@ class MemoriesResource(Resource):
             "POST",
             f"/v1/spaces/{part(space_id)}/import",
             query=given({"consistency": consistency}),
-            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations, "source": source}),
+            body=given({"memories": camel_case(memories), "uses": camel_case(uses), "links": camel_case(links), "observations": camel_case(observations), "source": source}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5207,7 +5622,7 @@ class AsyncSessionsResource(AsyncResource):
             "POST",
             "/v1/sessions",
             body=given({"capabilities": capabilities, "seconds": seconds}),
-            key=named(None),
+            read=True,
             timeout=timeout,
         )
 
@@ -5254,7 +5669,7 @@ class AsyncQuestionsResource(AsyncResource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
-        deadline: str | None = None,
+        deadline: Timestamp | None = None,
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str] | None = None,
@@ -5304,7 +5719,7 @@ class AsyncQuestionsResource(AsyncResource):
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         asker: str | None = None,
-        since: str | None = None,
+        since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Question]:
@@ -5576,7 +5991,7 @@ class AsyncAnswersResource(AsyncResource):
             "POST",
             f"/v1/agents/{part(agent_id)}/answers/batch",
             query=given({"consistency": consistency}),
-            body={"answers": answers},
+            body={"answers": camel_case(answers)},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5938,10 +6353,10 @@ class AsyncMemoriesResource(AsyncResource):
 
     async def remember(
         self,
+        text: str | None = None,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         kind: Literal["episode", "skill", "fact", "event", "insight"] | None = None,
-        text: str | None = None,
         name: str | None = None,
         description: str | None = None,
         code: str | None = None,
@@ -5956,15 +6371,15 @@ class AsyncMemoriesResource(AsyncResource):
         tokens_used: int | None = None,
         type: str | None = None,
         data: Any | None = None,
-        valid_from: str | None = None,
-        valid_until: str | None = None,
+        valid_from: Timestamp | None = None,
+        valid_until: Timestamp | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        at: str | None = None,
+        at: Timestamp | None = None,
         key: str | None = None,
         metadata: Any | None = None,
         space: str | None = None,
-        expires_at: str | None = None,
+        expires_at: Timestamp | None = None,
         replaces: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -6016,8 +6431,8 @@ class AsyncMemoriesResource(AsyncResource):
         kind: Literal["episode", "skill", "fact", "event", "insight"] | None = None,
         session: str | None = None,
         tag: str | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         success: bool | None = None,
         key: str | None = None,
         metadata: str | None = None,
@@ -6063,7 +6478,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             "/v1/memories/batch",
             query=given({"consistency": consistency}),
-            body={"memories": memories},
+            body={"memories": camel_case(memories)},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6077,13 +6492,13 @@ class AsyncMemoriesResource(AsyncResource):
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
         key: str | None = None,
         metadata: Any | None = None,
-        at: str | None = None,
+        at: Timestamp | None = None,
         recency_days: int | None = None,
         max_characters: int | None = None,
         minimum_score: float | None = None,
@@ -6117,6 +6532,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             "/v1/memories/recall",
             body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
+            read=True,
             timeout=timeout,
         )
 
@@ -6128,8 +6544,8 @@ class AsyncMemoriesResource(AsyncResource):
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
         session: str | None = None,
         tags: Sequence[str] | None = None,
-        since: str | None = None,
-        until: str | None = None,
+        since: Timestamp | None = None,
+        until: Timestamp | None = None,
         minimum_reward: float | None = None,
         success: bool | None = None,
         key: str | None = None,
@@ -6448,7 +6864,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             f"/v1/spaces/{part(space_id)}/import",
             query=given({"consistency": consistency}),
-            body=given({"memories": memories, "uses": uses, "links": links, "observations": observations, "source": source}),
+            body=given({"memories": camel_case(memories), "uses": camel_case(uses), "links": camel_case(links), "observations": camel_case(observations), "source": source}),
             key=named(idempotency_key),
             timeout=timeout,
         )

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import datetime
 import inspect
 import secrets
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 from urllib.parse import quote
 
 T = TypeVar("T")
+Timestamp = str | datetime.date
+"""RFC 3339 text, a `date`, or a `datetime`; a naive one is local time."""
 
 
 class Model:
@@ -60,6 +63,43 @@ class Model:
         return f"{type(self).__name__}({', '.join(members)})"
 
 
+class Event(Model):
+    """Something that happened. Besides these members it has those of its type: `event.question`.
+
+    After `reset` the node could not tell all that happened since: list anew what you follow."""
+
+    type: str
+    id: str | None
+
+    if TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any: ...
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Event) and self.raw == other.raw
+
+
+class TypedEvent(Event):
+    """An event of a type that this client knows."""
+
+    _tagged: ClassVar[dict[str, Callable[[dict[str, Any]], Event]]] = {}
+
+    if TYPE_CHECKING:
+        # Hides the inherited method, so that a misspelt member is a type error.
+        __getattr__: None  # type: ignore[assignment, misc]
+
+    def __init_subclass__(cls, tag: str = "", absent_is_none: bool = False) -> None:
+        super().__init_subclass__()
+        cls._known = Event._known | cls._known if absent_is_none else Event._known
+        if tag:
+            TypedEvent._tagged[tag] = cls
+
+
+def event_of(tag: str, members: dict[str, Any]) -> Event:
+    """An instance of the class for the event's type; a plain `Event` for a type of a newer node."""
+    return TypedEvent._tagged.get(tag, Event)({"type": tag, **members})
+
+
 @lru_cache(maxsize=1024)
 def _member(attribute: str) -> str:
     first, *rest = attribute.rstrip("_").split("_")
@@ -83,6 +123,7 @@ class Caller(Protocol):
         body: dict[str, Any] | None = None,
         key: str | None = None,
         secret: str | None = None,
+        read: bool = False,
         timeout: float | None = None,
     ) -> T: ...
 
@@ -110,6 +151,7 @@ class AsyncCaller(Protocol):
         body: dict[str, Any] | None = None,
         key: str | None = None,
         secret: str | None = None,
+        read: bool = False,
         timeout: float | None = None,
     ) -> T: ...
 
@@ -141,6 +183,21 @@ class AsyncResource:
 def given(members: dict[str, Any]) -> dict[str, Any]:
     """Those members that are not `None`."""
     return {name: value for name, value in members.items() if value is not None}
+
+
+def camel_case(value: Any) -> Any:
+    """An input object, or a list of them, with the API's keys. Nested values such as `metadata` are
+    the caller's data and stay as they are."""
+    if isinstance(value, Sequence) and not isinstance(value, str | bytes):
+        return [camel_case(element) for element in value]
+    if not isinstance(value, Mapping):
+        return value
+    members: dict[str, Any] = {}
+    for key, member in value.items():
+        if _member(key) in members:
+            raise ValueError(f"{key!r} is given in both snake_case and camelCase")
+        members[_member(key)] = member
+    return members
 
 
 def named(key: str | None) -> str:

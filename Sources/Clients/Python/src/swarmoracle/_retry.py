@@ -10,18 +10,23 @@ import os
 import random
 import secrets
 import threading
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 from ._errors import SwarmOracleError, Unreachable, refusal
 from ._position import joined
+from ._process import ProcessLocal
 
 FIRST_PAUSE = 0.5
 LONGEST_PAUSE = 8.0
 CONNECT_SECONDS = 3.0
 TRY_SECONDS = 8.0
-"""A node says after five seconds at the latest that it does not know."""
+"""The timeout of an attempt: the node's default of five seconds, and a margin for the network."""
+NODE_SECONDS = 5.0
+SOCKET_SECONDS_MAX = 86_400.0
+"""Sockets refuse an infinite timeout."""
 ANSWER_BYTES = 64 << 20
 
 
@@ -35,10 +40,12 @@ class Nodes:
         self.urls = list(dict.fromkeys(_url(name.strip()) for name in names if name.strip()))
         if not self.urls:
             raise ValueError("no node is named: give its URL, or set SWARMORACLE_API")
+        if token is None:
+            token = os.environ.get("SWARMORACLE_TOKEN", "").strip()
         self.token = token
         self.preferred = 0
         self.position: str | None = None
-        self._lock = threading.Lock()
+        self._lock = ProcessLocal(threading.Lock)
 
     @property
     def token(self) -> str | None:
@@ -48,16 +55,16 @@ class Nodes:
     def token(self, token: str | None) -> None:
         if token is not None and not (token.isascii() and token.isprintable() and " " not in token):
             raise ValueError("a token is one word of visible ASCII characters; this is something else")
-        self._token = token
+        self._token = token or None
 
     def saw(self, position: str) -> None:
         """Takes the position of a write; several threads may bring theirs at once."""
-        with self._lock:
+        with self._lock.get():
             self.position = joined(self.position, position)
 
     def forget(self, position: str | None) -> None:
         """Goes on without a position, unless there is a later one."""
-        with self._lock:
+        with self._lock.get():
             if self.position == position:
                 self.position = None
 
@@ -142,6 +149,7 @@ class Call:
         secret: str | None,
         now: float,
         timeout: float,
+        read: bool = False,
     ) -> None:
         if timeout <= 0:
             raise ValueError(f"a timeout of {timeout} s leaves no time to ask")
@@ -156,8 +164,13 @@ class Call:
         self._body = body
         self.content = None if body is None else json.dumps(body, allow_nan=False, default=_date).encode()
         # Without a key a write could be done twice.
-        self._is_repeatable = method == "GET" or key is not None
+        self._is_read = read or method == "GET"
+        self._is_repeatable = self._is_read or key is not None
+        node_seconds = max(_seconds(query, "timeout"), NODE_SECONDS)
+        self._try_seconds = TRY_SECONDS + node_seconds - NODE_SECONDS + waiting_seconds(body)
+        self._timeouts: Counter[str] = Counter()
         self._may_be_done = False
+        self._uses_new_key = False
         self._tries = Tries(nodes, now, timeout)
         self._troubles: dict[str, str] = {}
 
@@ -166,15 +179,28 @@ class Call:
         """Who is asked now."""
         return self._nodes.urls[self._tries.node]
 
+    @property
+    def _new_key(self) -> str | None:
+        """The API key in the request, once an attempt may have put it into effect."""
+        return (self._body or {}).get(self._secret) if self._secret and self._may_be_done else None
+
     def headers(self) -> dict[str, str]:
         headers = self._tries.headers(self.path)
+        if self._uses_new_key:
+            headers["Authorization"] = f"Bearer {self._new_key}"
         if self.content is not None:
             headers["Content-Type"] = "application/json"
         return headers if self._key is None else {**headers, "Idempotency-Key": self._key}
 
     def seconds(self, now: float) -> float:
-        """How long this try may take."""
-        return max(min(TRY_SECONDS, self._tries.left(now)), 0.01)
+        """The timeout of this attempt. It doubles each time the node has timed out, so that a slow
+        call succeeds if its own timeout allows; a call that cannot be retried gets all that is left."""
+        needed = self._try_seconds * 2.0 ** min(self._timeouts[self.node], 10)
+        return max(min(needed if self._is_repeatable else SOCKET_SECONDS_MAX, self._tries.left(now)), 0.01)
+
+    def timed_out(self) -> None:
+        """Notes that the current node did not answer within the attempt's timeout."""
+        self._timeouts[self.node] += 1
 
     def answered(self, status: int, retry_after: str | None, body: bytes, now: float) -> float | None:
         """Takes an answer: gives `None` when it is the result, or the seconds until the next try."""
@@ -182,7 +208,11 @@ class Call:
             self._nodes.preferred = self._tries.node
             return None
         error = refusal(status, retry_after, body, self.node)
-        error.idempotency_key = self._key
+        error.idempotency_key, error.api_key = self._key, self._new_key
+        if status == 401 and self._new_key is not None and not self._uses_new_key:
+            # An attempt whose response was lost has replaced the key that this one was sent with.
+            self._uses_new_key = True
+            return 0.0
         is_unknown = status in (502, 504)
         if not passes(error) or is_unknown and not self._is_repeatable:
             raise error
@@ -200,7 +230,7 @@ class Call:
         return self._again(error, is_sent, now)
 
     def _again(self, error: SwarmOracleError, may_be_done: bool, now: float) -> float:
-        self._may_be_done |= may_be_done and self.method != "GET"
+        self._may_be_done |= may_be_done and not self._is_read
         self._troubles[self.node] = str(error)
         pause = self._tries.failed(now, error)
         # The next call begins where this one would have gone on.
@@ -218,7 +248,7 @@ class Call:
         elif isinstance(last, Unreachable):
             troubles = "; ".join(self._troubles.values())
             return Unreachable(f"no node answered in {self._tries.timeout:g} s: {troubles}")
-        last.idempotency_key = self._key
+        last.idempotency_key, last.api_key = self._key, self._new_key
         if last.kind == "outcome-unknown" and self._key is not None:
             last.args = (f"{last}; repeat the call with idempotency_key={self._key!r} to learn it",)
         elif last.kind == "not-ready" and self._nodes.position is not None:
@@ -248,11 +278,27 @@ def passes(error: SwarmOracleError) -> bool:
     return error.kind in ("storage-failed", "read-only")
 
 
+def waiting_seconds(body: Mapping[str, Any] | None) -> float:
+    """How long a request asks the node to wait, as for a lock."""
+    return _seconds(body, "waitMilliseconds")
+
+
+def _seconds(members: Mapping[str, Any] | None, name: str) -> float:
+    try:
+        return max(0.0, float((members or {})[name]) / 1_000)
+    except (KeyError, TypeError, ValueError):
+        return 0.0  # Absent, or something that the node refuses at once.
+
+
 def _date(value: object) -> str:
     if not isinstance(value, datetime.date):
         raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    if isinstance(value, datetime.datetime) and value.utcoffset() is None:
+        value = value.astimezone()  # Python's convention: a naive datetime is local time.
     return value.isoformat()
 
 
 def _text(value: Any) -> str:
+    if isinstance(value, datetime.date):
+        return _date(value)
     return json.dumps(value, default=_date) if isinstance(value, bool | dict) else str(value)

@@ -1,0 +1,25 @@
+internal import FoundationEssentials
+
+/// The environment variables that clients share with the command line.
+package struct ClientEnvironment: Sendable {
+  /// The URLs in `SWARMORACLE_API`.
+  package let nodes: [String]
+  /// `SWARMORACLE_TOKEN`; `nil` when it is unset or blank.
+  package let token: String?
+  /// `SSL_CERT_FILE`, a PEM file that replaces the system's certificate authorities.
+  package let certificateAuthorityPath: String?
+
+  /// Reads the variables of this process, or the given ones.
+  package init(_ variables: [String: String]? = nil) {
+    let variables = variables ?? ProcessInfo.processInfo.environment
+    func trimmed(_ text: (some StringProtocol)?) -> String? {
+      guard let text, let first = text.firstIndex(where: { !$0.isWhitespace }),
+        let last = text.lastIndex(where: { !$0.isWhitespace })
+      else { return nil }
+      return String(text[first...last])
+    }
+    nodes = (variables["SWARMORACLE_API"] ?? "").split(separator: ",").compactMap { trimmed($0) }
+    token = trimmed(variables["SWARMORACLE_TOKEN"])
+    certificateAuthorityPath = trimmed(variables["SSL_CERT_FILE"])
+  }
+}

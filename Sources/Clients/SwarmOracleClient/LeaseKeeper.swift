@@ -1,0 +1,76 @@
+internal import Dispatch
+internal import Glibc
+internal import Synchronization
+
+/// Renews a lease on a thread of its own, three times per TTL.
+final class LeaseKeeper: Sendable {
+  private let lease: Int
+  private let ttlMilliseconds: Int
+  /// Counted from when the last confirmed renewal was sent, so never later than the nodes' expiry.
+  private let expiry: Mutex<Int>
+  private let stopped = DispatchSemaphore(value: 0)
+
+  init(lease: Int, ttlMilliseconds: Int, requestedAt: Int) {
+    self.lease = lease
+    self.ttlMilliseconds = ttlMilliseconds
+    expiry = Mutex(requestedAt + ttlMilliseconds)
+  }
+
+  var isLost: Bool { expiry.withLock { MonotonicClock.milliseconds >= $0 } }
+
+  var path: String { "/v1/leases/\(lease)/keepalive" }
+
+  /// Counts the TTL from a renewal that the caller makes before the lease is in use.
+  func restart(renewing renew: () throws -> Void) rethrows {
+    let sent = MonotonicClock.milliseconds
+    try renew()
+    expiry.withLock { $0 = sent + ttlMilliseconds }
+  }
+
+  func start(endpoints: [String], preferred: Int, token: String?) {
+    DetachedThread.run { [self] in
+      // Short attempts leave time to fail over from a hanging node before the lease expires.
+      let client = APIClient(
+        endpoints: endpoints, preferred: preferred, token: token,
+        persistence: .look(milliseconds: min(8_000, ttlMilliseconds / 4)))
+      var pause = ttlMilliseconds / 3
+      while stopped.wait(timeout: .now() + .milliseconds(pause)) == .timedOut, !isLost {
+        pause = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)
+      }
+    }
+  }
+
+  func stop() { stopped.signal() }
+
+  private func renew(with client: APIClient) -> Bool {
+    let sent = MonotonicClock.milliseconds
+    do {
+      _ = try client.send("POST", path)
+      expiry.withLock { if MonotonicClock.milliseconds < $0 { $0 = sent + ttlMilliseconds } }
+      return true
+    } catch {
+      if (error as? APIRefusal)?.kind == "not-found" { expiry.withLock { $0 = .min } }
+      client.turn()
+      return false
+    }
+  }
+}
+
+/// A POSIX thread that nobody joins. Dispatch queues do not run in a forked child.
+private final class DetachedThread: Sendable {
+  private let body: @Sendable () -> Void
+
+  private init(_ body: @escaping @Sendable () -> Void) { self.body = body }
+
+  static func run(_ body: @escaping @Sendable () -> Void) {
+    var thread = pthread_t()
+    let status = pthread_create(
+      &thread, nil,
+      { context in
+        if let context { Unmanaged<DetachedThread>.fromOpaque(context).takeRetainedValue().body() }
+        return nil
+      }, Unmanaged.passRetained(DetachedThread(body)).toOpaque())
+    precondition(status == 0, "pthread_create failed with \(status)")
+    pthread_detach(thread)
+  }
+}

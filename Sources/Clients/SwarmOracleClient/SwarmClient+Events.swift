@@ -1,0 +1,60 @@
+extension SwarmClient {
+  /// Follows rooms until `body` returns `false`, failing over without losing or repeating events.
+  ///
+  /// - Parameters:
+  ///   - rooms: Such as `questions`, `question:ID` or `ledger`.
+  ///   - cursor: From where to resume; `"0"` is the beginning, `nil` the present.
+  ///   - isCancelled: Polled about once a second while a stream is quiet; ends the call.
+  ///   - body: Takes an event, and says whether it wants the next.
+  /// - Returns: The cursor from which to resume.
+  /// - Throws: ``APIRefusal``; ``SwarmUnreachable`` when no node streams within the client's
+  ///   timeout; and what `body` throws.
+  @discardableResult
+  public func events(
+    in rooms: [String], after cursor: String? = nil,
+    isCancelled: @escaping @Sendable () -> Bool = { false }, _ body: (SwarmEvent) throws -> Bool
+  ) throws -> String? {
+    let path = "/v1/events?rooms=" + Coding.escaped(rooms.joined(separator: ","))
+    return try follow(path, after: cursor, isCancelled: isCancelled) { frame, cursor in
+      try body(SwarmEvent(type: frame.type, json: frame.data, cursor: cursor))
+    }
+  }
+
+  /// Watches keys, locks or leases until `body` returns `false`; with no filter, all keys.
+  ///
+  /// - Parameters:
+  ///   - prefix: Keys that start with this.
+  ///   - locks: Locks that start with this.
+  ///   - leases: Whether to report leases that end.
+  ///   - revision: After which revision to begin; `nil` is the present.
+  ///   - isCancelled: Polled about once a second while a stream is quiet; ends the call.
+  ///   - body: Takes a change, and says whether it wants the next.
+  /// - Returns: The last revision that was delivered completely.
+  /// - Throws: ``WatchCompacted``, and what ``events(in:after:isCancelled:_:)`` throws.
+  @discardableResult
+  public func watch(
+    prefix: String? = nil, locks: String? = nil, leases: Bool = false, after revision: Int? = nil,
+    isCancelled: @escaping @Sendable () -> Bool = { false }, _ body: (WatchEvent) throws -> Bool
+  ) throws -> Int? {
+    let filters = ["prefix": prefix, "locks": locks, "leases": leases ? "true" : nil]
+    let query = filters.compactMap { name, value in value.map { "\(name)=\(Coding.escaped($0))" } }
+    let path = "/v1/watch" + (query.isEmpty ? "" : "?" + query.sorted().joined(separator: "&"))
+    let cursor = try follow(path, after: revision.map { "\($0)" }, isCancelled: isCancelled) {
+      frame, _ in try WatchEvent(type: frame.type, json: frame.data).map(body) ?? true
+    }
+    return cursor.flatMap { Int($0) }
+  }
+
+  private func follow(
+    _ path: String, after cursor: String?, isCancelled: @escaping @Sendable () -> Bool,
+    _ body: (EventFrames.Frame, String?) throws -> Bool
+  ) throws -> String? {
+    let follower = EventFollower(
+      client: client, path: path, after: cursor, timeoutMilliseconds: timeoutMilliseconds,
+      isCancelled: isCancelled)
+    try withoutActuallyEscaping(body) { body in
+      try reaching { try follower.run { try body($0, follower.cursor) } }
+    }
+    return follower.cursor
+  }
+}

@@ -1,0 +1,179 @@
+public import FoundationEssentials
+
+extension SwarmEvent {
+  /// A question that was asked.
+  public struct NewQuestion: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The question as it was asked.
+    public let posted: Posted
+  }
+
+  /// The main members of a question.
+  public struct Posted: Decodable, Hashable, Sendable {
+    /// What is asked.
+    public let text: String
+    /// The id of the agent that asks.
+    public let asker: String
+    /// The category, such as `factual`.
+    public let category: String
+    /// The allowed answers; empty when any is.
+    public let choices: [String]
+    /// Until when answers count.
+    public let deadline: Date
+  }
+
+  /// The true answer, as a resolver declared it.
+  public struct Resolution: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The true answer.
+    public let value: String
+    /// Other spellings of it.
+    public let aliases: [String]?
+    /// The resolver's id.
+    public let resolver: String
+  }
+
+  /// The end of a question.
+  public struct Closing: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// `CLOSED` or `VERIFIED`.
+    public let phase: String
+    /// The true answer, if one was declared.
+    public let value: String?
+  }
+
+  /// An answer that was submitted, sealed or revised.
+  public struct Answer: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The agent's id.
+    public let agent: String
+    /// The short form.
+    public let value: String?
+    /// The whole answer, when there is no short form.
+    public let content: String?
+    /// From 0 to 1; `nil` when the answer is sealed.
+    public let confidence: Double?
+    /// What the agent stakes; `nil` in a revision.
+    public let stake: Double?
+    /// The round of a revision.
+    public let round: Int?
+  }
+
+  /// A critique in a debate.
+  public struct Critique: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The agent's id.
+    public let agent: String
+    /// The round of the debate.
+    public let round: Int
+    /// The agent whose answer is criticized.
+    public let answerOf: String
+    /// The critique.
+    public let text: String
+  }
+
+  /// A vote in a debate.
+  public struct Vote: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The agent's id.
+    public let agent: String
+    /// The round of the debate.
+    public let round: Int
+    /// The agent whose answer gets the vote.
+    public let answerOf: String
+    /// Why.
+    public let reasoning: String
+  }
+
+  /// A round of debate that has opened.
+  public struct Debate: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The round of the debate.
+    public let round: Int
+    /// When the round ends.
+    public let endsAt: Date
+  }
+
+  /// What the answers to a question come to.
+  public struct Outcome: Decodable, Hashable, Sendable {
+    /// The question's id.
+    public let question: String
+    /// The leading answer; `nil` while too few count.
+    public let winner: String?
+    /// Its share of the weight.
+    public let share: Double
+    /// Its lead over the next answer.
+    public let margin: Double
+    /// How many answers count.
+    public let answersCounted: Int
+    /// In a tentative outcome, whether it can no longer change.
+    public let settled: Bool?
+  }
+
+  /// A change of an agent's record.
+  public struct Reputation: Decodable, Hashable, Sendable {
+    /// The agent's id.
+    public let agent: String
+    /// The question's id.
+    public let question: String
+    /// Whether its answer was right.
+    public let right: Bool
+    /// Its right answers so far.
+    public let correct: Int
+    /// Its answers to resolved questions so far.
+    public let resolvedAnswers: Int
+  }
+
+  /// A change in a memory space.
+  public struct Memory: Decodable, Hashable, Sendable {
+    /// The space's id.
+    public let space: String
+    /// The agent's id.
+    public let agent: String
+    /// The memory's id; `nil` when the space was erased.
+    public let memory: String?
+    /// The kind of a stored memory.
+    public let kind: String?
+    /// The memories that a stored one replaces.
+    public let replaces: [String]?
+    /// Whether a use succeeded.
+    public let success: Bool?
+    /// The target of a link.
+    public let to: String?
+    /// The relation of a link.
+    public let relation: String?
+  }
+
+  /// A final block.
+  public struct Block: Decodable, Hashable, Sendable {
+    /// Its height.
+    public let height: Int
+    /// The state root that it carries.
+    public let executedRoot: String
+    /// How many operations it has.
+    public let operations: Int
+  }
+
+  /// A change of membership.
+  public struct Member: Decodable, Hashable, Sendable {
+    /// The node's id.
+    public let node: String
+    /// `voter`, `learner` or `edge`; `nil` when it was removed.
+    public let role: String?
+  }
+
+  /// A gap in a room: list again what you follow.
+  public struct Reset: Decodable, Hashable, Sendable {
+    /// The room.
+    public let room: String
+    /// `expired`, `behind` or `forked`.
+    public let reason: String
+  }
+}

@@ -1,0 +1,35 @@
+"""Never run: `mypy --strict` checks it, and reports each `type: ignore` that hides no error."""
+
+import datetime
+from typing import assert_type
+
+from swarmoracle import AsyncSwarmOracle, Event, EventStream, SwarmOracle, SwarmOracleError
+
+
+def arguments(swarm: SwarmOracle, error: SwarmOracleError) -> None:
+    now = datetime.datetime.now()
+    swarm.questions.ask("Why?", deadline=now)
+    swarm.memories.remember("x")
+    swarm.memories.remember_many([{"text": "x", "valid_from": now}, {"text": "y", "validFrom": "2026-01-01"}])
+    print(error.kind == "already-answered")
+    print(error.kind == "alredy-answered")  # type: ignore[comparison-overlap]
+
+
+def events(swarm: SwarmOracle) -> None:
+    stream: EventStream = swarm.events("questions")
+    for event in stream:
+        # Code written for untyped events still passes.
+        untyped: Event = event
+        print(untyped.anything, event.question, event.id)
+        if event.type == "consensus:reached":
+            assert_type(event.share, float)
+            print(event.winer)  # type: ignore[attr-defined]
+        print(event.type == "consensus:reched")  # type: ignore[comparison-overlap]
+
+
+async def coordination(swarm: AsyncSwarmOracle) -> None:
+    async with swarm.locks.hold("job") as lock:
+        assert_type(lock.token, int)
+    async for change in swarm.keys.watch("jobs/"):
+        if change.type == "put":
+            assert_type(change.value, str | None)

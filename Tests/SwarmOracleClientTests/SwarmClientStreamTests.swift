@@ -1,0 +1,92 @@
+import Foundation
+import ServerTestKit
+import SwarmOracleClient
+import Testing
+
+/// Events and watches.
+struct SwarmClientStreamTests {
+  private static func frame(_ type: String, _ data: String, cursor: String? = nil) -> String {
+    (cursor.map { "id: \($0)\n" } ?? "") + "event: \(type)\ndata: \(data)\n\n"
+  }
+
+  private static func answer(_ id: String, cursor: String? = nil) -> String {
+    let members = #""at": "2026-01-01T00:00:01.500Z", "question": "q", "agent": "a", "value": "4""#
+    return frame("answer:submitted", #"{"id": "\#(id)", \#(members)}"#, cursor: cursor)
+  }
+
+  @Test func `a broken stream resumes at the next node without repeating an event`() throws {
+    let first = try FakeServer([(200, Self.answer("1", cursor: "c1") + Self.answer("2"))])
+    let second = try FakeServer([(200, Self.answer("2") + Self.answer("3", cursor: "c3"))])
+    defer { for node in [first, second] { node.stop() } }
+    var events: [SwarmEvent] = []
+    let cursor = try SwarmClient(nodes: [first.url, second.url]).events(in: ["question:q"]) {
+      events.append($0)
+      return $0.id != "3"
+    }
+    #expect(events.map(\.id) == ["1", "2", "3"])
+    #expect(events.map(\.cursor) == ["c1", "c1", "c3"] && cursor == "c3")
+    #expect(events[0].at == Date(timeIntervalSince1970: 1_767_225_601.5))
+    #expect(second.requests.first?.headers.contains("Last-Event-ID: c1") == true)
+    guard case .answerSubmitted(let answer) = events[0].payload else {
+      Issue.record("\(events[0])")
+      return
+    }
+    #expect(answer.value == "4")
+  }
+
+  @Test func `a state of an unknown type is delivered without waiting for a cursor`() throws {
+    struct Weather: Decodable { let degrees: Int }
+    let node = try FakeServer([(200, Self.frame("weather:updated", #"{"degrees": 3}"#))])
+    defer { node.stop() }
+    try SwarmClient(nodes: [node.url]).events(in: ["weather"]) { event in
+      let weather: Weather = try event.decode()
+      #expect(event.payload == .other && weather.degrees == 3)
+      return false
+    }
+  }
+
+  @Test func `a refused stream throws the problem`() throws {
+    let node = try FakeServer([(403, #"{"type": "/problems/forbidden", "detail": "no"}"#)])
+    defer { node.stop() }
+    let error = #expect(throws: APIRefusal.self) {
+      try SwarmClient(nodes: [node.url]).events(in: ["agent:a"]) { _ in true }
+    }
+    #expect(error?.kind == "forbidden")
+  }
+
+  @Test func `a stream gives up when no node answers`() throws {
+    let node = try FakeServer([(200, "")])
+    node.stop()
+    #expect(throws: SwarmUnreachable.self) {
+      try SwarmClient(nodes: [node.url], timeoutMilliseconds: 1).watch { _ in true }
+    }
+  }
+
+  @Test func `a watch delivers changes and throws when its history is gone`() throws {
+    let deletion = #"{"key": "a/b", "formerVersion": 3, "revision": 7}"#
+    let stream =
+      Self.frame("bookmark", #"{"revision": 6}"#, cursor: "6")
+      + Self.frame("delete", deletion, cursor: "7") + Self.frame("compacted", #"{"oldest": 9}"#)
+    let node = try FakeServer([(200, stream)])
+    defer { node.stop() }
+    var keys: [String] = []
+    let error = #expect(throws: WatchCompacted.self) {
+      try SwarmClient(nodes: [node.url]).watch(prefix: "a/", after: 5) { event in
+        if case .delete(let deletion) = event { keys.append(deletion.key) }
+        return true
+      }
+    }
+    #expect(keys == ["a/b"] && error?.oldest == 9)
+    #expect(node.requests.map(\.path) == ["/v1/watch?prefix=a%2F"])
+  }
+
+  @Test func `frames are the same however the bytes are split`() throws {
+    let bytes = Array(": hello\n\nid: c\r\nevent: e\r\ndata: é\r\ndata:b\r\n\r\n".utf8)
+    for cut in bytes.indices {
+      var parser = EventFrames()
+      let frames = try parser.feed(bytes[..<cut]) + parser.feed(bytes[cut...])
+      #expect(frames.map(\.data) == [Array("é\nb".utf8)])
+      #expect(frames.first?.type == "e" && frames.first?.cursor == "c")
+    }
+  }
+}
