@@ -33,7 +33,10 @@ shift 3
 mount --rbind / "$root"
 for place in "$root" "$root/run"; do mount -o remount,bind,ro "$place"; done
 mount -t tmpfs tmpfs "$root/tmp"
+mount -t tmpfs -o mode=755 tmpfs "$root/run/founders"
 while [ "$1" != -- ]; do
+  # An engine makes the mount points that an image lacks.
+  if [ -f "$1" ]; then touch "$root$2"; else mkdir -p "$root$2"; fi
   mount --bind "$1" "$root$2"
   shift 2
 done
@@ -64,7 +67,7 @@ class Container:
         # A device's name has 15 bytes at most.
         self.net = f"c{next(numbers)}"
         for directory, _ in volumes:
-            if not os.path.isdir(directory):
+            if not os.path.exists(directory):
                 os.makedirs(directory)
                 own(directory)
         os.makedirs(self.root)
@@ -187,9 +190,13 @@ def compose(names):
              for name, service in services.items() if name.startswith("node-")]
     names.tell([("nodes", node.address) for node in nodes])
     plan = container("plan")
+    command = [word.replace("$$", "$") for word in services["plan"]["command"]]
     for _ in range(2):
-        plan.start(*services["plan"]["entrypoint"], *services["plan"]["command"])
+        plan.start(*services["plan"]["entrypoint"], *command)
         assert plan.process.wait(60) == 0, open(plan.log).read()
+    for node in nodes:
+        mounted = [os.listdir(volume) for volume, place in node.volumes if place == "/run/founders"]
+        assert mounted == [[f"{node.name}.tar"]], f"{node.name} mounts {mounted}"
     for node in nodes[:-1]:
         node.start()
     until("compose: two of three serve", lambda: nodes[0].get("/ready?quorum=1"))
@@ -213,9 +220,15 @@ def kubernetes(names):
     name, pods, variables = spec("StatefulSet")
     service, domain = pods["serviceName"], "default.svc.cluster.local"
     founders = f"{work}/secret"
+    os.makedirs(founders)
+    mounts = [mount for mount in pods["template"]["spec"]["containers"][0]["volumeMounts"]
+              if mount["name"] == "founders"]
+    assert all(mount["subPathExpr"].startswith("$(POD).") for mount in mounts), mounts
 
     def pod(index):
-        volumes = [(f"{work}/{name}-{index}", "/var/lib/swarmoracle"), (founders, "/run/founders")]
+        volumes = [(f"{work}/{name}-{index}", "/var/lib/swarmoracle")] + [
+            (f"{founders}/{mount['subPathExpr'].replace('$(POD)', f'{name}-{index}')}", mount["mountPath"])
+            for mount in mounts]
         return Container(f"{name}-{index}", volumes, variables, f"10.90.0.{20 + index}")
 
     def publish():
@@ -224,11 +237,12 @@ def kubernetes(names):
             + [(f"{service}.{domain}", node.address) for node in nodes]
             + [(f"{name}.{domain}", node.address) for node in nodes if node.get("/ready")])
 
-    nodes = [pod(index) for index in range(pods["replicas"])]
+    hosts = [f"{name}-{index}" for index in range(pods["replicas"])]
     run("swarmoracle", "cluster", "plan", "--by-name", "--archives", "--dir", f"{work}/plan",
-        *[f"{node.name}.{service}" for node in nodes])
-    for index, node in enumerate(nodes):
-        shutil.copy(f"{work}/plan/node-{index + 1}.tar", f"{founders}/{node.name}.tar")
+        *[f"{host}.{service}" for host in hosts])
+    for index, host in enumerate(hosts):
+        shutil.copy(f"{work}/plan/node-{index + 1}.tar", f"{founders}/{host}.tar")
+    nodes = [pod(index) for index in range(len(hosts))]
     own(founders)
     publish()
     for node in nodes:
@@ -272,9 +286,9 @@ def kubernetes(names):
 
     ticket = run("swarmoracle", "node", "ticket", "--api", "http://127.0.0.1:8080", "--token-file",
                  f"{work}/plan/operator.token")
-    nodes.append(pod(len(nodes)))
-    with open(f"{founders}/{nodes[-1].name}.ticket", "w") as file:
+    with open(f"{founders}/{name}-{len(nodes)}.ticket", "w") as file:
         file.write(ticket)
+    nodes.append(pod(len(nodes)))
     own(founders)
     publish()
     nodes[-1].start()

@@ -43,6 +43,8 @@ leave_as_found() {
 trap leave_as_found EXIT
 
 step 'installed' apt-get install -q -y "$package"
+step 'depends on the certificates of public CAs' \
+  bash -c 'dpkg-deb --field "$0" Depends | grep -w ca-certificates' "$package"
 step 'needs no library of Swift' bash -c '! ldd "$0" | grep -iE "swift|not found"' "$program"
 
 # A directory like any other, which is not the repository.

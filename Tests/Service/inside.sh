@@ -48,6 +48,12 @@ for number in 1 2 3; do
 done
 passed "three nodes are ready when systemctl returns; the first $(property 1 StatusText)"
 
+process="$(property 1 MainPID)"
+systemctl reload swarmoracle@n1
+as_node node health --dir "$directory/n1" >/dev/null || failed 'a reload has stopped the node'
+[ "$(property 1 MainPID)" = "$process" ] || failed 'a reload has restarted the node'
+passed 'a node serves on after a reload'
+
 systemctl kill --signal=KILL swarmoracle@n2
 await_restart 2 0
 passed 'a node that was killed comes back'

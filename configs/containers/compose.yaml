@@ -5,7 +5,7 @@
 # The first start founds their cluster; docs/containers.md says how to build the image.
 x-node: &node
   image: swarmoracle
-  restart: on-failure
+  restart: unless-stopped
   depends_on:
     plan:
       condition: service_completed_successfully
@@ -25,11 +25,21 @@ services:
     image: swarmoracle
     network_mode: none
     entrypoint: [bash, -c]
+    # Each founder's archive goes to a volume of its own: with all keys, one container is a quorum.
     command:
-      - >-
-        test -e /run/founders/cluster.json ||
-        swarmoracle cluster plan --dir /run/founders --archives 10.90.0.11 10.90.0.12 10.90.0.13
-    volumes: ["founders:/run/founders"]
+      - |
+        set -e
+        cd /run/founders
+        test -e cluster.json ||
+          swarmoracle cluster plan --dir /run/founders --archives 10.90.0.11 10.90.0.12 10.90.0.13
+        for n in 1 2 3; do
+          test ! -e node-$$n.tar || mv node-$$n.tar /run/founder-$$n/
+        done
+    volumes:
+      - founders:/run/founders
+      - founder-1:/run/founder-1
+      - founder-2:/run/founder-2
+      - founder-3:/run/founder-3
 
   node-1:
     <<: *node
@@ -38,7 +48,7 @@ services:
       swarm:
         ipv4_address: 10.90.0.11
         aliases: [nodes]
-    volumes: ["node-1:/var/lib/swarmoracle", "founders:/run/founders:ro"]
+    volumes: ["node-1:/var/lib/swarmoracle", "founder-1:/run/founders:ro"]
 
   node-2:
     <<: *node
@@ -47,7 +57,7 @@ services:
       swarm:
         ipv4_address: 10.90.0.12
         aliases: [nodes]
-    volumes: ["node-2:/var/lib/swarmoracle", "founders:/run/founders:ro"]
+    volumes: ["node-2:/var/lib/swarmoracle", "founder-2:/run/founders:ro"]
 
   node-3:
     <<: *node
@@ -56,11 +66,11 @@ services:
       swarm:
         ipv4_address: 10.90.0.13
         aliases: [nodes]
-    volumes: ["node-3:/var/lib/swarmoracle", "founders:/run/founders:ro"]
+    volumes: ["node-3:/var/lib/swarmoracle", "founder-3:/run/founders:ro"]
 
   proxy:
     image: haproxy:2.6
-    restart: on-failure
+    restart: unless-stopped
     environment:
       NODES: nodes:8001
     networks: [swarm]
@@ -69,6 +79,9 @@ services:
 
 volumes:
   founders:
+  founder-1:
+  founder-2:
+  founder-3:
   node-1:
   node-2:
   node-3:

@@ -51,6 +51,7 @@ spec:
         app: swarmoracle
     spec:
       terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 997
@@ -70,6 +71,9 @@ spec:
           image: swarmoracle
           imagePullPolicy: IfNotPresent
           env:
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
             - name: ADDRESS
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
@@ -99,7 +103,10 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/swarmoracle}
-            - {name: founders, mountPath: /run/founders, readOnly: true}
+            # Only this pod's entries of the secret: with all keys, one pod is a quorum. The entry
+            # that does not exist appears as an empty directory.
+            - {name: founders, mountPath: /run/founders/own.tar, subPathExpr: $(POD).tar, readOnly: true}
+            - {name: founders, mountPath: /run/founders/own.ticket, subPathExpr: $(POD).ticket, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: founders

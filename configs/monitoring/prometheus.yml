@@ -3,7 +3,8 @@
 #   prometheus --config.file=configs/monitoring/prometheus.yml --storage.tsdb.path=/tmp/prometheus
 #
 # List the API addresses of all nodes; `swarmoracle cluster up 4 --base-port 8000` has these. Nodes
-# that speak TLS need `scheme: https`.
+# that speak TLS need `scheme: https`, with a private CA also `tls_config: {ca_file: ca.crt}`, and
+# closed reads need an agent's token: `authorization: {credentials_file: prometheus.token}`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
