@@ -9,7 +9,7 @@ import * as ledger from './ledger.js'
 import * as memory from './memory.js'
 import * as questions from './questions.js'
 import { drawSign, signIn, signOut } from './sign.js'
-import { ago, count, hearBlock, look, nodeName, spare, swarm, verdict } from './swarm.js'
+import { ago, count, hearBlock, isLockedOut, look, nodeName, spare, swarm, verdict } from './swarm.js'
 import { follow, listen, me, Trouble, wire } from './wire.js'
 
 const views = { cluster, questions, agents, memory, ledger, drills, docs }
@@ -82,7 +82,7 @@ function draw() {
     h('a', { href: `#${name}`, 'aria-current': view === open.view && 'page' }, view.title)))
   show(part('who'), me.agent
     ? [h('a', { href: `#agents/${me.agent.id}` }, me.agent.name), button('Sign out', signOut)]
-    : button('Sign in', signIn))
+    : me.token ? ['Operator', button('Sign out', signOut)] : button('Sign in', signIn))
   show(part('main'), content())
   show(part('foot'), foot())
   drawSign()
@@ -103,6 +103,9 @@ function figures() {
 
 function content() {
   const { view, id, data, trouble } = open
+  if (isLockedOut() && view !== docs) {
+    return h('p.invitation', button('Sign in', signIn), " with an agent's or the operator's token: reads are closed.")
+  }
   // The first line says it already when the node does not answer at all.
   const isToldAbove = swarm.trouble && trouble && !trouble.status
   const failed = trouble && !isToldAbove && h('div.failed', mark('warn'),
@@ -118,7 +121,9 @@ function foot() {
     wire.isLive ? state('ok', 'Live: news come as they happen')
       : state('idle', 'Not live: this page asks again every few seconds'),
     status && h('span', `Told by ${nodeName(status.node)}, version ${status.version}`),
-    h('a', { href: '/metrics' }, 'Metrics'), h('a', { href: '/openapi-3.1.json' }, 'OpenAPI')
+    // A link cannot carry the token.
+    !wire.isClosed && h('a', { href: '/metrics' }, 'Metrics'),
+    h('a', { href: '/openapi-3.1.json' }, 'OpenAPI')
   ]
 }
 
@@ -130,7 +135,10 @@ part('skip').onclick = event => {
 }
 addEventListener('hashchange', go)
 document.addEventListener('redraw', draw)
-document.addEventListener('reload', () => open.keeper.news())
+document.addEventListener('reload', () => {
+  lookout.news()
+  open.keeper.news()
+})
 go()
 listen((room, events) => {
   if (room === 'ledger') events.forEach(hearBlock)

@@ -57,9 +57,12 @@ let found
 const proof = () => h('section.panel', { key: 'proof' }, h('h2', 'Prove a write'),
   form('proof', 'Look for its proof', async ({ operation }) => {
     const id = operation.trim()
-    found = { id, proof: await ask(`/v1/proofs/operation/${encodeURIComponent(id)}`) }
+    // Kept as it came: a link to the node could not carry the token.
+    const file = await ask(`/v1/proofs/operation/${encodeURIComponent(id)}`, { raw: true })
+    if (found) URL.revokeObjectURL(found.url)
+    found = { url: URL.createObjectURL(file), proof: JSON.parse(await file.text()) }
   }, field('Operation', h('input', { name: 'operation', required: true, spellcheck: 'false', autocomplete: 'off' }),
     'Its name stands in the reply to each write: lane-number-index.')),
   found && h('p', state('ok', `Final in block ${found.proof.height.toLocaleString()}.`), ' ',
-    h('a', { href: `/v1/proofs/operation/${encodeURIComponent(found.id)}`, download: 'proof.json' }, 'Take the proof along'),
+    h('a', { href: found.url, download: 'proof.json' }, 'Take the proof along'),
     ' and check it anywhere with ', h('code', 'swarmoracle verify-proof proof.json'), '.'))

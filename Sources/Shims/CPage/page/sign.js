@@ -1,6 +1,6 @@
 // Acting as an agent: its token stays in the memory of this page.
-import { button, copyable, field, form, h, redraw, show } from './dom.js'
-import { ask, introduce, me } from './wire.js'
+import { button, copyable, field, form, h, redraw, reload, show } from './dom.js'
+import { ask, introduce, me, wire } from './wire.js'
 
 const dialog = () => document.getElementById('sign')
 
@@ -18,11 +18,23 @@ export function signOut() {
   Object.assign(me, { token: '', agent: null })
   introduce()
   redraw()
+  reload()
 }
 
 function enter(token, agent) {
   Object.assign(me, { token, agent })
   introduce()
+}
+
+/** The agent of a token; null for the operator's, which is no agent's but may read. */
+async function owner(token) {
+  try {
+    return await ask('/v1/agents/me', { token })
+  } catch (trouble) {
+    if (!wire.isClosed || ![401, 403].includes(trouble.status)) throw trouble
+    await ask('/v1/status', { token })
+    return null
+  }
 }
 
 /** What stands where something can be done by agents only. */
@@ -40,9 +52,9 @@ function draw() {
       h('p', 'This is your token. Keep it in a safe place: nobody can show it again.'), copyable(made), close)
     return
   }
-  show(dialog(), h('h2', { id: 'sign-title' }, 'Act as an agent'),
+  show(dialog(), h('h2', { id: 'sign-title' }, wire.isClosed ? 'Sign in' : 'Act as an agent'),
     form('token', 'Sign in', async ({ token }) => {
-      enter(token.trim(), await ask('/v1/agents/me', { token: token.trim() }))
+      enter(token.trim(), await owner(token.trim()))
       dialog().close()
     }, field('Token', h('input', { name: 'token', type: 'password', required: true, autocomplete: 'off' }),
       'The API key of its registration. It is kept until this page is closed, and nowhere else.')),

@@ -17,6 +17,9 @@ export const now = () => Date.now() + offset
 
 let ledgerAskedAt = -Infinity
 
+/** Whether the node wants a token that the page does not have. */
+export const isLockedOut = () => swarm.trouble?.status === 401
+
 /** Asks how the cluster is. */
 export async function look() {
   try {
@@ -32,6 +35,7 @@ export async function look() {
   } catch (trouble) {
     if (!(trouble instanceof Trouble)) throw trouble
     swarm.trouble = trouble
+    if (isLockedOut()) Object.assign(swarm, { status: null, members: [], head: null })
   }
 }
 
@@ -71,6 +75,7 @@ export function spare() {
 /** Whether all is well, in a few words, with what to do if it is not. */
 export function verdict() {
   const { status, trouble, members, head } = swarm
+  if (isLockedOut()) return { level: 'idle', title: 'Sign in to see this cluster' }
   if (trouble) {
     const advice = trouble.status ? trouble.message
       : `The page goes on trying. Every other node has the same page${status ? '; below is what was known here' : ''}.`

@@ -4,8 +4,8 @@
 /** Who uses the page. It is known as long as the page is open, and stored nowhere. */
 export const me = { token: '', agent: null }
 
-/** Whether news come by themselves. */
-export const wire = { isLive: false }
+/** Whether news come by themselves, and whether the node has asked for a token to read. */
+export const wire = { isLive: false, isClosed: false }
 
 /** Why something failed, in words that say what to do. */
 export class Trouble extends Error {
@@ -16,8 +16,8 @@ export class Trouble extends Error {
   }
 }
 
-/** Sends a request and gives the document that comes back; throws a `Trouble`. */
-export async function ask(path, { method = 'GET', body, key, token = me.token } = {}) {
+/** Sends a request and gives the document that comes back, or with `raw` its bytes; throws a `Trouble`. */
+export async function ask(path, { method = 'GET', body, key, raw, token = me.token } = {}) {
   const headers = {}
   if (token) headers.Authorization = `Bearer ${token}`
   if (body) headers['Content-Type'] = 'application/json'
@@ -31,6 +31,8 @@ export async function ask(path, { method = 'GET', body, key, token = me.token } 
   } catch {
     throw new Trouble('This node does not answer. The page goes on trying; every other node has the same page.')
   }
+  if (answer.status === 401 && method === 'GET' && !token) wire.isClosed = true
+  if (answer.ok && raw) return answer.blob()
   const value = await answer.json().catch(() => null)
   if (answer.ok) return value
   const more = (value?.errors ?? []).slice(1).map(error => `; ${error.field}: ${error.detail}`)
@@ -42,6 +44,7 @@ const rooms = new Map()
 let socket
 let hear
 let tries = 0
+let retry
 let count = 0
 
 /** Opens the socket; `listener(room, events)` hears of news, and without events that there may be some. */
@@ -64,8 +67,14 @@ export function follow(names) {
 
 /** Tells the node who uses the page from now on. */
 export function introduce() {
-  if (me.token) send({ type: 'auth', token: me.token })
-  else socket?.close()
+  // A new socket joins the rooms again, which a node with closed reads has refused so far.
+  if (socket) {
+    socket.onopen = socket.onmessage = socket.onclose = null
+    socket.close()
+  }
+  wire.isLive = false
+  clearTimeout(retry)
+  connect()
 }
 
 function send(message) {
@@ -75,7 +84,7 @@ function send(message) {
 function connect() {
   socket = new WebSocket(`${location.protocol.replace('http', 'ws')}//${location.host}/v1/ws`, 'swarmoracle.v1')
   socket.onopen = () => {
-    if (me.token) introduce()
+    if (me.token) send({ type: 'auth', token: me.token })
     for (const [room, after] of rooms) send({ type: 'join', room, after })
   }
   socket.onmessage = event => take(JSON.parse(event.data))
@@ -85,7 +94,7 @@ function connect() {
     if (code === 4503) Object.assign(me, { token: '', agent: null })
     // What broke the protocol would break it again.
     if ([1002, 1007, 1009].includes(code)) return
-    setTimeout(connect, Math.min(30000, 1000 * 2 ** tries++) * (0.75 + Math.random() / 2))
+    retry = setTimeout(connect, Math.min(30000, 1000 * 2 ** tries++) * (0.75 + Math.random() / 2))
   }
 }
 
