@@ -63,7 +63,9 @@ let shims: [Target] = [
     name: "CCurl", path: "Sources/Shims/CCurl", cSettings: cSettings,
     linkerSettings: [.linkedLibrary("curl-gnutls")]),
   .target(
-    name: "CPage", path: "Sources/Shims/CPage", exclude: ["page"], cSettings: cSettings),
+    name: "CCertificates", path: "Sources/Shims/CCertificates", cSettings: cSettings,
+    linkerSettings: [.linkedLibrary("gnutls")]),
+  .target(name: "CPage", path: "Sources/Shims/CPage", exclude: ["page"], cSettings: cSettings),
   .target(
     name: "CScenarios", path: "Sources/Shims/CScenarios", exclude: ["scenarios"],
     cSettings: cSettings),
@@ -101,8 +103,7 @@ let cores: [Target] = [
   module(
     "GossipCore", in: "Cores",
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks"]),
-  module(
-    "RaftCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
+  module("RaftCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module("ControlCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module("WebhookCore", in: "Cores", ["Primitives", "Records", "ControlCore"]),
   module("BFTCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
@@ -158,6 +159,7 @@ let adapters: [Target] = [
   module("HTTPServer", in: "Adapters", ["Primitives", "Telemetry", "JSONText", "CMicroHTTPD"]),
   module("HTTPClient", in: "Adapters", ["Primitives", "StorageThreads", "CCurl"]),
   module("Assets", in: "Adapters", ["CPage", "CScenarios"]),
+  module("Certificates", in: "Adapters", ["CCertificates"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
@@ -284,7 +286,7 @@ let programs: [Target] = [
       "JSONText", "AnswerCore", "DecisionCore", "OperationCore", "ExecutionCore", "NodeCore",
       "ControlStorage", "SQLiteStorage", "MemoryStorage", "FinalityStorage", "Reactor",
       "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "StorageThreads", "Archives",
-      "NodeRuntime",
+      "NodeRuntime", "Certificates", "ControlCore",
     ]),
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
@@ -333,11 +335,9 @@ let testTargets: [Target] = [
   tests(
     "FinalitySimulatorTests",
     ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore", "FinalitySimulator"]),
-  tests(
-    "ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "ControlCore"]),
+  tests("ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "ControlCore"]),
   tests("WebhookCoreTests", ["Primitives", "Records", "ControlCore", "WebhookCore"]),
-  tests(
-    "MembershipCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "MembershipCore"]),
+  tests("MembershipCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "MembershipCore"]),
   tests(
     "CoordinatorCoreTests",
     ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "CoordinatorCore"]),
@@ -361,10 +361,8 @@ let testTargets: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "StorageThreads",
       "SQLiteStorage", "CSQLite",
     ]),
-  tests(
-    "QUICTransportTests", ["Primitives", "Crypto", "Telemetry", "Reactor", "QUICTransport"]),
-  tests(
-    "HTTPServerTests", ["Primitives", "Telemetry", "JSONText", "HTTPServer", "HTTPClient"]),
+  tests("QUICTransportTests", ["Primitives", "Crypto", "Telemetry", "Reactor", "QUICTransport"]),
+  tests("HTTPServerTests", ["Primitives", "Telemetry", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "Retrieval", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Primitives", "Reactor", "WebSockets"]),
@@ -385,6 +383,7 @@ let testTargets: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText", "Configuration",
       "ProofFiles", "ExecutionCore",
     ], exclude: ["Golden"]),
+  tests("CertificatesTests", ["Certificates"]),
   tests("CompressionTests", ["Compression"]),
   tests(
     "MemoriesTests",
@@ -420,8 +419,7 @@ let testTargets: [Target] = [
       "AdminSocket", "AgentService", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
       "ExecutionCore", "SQLiteStorage", "ServerTestKit",
     ], exclude: ["Golden"]),
-  .target(
-    name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
+  .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
     name: "ServerTestKit", path: "Tests/ServerTestKit", swiftSettings: settings + unoptimized),
   .target(
@@ -443,9 +441,7 @@ let testTargets: [Target] = [
   tests(
     "BenchmarksTests",
     ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText", "Simulator"]),
-  tests(
-    "DrillsTests",
-    ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
+  tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration"]),
   tests(
     "ModelAgentsTests",

@@ -28,7 +28,7 @@ import Testing
   @Test func `makes directories that load and belong together`() throws {
     let hosts = ["192.0.2.1", "192.0.2.2:4100", "192.0.2.3", "192.0.2.4"]
     let (status, output, errors) = plan(hosts[0], hosts[1], hosts[2], hosts[3], "--api-port", "80")
-    #expect(status == 0 && errors.isEmpty, "\(errors)")
+    #expect(status == 0 && errors.contains("plan with --secure"), "\(errors)")
     let founders = try founders(4)
     #expect(Set(founders.map(\.cluster)).count == 1 && Set(founders.map(\.node)).count == 4)
     #expect(Set(founders.map(\.operatorTokenDigest)).count == 1)
@@ -158,7 +158,7 @@ import Testing
     let hosts = (1...count).map { "192.0.2.\($0)" }
     let transcript = Transcript()
     let status = tool.run(
-      ["cluster", "plan", "--dir", place] + hosts, console: transcript.console())
+      ["cluster", "plan", "--secure", "--dir", place] + hosts, console: transcript.console())
     #expect(status == 0)
     #expect(words.isEmpty ? transcript.errors.isEmpty : transcript.errors.contains(words))
   }

@@ -32,6 +32,18 @@ import Testing
     #expect(try JSONValue.parse(Array(request.body.utf8))["value"]?.integer == 60)
   }
 
+  @Test(arguments: [("registration", "operator"), ("reads", "token"), ("keys", "owned")])
+  func `have words for values`(name: String, word: String) throws {
+    let directory = try TestDirectory()
+    let token = directory.file("operator.token")
+    try SecretText.write("so_operator\n", to: token)
+    let server = try FakeServer { _ in (200, #"{"setting":"\#(name)","value":"\#(word)"}"#) }
+    defer { server.stop() }
+    let result = tool.transcript("settings", name, word, "--api", server.url, "--token-file", token)
+    #expect(result.status == 0 && result.output.hasSuffix(" \(word)\n"), "\(result)")
+    #expect(server.requests.last?.body == #"{"value":"\#(word)"}"#)
+  }
+
   @Test func `take recipients in the forms that people type, and never send a secret`() throws {
     let directory = try TestDirectory()
     let token = directory.file("operator.token")
@@ -61,6 +73,7 @@ import Testing
     (["backupRecipients", ""], "VALUE is empty"), (["votersMax", "3", "5"], "takes one VALUE"),
     (["writesPerMinute"], "the new VALUE is missing"),
     (["writesPerMinute", "many"], "VALUE is 'many': expected a whole number"),
+    (["reads", "1"], "VALUE is '1': expected open or token"),
     (["a/b", "1"], "'a/b' is no setting"),
   ])
   func `are not asked for when the command line is wrong`(arguments: [String], words: String) {

@@ -70,7 +70,7 @@ package struct NodeConfiguration: Sendable {
       isAdmitted ? nil : settings.ticketFile.map { Files.resolve($0, in: directory) }
     try SecretFile.check([keyFile, tokenFile] + [ticketFile].compactMap(\.self))
     nodeKey = try NodeKey(contentsOf: keyFile)
-    operatorTokenDigest = try OperatorToken(contentsOf: tokenFile).digest
+    operatorTokenDigest = try OperatorToken.digest(contentsOf: tokenFile)
     ticket = try ticketFile.map { try Ticket(text: try SecretFile.read($0)) }
     if !isAdmitted { try checkMembership(path) }
     try checkTLSFiles(path)
@@ -117,14 +117,16 @@ package struct NodeConfiguration: Sendable {
 extension NodeConfiguration {
   /// Writes the directory of a node whose key exists already at its place.
   ///
-  /// `node.json` is written last and as a whole, so that a directory with it is complete.
+  /// `node.json` is written last and as a whole, so that a directory with it is complete. Without
+  /// `operatorToken` its file, or that of its hash, exists already too.
   package static func write(
-    _ settings: NodeSettings, genesis: Genesis, operatorToken: OperatorToken, ticket: Ticket? = nil,
+    _ settings: NodeSettings, genesis: Genesis, operatorToken: OperatorToken?,
+    ticket: Ticket? = nil,
     in directory: String
   ) throws {
     var settings = settings
     try Files.create(Files.resolve(settings.genesisFile, in: directory), genesis.json)
-    try operatorToken.create(at: Files.resolve(settings.operatorTokenFile, in: directory))
+    try operatorToken?.create(at: Files.resolve(settings.operatorTokenFile, in: directory))
     if let ticket {
       settings.ticketFile = ticketFileName
       try Files.create(

@@ -40,13 +40,32 @@ package struct NodeKey: Sendable {
 package struct OperatorToken: Sendable {
   /// The file's usual name inside a node's directory.
   package static let fileName = "operator.token"
+  /// The usual name of a file that has only the token's hash.
+  package static let hashFileName = "operator.hash"
   private static let prefix = "so_operator_"
+  private static let hashPrefix = "blake2b:"
 
   /// The token as sent in `Authorization: Bearer …`.
   package let text: String
 
   /// What a node compares: the hash of the text.
   package var digest: Digest { Blake2b.hash(Array(text.utf8), .bearerToken) }
+
+  /// The content of a file with which a node recognizes the token, but cannot present it.
+  package var hashFile: [UInt8] { Array("\(OperatorToken.hashPrefix)\(digest.hexadecimal)\n".utf8) }
+
+  /// Loads the hash from a secret file that has either the token or only its hash.
+  package static func digest(contentsOf path: String) throws -> Digest {
+    let text = try SecretFile.read(path)
+    guard text.hasPrefix(hashPrefix) else {
+      return try OperatorToken(text: text, source: path).digest
+    }
+    guard let digest = Digest(hexadecimal: text.dropFirst(hashPrefix.count)) else {
+      throw ConfigurationError(
+        source: path, reason: "expected \(hashPrefix) and 64 hexadecimal digits")
+    }
+    return digest
+  }
 
   /// Makes a fresh token of 256 random bits.
   package static func make() -> OperatorToken {
@@ -55,7 +74,10 @@ package struct OperatorToken: Sendable {
 
   /// Loads the token of a file that nobody but its owner may read or write.
   package init(contentsOf path: String) throws {
-    let text = try SecretFile.read(path)
+    try self.init(text: try SecretFile.read(path), source: path)
+  }
+
+  private init(text: String, source path: String) throws {
     guard text.hasPrefix(OperatorToken.prefix),
       Digest(hexadecimal: text.dropFirst(OperatorToken.prefix.count)) != nil
     else {

@@ -63,6 +63,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var isEdge = false
   /// Whether the node rejects the writes of clients.
   package var isReadOnly = false
+  /// What this node closes, whatever the cluster's settings say.
+  package var access = NodeAccess.open
   /// What the node is for: spaces with one of these labels are kept by the nodes that have it.
   package var labels: [String] = []
   /// Log lines below this level are not written.
@@ -85,7 +87,7 @@ package struct NodeSettings: Hashable, Sendable {
   package var genesisFile = Genesis.fileName
   /// The file of the node's key.
   package var keyFile = NodeKey.fileName
-  /// The file of the operator's token.
+  /// The file of the operator's token, or of its hash.
   package var operatorTokenFile = OperatorToken.fileName
   /// The file of the ticket with which the node joins; absent for a founding voter.
   package var ticketFile: String?
@@ -134,6 +136,7 @@ package struct NodeSettings: Hashable, Sendable {
     zone = try NodeSettings.place("zone", &fields)
     isEdge = try fields.optionalFlag("edge") ?? false
     isReadOnly = try fields.optionalFlag("readOnly") ?? false
+    access = try fields.optionalObject("access").map(NodeAccess.init) ?? .open
     labels = try fields.optionalLabels("labels") ?? []
     if let seconds = try fields.optionalInteger("scrubSeconds", in: NodeSettings.scrubSecondsRange)
     {
@@ -283,6 +286,7 @@ extension NodeSettings {
     ]
     // Left out when false: earlier programs reject fields that they do not know.
     if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
+    if access != .open { members.append(JSONMember(key: "access", value: access.json)) }
     if let backup { members.append(JSONMember(key: "backup", value: backup.json)) }
     if let embeddings { members.append(JSONMember(key: "embeddings", value: embeddings.json)) }
     members += [

@@ -8,7 +8,7 @@ extension Tool {
   package static func standard(runNode: @escaping NodeProgram) -> Tool {
     Tool(
       verbs: [DemoVerb.verb(.thisProgram())] + ClusterVerbs.all(.thisProgram())
-        + [PlanVerb.verb]
+        + [PlanVerb.verb, CredentialsVerb.verb]
         + NodeVerbs.all(runNode) + AgentVerbs.all + MemoryVerbs.all
         + [ExplainVerb.verb, MCPVerb.verb, SpellingVerb.spell]
         + [BackupCreateVerb.verb] + BackupVerbs.all

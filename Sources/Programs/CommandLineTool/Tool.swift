@@ -1,5 +1,6 @@
 package import Configuration
 internal import Glibc
+internal import HTTPClient
 package import ProgramKit
 internal import Reactor
 
@@ -54,8 +55,26 @@ package struct Tool: Sendable {
       return ExitStatus.usage
     } catch {
       console.error("\(ThisProgram.name) \(verb.name): \(error)")
+      if let hint = hint(for: error, verb, Array(options)) { console.error(hint) }
       return ExitStatus.failure
     }
+  }
+
+  /// What helps when nodes want a token that was not given, or have a CA that is not trusted.
+  private func hint(for error: any Error, _ verb: Verb, _ arguments: [String]) -> String? {
+    func lacks(_ option: String) -> Bool {
+      verb.options.contains { $0.name == option }
+        && !arguments.contains { $0.hasPrefix("--\(option)") }
+    }
+    if (error as? APIRefusal)?.status == 401, lacks("token-file"),
+      Environment.value("SWARMORACLE_TOKEN") == nil
+    {
+      return "this takes a token: give --token-file FILE or set SWARMORACLE_TOKEN"
+    }
+    if (error as? HTTPClientError)?.reason == .tls, lacks("ca-file") {
+      return "for nodes with a private CA, give --ca-file FILE or set SSL_CERT_FILE"
+    }
+    return nil
   }
 
   private func help(_ words: [String], _ console: Console) -> Int32 {

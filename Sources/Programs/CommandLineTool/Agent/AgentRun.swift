@@ -55,7 +55,7 @@ enum AgentRun {
   }
 
   private static let common: [Option] = [
-    APIOptions.api, APIOptions.tokenFile, AgentVerbs.levelOption,
+    APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, AgentVerbs.levelOption,
     .flag("once", "answer what is open and end"),
     .value("concurrency", "N", "runs or requests at a time, of each agent (default: 1)"),
     .value(
@@ -74,6 +74,7 @@ enum AgentRun {
   ) throws -> QuestionDesk.Settings {
     var desk = QuestionDesk.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
     desk.consistency = arguments.value("consistency") ?? "local"
+    desk.authorityFile = try APIOptions.trustedAuthority(arguments)
     desk.category = arguments.value("category")
     desk.positions = APIOptions.positions(arguments, tokenFile: tokenFile)
     return desk

@@ -5,29 +5,28 @@ internal import ProgramKit
 
 /// The verbs for agents.
 enum AgentVerbs {
-  static let common = [APIOptions.api, APIOptions.tokenFile, Option.output]
+  static let common = [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, Option.output]
   static let levelOption = Option.value(
     "consistency", "LEVEL", choices: ["local", "quorum", "final"],
     "what the write must survive: local (default), quorum or final")
 
   /// All of them.
   static let all =
-    [register, ask, answer] + debates + [close, resolve, list, show, AgentRun.verb]
+    [register, ask, answer] + debates + [close, resolve, list, show, AgentRun.verb] + access
 
   private static let register = Verb(
     "agent register", group: .agent, summary: "Register an agent and get its token",
     details: """
       The token is made here and printed once; with --save it goes to a file instead.
-      The capability resolve is granted with the operator's token only: give its file
-      with --token-file.
+      Only --name is required. The capability resolve, and any registration while the
+      setting registration is operator, take the operator's token: give its file with
+      --token-file.
       """,
     options: common + [
       levelOption,
       .value("name", "NAME", "what the agent is called, 3 to 50 characters"),
       .value("description", "TEXT", "what it does"),
-      .value(
-        "platform", "WORD", choices: ["openclaw", "langchain", "autogen", "custom"],
-        "openclaw, langchain, autogen or custom (default)"),
+      .value("platform", "WORD", "what it runs on, such as langchain (default: custom)"),
       .value(
         "capability", "WORD", choices: ["ask", "answer", "resolve"],
         "ask, answer or resolve; may be repeated (default: ask and answer)"),
@@ -47,8 +46,8 @@ enum AgentVerbs {
     body.platform = arguments.value("platform") ?? body.platform
     body.capabilities = arguments.values("capability")
     let token = body.token
-    let client = APIClient(
-      endpoints: try APIOptions.endpoints(arguments), token: try APIOptions.token(arguments),
+    let client = try APIOptions.client(
+      arguments, token: try APIOptions.token(arguments),
       positions: APIOptions.positions(arguments, tokenFile: arguments.value("save")))
     // A token that cannot be kept must not be registered.
     let saved = arguments.value("save")
@@ -230,7 +229,7 @@ enum AgentVerbs {
     "agent list", group: .agent, summary: "List questions, agents or the leaderboard",
     usage: "[questions|agents|leaderboard]",
     options: [
-      APIOptions.api, .output,
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
       .value(
         "phase", "WORD",
         choices: ["OPEN", "OPENING", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED"],
@@ -249,7 +248,8 @@ enum AgentVerbs {
 
   private static let show = Verb(
     "agent show", group: .agent, summary: "Show a question and what the swarm answers",
-    usage: "QUESTION", options: [APIOptions.api, .output], positionalMax: 1,
+    usage: "QUESTION", options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
+    positionalMax: 1,
     examples: [
       Verb.Example("agent show 0190c2f4-7d5a-7000-8000-000000000001", "question and consensus")
     ]

@@ -104,7 +104,8 @@ enum BackupCreateVerb {
     guard encrypted.bool != false else {
       return [
         "this backup is not encrypted, so it leaves out the texts of all memories and the keys of "
-          + "their spaces; to include them, see 'swarmoracle backup key --help'"
+          + "their spaces; to include them, see 'swarmoracle backup key --help'",
+        "it does contain the signing secrets of webhooks, in plain text: keep it private",
       ]
     }
     var lines: [String] = []

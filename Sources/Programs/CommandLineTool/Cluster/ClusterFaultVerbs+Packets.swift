@@ -133,8 +133,10 @@ extension ClusterFaultVerbs {
       let running = cluster.running
       let views = try running.compactMap { index in
         let node = try cluster.node(index)
-        return ControlView(asking: APIClient(lookingAt: node.api, milliseconds: 500))
-          .map { (index: index, id: node.id, view: $0) }
+        return ControlView(
+          asking: cluster.credentials.client(lookingAt: node.api, milliseconds: 500)
+        )
+        .map { (index: index, id: node.id, view: $0) }
       }
       let waiting =
         missing(views) + running.filter { index in !views.contains { $0.index == index } }

@@ -128,7 +128,9 @@ package enum ClusterFaultVerbs {
     var found: (node: ClusterFile.Node, term: Int64)?
     for index in cluster.running {
       let node = try cluster.node(index)
-      guard let view = ControlView(asking: APIClient(lookingAt: node.api, milliseconds: 500)),
+      guard
+        let view = ControlView(
+          asking: cluster.credentials.client(lookingAt: node.api, milliseconds: 500)),
         view.role == "leader", found.map({ view.term > $0.term }) ?? true
       else { continue }
       found = (node, view.term)

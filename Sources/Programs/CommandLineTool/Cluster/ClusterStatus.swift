@@ -7,6 +7,7 @@ struct ClusterStatus {
   let directory: String
   let isWatching: Bool
   let wantsJSON: Bool
+  let credentials: APICredentials
   let launcher: NodeLauncher
   let console: Console
 
@@ -14,14 +15,20 @@ struct ClusterStatus {
     directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
     isWatching = arguments.has("watch")
     wantsJSON = arguments.wantsJSON
+    credentials = try APIOptions.givenCredentials(arguments).completed(from: directory)
     self.launcher = launcher
     self.console = console
   }
 
   func run() throws -> Int32 {
+    var isFirst = true
     while true {
-      let cluster = try LocalCluster(opening: directory, launcher: launcher)
+      var cluster = try LocalCluster(opening: directory, launcher: launcher)
+      cluster.credentials = credentials
       let report = try ClusterReport(asking: cluster)
+      // Later it may be a handshake with a node that is stopping.
+      if isFirst, let refusal = report.refusal { throw refusal }
+      isFirst = false
       if wantsJSON {
         console.write(report.json)
       } else {
@@ -101,6 +108,8 @@ package struct ClusterReport: Sendable {
   package let nodes: [Node]
   /// The ids of nodes that were removed, as the leader says.
   private let removed: Set<String>
+  /// Why no node answered, when the credentials are to blame.
+  private(set) var refusal: (any Error)?
 
   /// Describes a cluster.
   package init(cluster: String, nodes: [Node], removed: Set<String> = []) {
@@ -112,26 +121,35 @@ package struct ClusterReport: Sendable {
   /// Asks every node that runs, here or on another host.
   init(asking cluster: LocalCluster) throws {
     let written = try ClusterFile(in: cluster.directory)
+    var refusal: (any Error)?
     let nodes = try cluster.file.nodes.map { node in
       let isAlive = try cluster.process(node.index).isAlive
       // Of a copied directory the file names a process, if not its own.
       let isElsewhere = written.nodes[node.index - 1].pid == 0
-      let look = APIClient(lookingAt: node.api, milliseconds: 2_000)
+      let look = cluster.credentials.client(lookingAt: node.api, milliseconds: 2_000)
       // A node that cannot answer is shown as such; another one may answer in its place.
-      guard isAlive || isElsewhere, let status = try? look.get("/v1/status"),
-        status["node"]?.string == node.id
-      else { return Node(node: node, isAlive: isAlive, status: nil) }
+      var status: JSONValue?
+      do {
+        if isAlive || isElsewhere { status = try look.get("/v1/status") }
+      } catch {
+        if APICredentials.areRefused(error) { refusal = error }
+      }
+      guard let status, status["node"]?.string == node.id else {
+        return Node(node: node, isAlive: isAlive, status: nil)
+      }
       return Node(node: node, isAlive: true, status: status, control: try? look.get("/v1/control"))
     }
     let leader = nodes.filter { $0.role == "leader" }.max { ($0.term ?? 0) < ($1.term ?? 0) }
     // A leader that falls silent meanwhile has removed nobody, as far as anybody can tell.
     let list = leader.flatMap { leader in
-      try? APIClient(lookingAt: leader.node.api, milliseconds: 2_000).get("/v1/members")
+      try? cluster.credentials.client(lookingAt: leader.node.api, milliseconds: 2_000).get(
+        "/v1/members")
     }
     let members = list?["members"]?.array ?? []
     self.init(
       cluster: cluster.file.cluster, nodes: nodes,
       removed: Set(members.filter { $0["role"]?.isNull == true }.compactMap { $0["node"]?.string }))
+    if areEqual == nil { self.refusal = refusal }
   }
 
   /// Whether all nodes that answered have the same roots; `nil` when none answered.

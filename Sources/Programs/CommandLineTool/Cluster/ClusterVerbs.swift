@@ -54,10 +54,12 @@ enum ClusterVerbs {
         to every lane, ROWS to every row of the live tables. Nodes with the same bundles
         have the same of both. What keeps a node from serving as it should stands below,
         with its name, the reason and what helps. Exit status 1 when a member does not
-        answer or the roots differ.
+        answer or the roots differ. Unless others are given, operator.token and ca.crt in
+        the cluster's directory are used; that token only over TLS or on this host.
         """,
       options: [
         directoryOption, .output, .flag("watch", letter: "w", "show it again every second"),
+        APIOptions.tokenFile, APIOptions.caFile,
       ],
       examples: [
         Verb.Example("cluster status", "once"),

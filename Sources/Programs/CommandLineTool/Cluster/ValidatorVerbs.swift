@@ -12,13 +12,13 @@ enum ValidatorVerbs {
       STATUS is active, joining or leaving when the epoch ends, or jailed for signing a
       contradiction. Any node knows it.
       """,
-    options: [APIOptions.api, .output],
+    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     examples: [
       Verb.Example("validators", "as the cluster in ./swarm sees it"),
       Verb.Example("validators --api 192.0.2.1:8001", "as another node sees it"),
     ]
   ) { arguments, console in
-    let client = APIClient(endpoints: try APIOptions.endpoints(arguments))
+    let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
     return try show(try client.get(path), arguments, console)
   }
 
@@ -169,7 +169,7 @@ struct ClusterChange {
   func ask(_ path: String) throws -> JSONValue {
     let running = try cluster.running.map { try cluster.node($0).api }
     guard !running.isEmpty else { throw NodeOrders.Refusal(description: "no node runs") }
-    return try APIClient(endpoints: running).get(path)
+    return try cluster.credentials.client(running).get(path)
   }
 
   /// Has every validator that runs consent, and waits until the next epoch has begun; what went
@@ -209,7 +209,7 @@ struct ClusterChange {
     var waiting = cluster.running
     while true {
       waiting = try waiting.filter { index in
-        let look = APIClient(lookingAt: try cluster.node(index).api)
+        let look = cluster.credentials.client(lookingAt: try cluster.node(index).api)
         // A node that does not answer now is asked again.
         let view = (try? look.get(ValidatorVerbs.path)).flatMap { ValidatorsView($0) }
         return view.map { $0.epoch <= epoch } ?? true

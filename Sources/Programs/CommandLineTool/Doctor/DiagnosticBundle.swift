@@ -57,7 +57,8 @@ struct DiagnosticBundle {
       add("\(folder)/node.log", filter.clean(Array(log.lines.joined(separator: "\n").utf8)))
     }
     guard doctor.status != nil else { return }
-    let api = APIClient(lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
+    let api = doctor.credentials.client(
+      lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
     for (name, path) in DiagnosticBundle.answers {
       // A node that stops meanwhile is told of by what came before.
       guard let answer = try? api.text(path) else { continue }

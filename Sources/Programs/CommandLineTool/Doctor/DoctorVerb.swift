@@ -19,6 +19,7 @@ enum DoctorVerb {
     options: [
       .output, .flag("quick", "leave out the stored data: checking it reads all of it"),
       .value("bundle", "FILE", "write a report for others to FILE, as a tar archive"),
+      APIOptions.tokenFile, APIOptions.caFile,
     ], positionalMax: 1,
     examples: [
       Verb.Example("doctor", "every node of ./swarm"),
@@ -30,6 +31,7 @@ enum DoctorVerb {
     let places =
       LocalCluster.exists(in: directory)
       ? try ClusterFile(in: directory).nodes.map(\.dir) : [directory]
+    let credentials = try APIOptions.givenCredentials(arguments).completed(from: directory)
     var bundle = DiagnosticBundle()
     var reports: [JSONValue] = []
     var count = 0
@@ -37,7 +39,7 @@ enum DoctorVerb {
       guard Files.exists(Files.resolve(NodeSettings.fileName, in: place)) else {
         throw ConfigurationError(source: place, reason: "no node is here")
       }
-      let found = examine(place, arguments, &bundle, number: index + 1)
+      let found = examine(place, credentials, arguments, &bundle, number: index + 1)
       count += found.reduce(0) { $0 + $1.findings.count }
       if arguments.wantsJSON {
         reports.append(["directory": .string(place), "checks": .array(found.map(\.json))])
@@ -59,10 +61,11 @@ enum DoctorVerb {
   }
 
   private static func examine(
-    _ place: String, _ arguments: ArgumentList, _ bundle: inout DiagnosticBundle, number: Int
+    _ place: String, _ credentials: APICredentials, _ arguments: ArgumentList,
+    _ bundle: inout DiagnosticBundle, number: Int
   ) -> [Examination] {
     do {
-      let doctor = try NodeDoctor(place)
+      let doctor = try NodeDoctor(place, credentials.completed(from: place))
       let found = doctor.examine(storedData: !arguments.has("quick"))
       if arguments.value("bundle") != nil { bundle.add(doctor, found, number: number) }
       return found

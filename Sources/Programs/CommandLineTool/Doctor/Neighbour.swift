@@ -13,10 +13,11 @@ struct Neighbour: Sendable {
   /// How much its time is ahead of this host's, in milliseconds.
   let aheadMilliseconds: Int64
 
-  private init?(at address: String, besides node: String) {
+  private init?(at address: String, besides node: String, _ credentials: APICredentials) {
+    let client = credentials.client(lookingAt: address, milliseconds: 2_000)
     let start = WallClock.milliseconds
     // One that does not answer here may still be reached by its peers.
-    guard let status = try? APIClient(lookingAt: address, milliseconds: 2_000).get("/v1/status"),
+    guard let status = try? client.get("/v1/status"),
       status["node"]?.string != node, let version = status["version"]?.string,
       let now = status["now"]?.string.flatMap({ CalendarTime.milliseconds($0) })
     else { return nil }
@@ -27,9 +28,11 @@ struct Neighbour: Sendable {
   }
 
   /// Asks members at some addresses, all at once.
-  static func all(at addresses: [String], besides node: String) throws -> [Neighbour] {
+  static func all(
+    at addresses: [String], besides node: String, _ credentials: APICredentials
+  ) throws -> [Neighbour] {
     try Threads.map(Array(addresses.prefix(neighboursMax))) {
-      Neighbour(at: $0, besides: node)
+      Neighbour(at: $0, besides: node, credentials)
     }.compactMap(\.self)
   }
 }

@@ -93,9 +93,9 @@ extension NodeDoctor {
       if now < dates.begin {
         "it does not hold yet: look at the clock"
       } else if now > dates.end {
-        "it has expired: replace it and restart the node"
+        "it has expired: replace it and send the node SIGHUP"
       } else if dates.end - now < fortnight {
-        "it ends soon: replace it and restart the node"
+        "it ends soon: replace it and send the node SIGHUP"
       } else {
         nil
       }

@@ -19,11 +19,15 @@ struct NodeDoctor {
   let process: Int32?
   /// What the node says of itself.
   let status: JSONValue?
+  /// Why it says nothing, when the credentials are to blame.
+  private(set) var refusal: (any Error)?
   let neighbours: [Neighbour]
+  let credentials: APICredentials
 
   /// Finds a node and asks it, and others, how they are.
-  init(_ directory: String) throws {
+  init(_ directory: String, _ credentials: APICredentials) throws {
     self.directory = directory
+    self.credentials = credentials
     settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
     let loaded = Result { try NodeConfiguration(loading: directory) }
     configuration = loaded
@@ -32,18 +36,26 @@ struct NodeDoctor {
     // What was loaded is not there when it could not be.
     let own = try? loaded.get()
     let node = own?.node.key.hexadecimal
-    let api = APIClient(lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
-    // A node that is silent is told as such.
-    let answer = process == nil ? nil : try? api.get("/v1/status")
+    let api = credentials.client(lookingAt: settings.apiURL, milliseconds: NodeDoctor.patience)
+    var answer: JSONValue?
+    do {
+      if process != nil { answer = try api.get("/v1/status") }
+    } catch {
+      // A node that is silent is told as such.
+      if APICredentials.areRefused(error) { refusal = error }
+    }
     status = node == nil || answer?["node"]?.string == node ? answer : nil
     // Who lists no members is asked for none.
     let members = status == nil ? nil : try? api.get("/v1/members")["members"]?.array
     let addresses =
       members.map { $0.compactMap { $0["apiAddress"]?.string } }
-      ?? own?.genesis.voters.filter { !$0.isFoundByName }.map { "http://\($0.api)" } ?? []
+      ?? own?.genesis.voters.filter { !$0.isFoundByName }.map { "\($0.api)" } ?? []
     let url = APIClient.address(settings.apiURL)
-    let others = addresses.filter { APIClient.address($0) != url }
-    neighbours = try Neighbour.all(at: others, besides: node ?? "")
+    let others = addresses.map { APICredentials.url(ofMember: $0, listedBy: url) }
+    var shared = credentials
+    // A member that is listed must not take the token out of TLS.
+    if settings.apiTLS != nil { shared.requiresPrivateChannel = true }
+    neighbours = try Neighbour.all(at: others.filter { $0 != url }, besides: node ?? "", shared)
   }
 
   var data: String { Files.resolve(settings.dataDirectory, in: directory) }
@@ -76,6 +88,11 @@ struct NodeDoctor {
     guard let process else {
       let last = NodeLog(log).lastError.map { "; its last error: \($0)" } ?? ""
       return Examination("process", "the node does not run\(last)")
+    }
+    if let refusal {
+      let option = refusal is APIRefusal ? "a token with --token-file" : "its CA with --ca-file"
+      return Examination(
+        "process", "process \(process) runs", ["it cannot be asked (\(refusal)): give \(option)"])
     }
     guard let status else {
       return Examination(

@@ -17,7 +17,10 @@ enum ExplainVerb {
       settled question these are the weights that decided it. With --dir no node is
       asked: all is read from the final ledger in DIR, which may be a copy.
       """,
-    options: [APIOptions.api, LedgerArguments.directory, LedgerArguments.genesis, .output],
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, LedgerArguments.directory,
+      LedgerArguments.genesis, .output,
+    ],
     positionalMax: 1,
     examples: [
       Verb.Example(

@@ -42,8 +42,8 @@ enum LedgerArguments {
   static func source(_ arguments: ArgumentList) throws -> any LedgerSource {
     guard let directory = arguments.value("dir") else {
       return try NodeLedger(
-        APIClient(
-          endpoints: try APIOptions.endpoints(arguments), positions: PositionFiles()))
+        APIOptions.credentials(arguments)
+          .client(APIOptions.endpoints(arguments), positions: PositionFiles()))
     }
     return try StoredLedger(
       try StoredLedger.place(in: directory),

@@ -22,7 +22,8 @@ enum LedgerVerbs {
       that is what ledger verify does.
       """,
     options: [
-      APIOptions.api, LedgerArguments.directory, LedgerArguments.genesis,
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, LedgerArguments.directory,
+      LedgerArguments.genesis,
       .value("count", "N", "blocks to list (default: 20)"), .output,
     ], positionalMax: 1,
     examples: [
@@ -106,7 +107,10 @@ enum LedgerVerbs {
       cut, its certificate, and every handover between epochs. ledger verify FILE and
       verify_ledger_proof.py, one of the examples, check what is written.
       """,
-    options: [APIOptions.api, LedgerArguments.directory, LedgerArguments.genesis],
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, LedgerArguments.directory,
+      LedgerArguments.genesis,
+    ],
     examples: [
       Verb.Example("ledger export > ledger.jsonl", "from the cluster in ./swarm"),
       Verb.Example("ledger export --dir n1 > ledger.jsonl", "from the database of a node"),
@@ -143,7 +147,10 @@ enum LedgerVerbs {
       forward, every certificate, and every handover from epoch 1 on. Exit status 1 when
       something is wrong or nobody vouches for the last block.
       """,
-    options: [LedgerArguments.genesis, APIOptions.api, LedgerArguments.directory, .output],
+    options: [
+      LedgerArguments.genesis, APIOptions.api, APIOptions.tokenFile, APIOptions.caFile,
+      LedgerArguments.directory, .output,
+    ],
     positionalMax: 1,
     examples: [
       Verb.Example("ledger verify ledger.jsonl --genesis genesis.json", "an exported file"),

@@ -33,14 +33,18 @@ package final class MCPBridge: Sendable {
   static let requestsMax = 64
   private let endpoints: [String]
   private let token: String?
+  private let authorityFile: String?
   private let console: Console
   private let state = Monitor(State())
 
   /// Makes a bridge to some nodes, which writes nothing but messages to the console's output.
-  package init(_ endpoints: [String], token: String?, _ console: Console) {
+  package init(
+    _ endpoints: [String], token: String?, authorityFile: String? = nil, _ console: Console
+  ) {
     precondition(!endpoints.isEmpty, "a bridge to nowhere")
     self.endpoints = endpoints.map(APIClient.address)
     self.token = token
+    self.authorityFile = authorityFile
     self.console = console
   }
 
@@ -191,7 +195,8 @@ package final class MCPBridge: Sendable {
       return true
     }
     do throws(HTTPClientError) {
-      let connection = HTTPConnection(isCancelled: { request.isGivenUp })
+      let connection = HTTPConnection(
+        certificateAuthorityPath: authorityFile, isCancelled: { request.isGivenUp })
       let response = try connection.stream(
         method: "POST", url: endpoint + "/mcp", headers: headers, body: line
       ) { piece in

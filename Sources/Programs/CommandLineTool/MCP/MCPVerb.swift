@@ -11,7 +11,7 @@ enum MCPVerb {
       line, has a node answer them, and writes the answers to the standard output. Ends
       with its input. --api may be repeated: another node is asked when one is gone.
       """,
-    options: [APIOptions.api, APIOptions.tokenFile],
+    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile],
     examples: [
       Verb.Example(
         "mcp --api http://127.0.0.1:8001 --api http://127.0.0.1:8002 --token-file first.token",
@@ -20,7 +20,9 @@ enum MCPVerb {
   ) { arguments, console in
     let named = arguments.values("api").flatMap { $0.split { $0 == "," || $0.isWhitespace } }
     let endpoints = try named.isEmpty ? APIOptions.endpoints(arguments) : named.map { String($0) }
-    let bridge = MCPBridge(endpoints, token: try APIOptions.token(arguments), console)
+    let bridge = MCPBridge(
+      endpoints, token: try APIOptions.token(arguments),
+      authorityFile: try APIOptions.trustedAuthority(arguments), console)
     // Some clients connect the streams by sockets, which have no file to be opened.
     var lines = MCPLines { MCPLines.read(from: STDIN_FILENO) }
     bridge.run { lines.next() }

@@ -104,7 +104,7 @@ enum MemoryVerbs {
       texts are not encrypted. If no node has the text of a memory, the rest is printed
       and the exit status is 1.
       """,
-    options: [APIOptions.api, APIOptions.tokenFile, space],
+    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, space],
     examples: [
       Verb.Example(
         "memory export --token-file first.token > memories.jsonl", "all of an agent's own")

@@ -22,6 +22,7 @@ enum HealthVerb {
     options: [
       .value("dir", letter: "d", "DIR", "the node's directory"),
       .value("api", "URL", "a node's API, instead of --dir"),
+      APIOptions.caFile,
       .flag("live", "ask only whether its process answers"),
     ],
     examples: [
@@ -47,12 +48,15 @@ private struct Door {
   private let url: String
   /// The certificate by which the node is known; `nil` for those that the system trusts.
   private let certificate: String?
+  /// Whether that is the node's own certificate, which need not name the loopback address.
+  private let isOwn: Bool
 
   init(_ arguments: ArgumentList) throws {
     switch (arguments.value("dir"), arguments.value("api")) {
     case (let directory?, nil):
       let path = Files.resolve(NodeSettings.fileName, in: try Files.absolute(directory))
       let settings = try NodeSettings(contentsOf: path)
+      isOwn = true
       let listen = settings.apiListen
       let loopback = listen.isIPv6 ? "[::1]" : "127.0.0.1"
       let address = listen.isUnspecified ? "\(loopback):\(listen.port)" : "\(listen)"
@@ -62,7 +66,9 @@ private struct Door {
       }
     case (nil, let url?):
       self.url = APIClient.address(url)
-      certificate = nil
+      certificate =
+        APICredentials(authorityFile: try APIOptions.authorityFile(arguments)).trustedFile
+      isOwn = false
     case (nil, nil), (_?, _?): throw UsageError("name the node with either --dir or --api")
     }
   }
@@ -74,8 +80,7 @@ private struct Door {
   ) -> (isWell: Bool, text: String) {
     // A request that can be given up does not wait for a name server that is silent.
     let connection = HTTPConnection(
-      certificateAuthorityPath: certificate, checksNames: certificate == nil, isCancelled: { false }
-    )
+      certificateAuthorityPath: certificate, checksNames: !isOwn, isCancelled: { false })
     do {
       let answer = try connection.send(
         method: "GET", url: url + (isLive ? "/health" : "/ready"),

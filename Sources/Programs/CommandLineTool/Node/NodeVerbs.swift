@@ -30,7 +30,8 @@ enum NodeVerbs {
     "node init", group: .node, summary: "Make a node's directory: key, configuration, token",
     details: """
       Without --join the node founds a cluster of its own. With --join it keeps the
-      ticket and joins the ticket's cluster when it starts.
+      ticket and joins the ticket's cluster when it starts. A node that joins a
+      secure cluster takes --secure, and --credentials as cluster credentials made them.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "the node's directory"),
@@ -42,6 +43,8 @@ enum NodeVerbs {
       .value("api", "ADDRESS", "where to listen for agents (default: 127.0.0.1:8001)"),
       .value("api-advertise", "ADDRESS", "where agents reach the node (default: as --api)"),
       .value("join", "TICKET", "join the cluster of a ticket, made by node ticket"),
+      .flag("secure", "close registration and reads, whatever the cluster's settings"),
+      .value("credentials", "DIR", "copy a certificate and the operator token's hash from DIR"),
     ],
     examples: [
       Verb.Example("node init --dir n1", "a node that founds a cluster"),
@@ -55,6 +58,8 @@ enum NodeVerbs {
       source: path, reason: "a node is here already; choose another --dir")
     guard !Files.exists(path) else { throw isHere }
     var settings = try settings(arguments)
+    let credentials = try NodeCredentials(arguments.value("credentials"))
+    credentials.apply(to: &settings)
     let ticket = try arguments.value("join").map(openTicket)
     if ticket != nil { settings.ticketFile = NodeConfiguration.ticketFileName }
     try Files.makeDirectory(directory, mode: 0o700)
@@ -63,13 +68,18 @@ enum NodeVerbs {
       try files.make { place in
         let key = try NodeKey.create(at: Files.resolve(settings.keyFile, in: place))
         let genesis = try ticket?.genesis ?? founding(settings, key, arguments)
+        try credentials.write(in: place)
         try NodeConfiguration.write(
-          settings, genesis: genesis, operatorToken: .make(), ticket: ticket, in: place)
+          settings, genesis: genesis, operatorToken: credentials.hasTokenHash ? nil : .make(),
+          ticket: ticket, in: place)
       }
     }
     let node = try NodeConfiguration(loading: directory)
     // What an interrupted command has made is this one's only if both wanted the same.
     guard node.settings == settings else { throw isHere }
+    if arguments.has("secure"), settings.apiTLS == nil, !settings.apiListen.isLoopback {
+      console.error("warning: without a certificate in --credentials, tokens travel in plain text")
+    }
     console.line("node     \(node.node.key.hexadecimal)")
     console.line("cluster  \(node.cluster.digest.hexadecimal)")
     console.line(
@@ -85,6 +95,7 @@ enum NodeVerbs {
     settings.transportAdvertise = try address("advertise", arguments) ?? listen
     settings.apiAdvertise = try address("api-advertise", arguments) ?? api
     settings.transportSeeds = try seeds(arguments)
+    if arguments.has("secure") { settings.access = .closed }
     // What the loader will refuse is refused before anything is written.
     return try NodeSettings(json: settings.json, source: "node init")
   }
@@ -170,7 +181,7 @@ enum NodeVerbs {
       it has caught up and while fewer than votersMax (5) do.
       """,
     options: [
-      APIOptions.api, APIOptions.tokenFile, .output,
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
       .value(
         "role", "ROLE", choices: ["learner", "voter"],
         "what the new node is to be (default: learner)"),

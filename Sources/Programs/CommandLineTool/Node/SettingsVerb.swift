@@ -1,4 +1,5 @@
 internal import Configuration
+internal import ControlCore
 internal import JSONText
 internal import ProgramKit
 
@@ -11,14 +12,17 @@ enum SettingsVerb {
       A change holds at all nodes, at once. writesPerMinute limits how often an agent may
       write, up to ten times as often when its record is good; 0 ends that.
       backupRecipients lists who can decrypt backups and the memories in them (see
-      backup key); none empties it. Takes the operator's token: operator.token in a
+      backup key); none empties it. registration is open or operator, reads is open or
+      token, keys is shared or owned. Takes the operator's token: operator.token in a
       node's or cluster's directory.
       """,
-    options: [APIOptions.api, APIOptions.tokenFile, .output], positionalMax: .max,
+    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
+    positionalMax: .max,
     examples: [
       Verb.Example("settings --token-file swarm/operator.token", "what they are"),
       Verb.Example(
         "settings writesPerMinute 60 --token-file swarm/operator.token", "limit what agents write"),
+      Verb.Example("settings reads token --token-file swarm/operator.token", "no anonymous reads"),
       Verb.Example(
         "settings backupRecipients sor1_... --token-file swarm/operator.token",
         "encrypt backups, with memories"),
@@ -37,7 +41,9 @@ enum SettingsVerb {
     }
     var table = Table([("SETTING", .left), ("VALUE", .right)])
     for setting in changed ?? reply["settings"]?.object ?? [] {
-      let values = setting.value.array?.compactMap(\.string) ?? ["\(setting.value.integer ?? 0)"]
+      let values = (setting.value.array ?? [setting.value]).map {
+        $0.string ?? "\($0.integer ?? 0)"
+      }
       for (index, value) in (values.isEmpty ? ["none"] : values).enumerated() {
         table.append([Table.Cell(index == 0 ? setting.key : ""), Table.Cell(value)])
       }
@@ -54,7 +60,7 @@ enum SettingsVerb {
       value = .strings(try recipients(arguments.positional.dropFirst()))
     } else {
       guard arguments.positional.count == 2 else { throw UsageError("\(name) takes one VALUE") }
-      value = .number(try ArgumentList.integer(first, "VALUE", in: 0...Int.max))
+      value = try scalar(first, of: name)
     }
     // It becomes a part of a path.
     guard !name.isEmpty, name.allSatisfy({ $0.isASCII && $0.isLetter }) else {
@@ -62,6 +68,17 @@ enum SettingsVerb {
     }
     return try APIOptions.authorized(arguments).send(
       "PUT", "/v1/settings/\(name)", ["value": value], key: APIClient.freshKey())
+  }
+
+  /// Reads one of the setting's words, or a number.
+  private static func scalar(_ text: String, of name: String) throws -> JSONValue {
+    guard let words = ControlSetting.allCases.first(where: { $0.name == name })?.words else {
+      return .number(try ArgumentList.integer(text, "VALUE", in: 0...Int.max))
+    }
+    guard words.contains(text) else {
+      throw UsageError("VALUE is '\(text)': expected \(words.joined(separator: " or "))")
+    }
+    return .string(text)
   }
 
   /// Reads recipients that are separate arguments, separated by commas, or a JSON list. They are

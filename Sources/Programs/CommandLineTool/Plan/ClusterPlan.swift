@@ -3,31 +3,22 @@ internal import ProgramKit
 
 /// The founders of a cluster on several hosts, as the command line names them.
 struct ClusterPlan {
-  /// Names of the files that `--certificate` and `--private-key` become.
-  private static let tlsFiles = NodeSettings.TLSFiles(certificate: "api.crt", privateKey: "api.key")
-
   /// The hosts in the order of the founders' numbers.
   let hosts: [FounderHost]
   /// Whether the founders are found by their names alone.
   let isByName: Bool
   /// What is made for them.
   let founders: Founders
+  /// The CA that has issued their certificates, if the plan has its own.
+  let authority: PrivateAuthority?
+  /// Whether the plan was made with `--secure`.
+  let isSecure: Bool
 
   init(_ arguments: ArgumentList) throws {
     let isByName = arguments.has("by-name")
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
-    guard !arguments.positional.isEmpty else {
-      throw UsageError("no HOST is named: name every host on which a founder is to run")
-    }
-    guard arguments.positional.count <= ClusterFile.nodesMax else {
-      throw UsageError(
-        "\(arguments.positional.count) hosts: a cluster has up to \(ClusterFile.nodesMax) founders;"
-          + " further nodes join with tickets")
-    }
-    let hosts = try arguments.positional.map {
-      try FounderHost($0, port: port, isFoundByName: isByName)
-    }
+    let hosts = try ClusterPlan.hosts(arguments, port: port)
     let any = arguments.value("listen") ?? (isByName ? "0.0.0.0" : nil)
     // Until it starts, a founder that is found by name knows no address but the host's own.
     let own = any == "::" ? "::1" : "127.0.0.1"
@@ -39,7 +30,8 @@ struct ClusterPlan {
     if let any, !isByName, any.contains(":") != places[0].isIPv6 {
       throw UsageError("--listen \(any) takes no connection to \(places[0].host)")
     }
-    let tls = try ClusterPlan.readTLS(arguments)
+    let (authority, files) = try ClusterPlan.certify(hosts, places, arguments)
+    let isSecure = arguments.has("secure")
     let settings = zip(1..., places).map { index, place in
       let listen = any.flatMap { NetworkAddress(host: $0, port: place.port) } ?? place
       var settings = NodeSettings(
@@ -47,14 +39,19 @@ struct ClusterPlan {
       settings.transportAdvertise = place
       settings.apiAdvertise = place.withPort(apiPort)
       settings.transportSeeds = hosts.map(\.seed)
-      settings.apiTLS = tls.isEmpty ? nil : ClusterPlan.tlsFiles
+      settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
+      if isSecure {
+        settings.access = .closed
+        settings.operatorTokenFile = OperatorToken.hashFileName
+      }
       return settings
     }
-    self.hosts = hosts
-    self.isByName = isByName
+    (self.hosts, self.isByName, self.isSecure, self.authority) = (
+      hosts, isByName, isSecure, authority
+    )
     let name = arguments.value("cluster") ?? "swarm"
     try Name.check(name, key: "", source: "--cluster")
-    founders = Founders(cluster: name, settings, areFoundByName: isByName, files: tls)
+    founders = Founders(cluster: name, settings, areFoundByName: isByName, files: files)
   }
 
   /// Makes all directories in `place` with `cluster.json` as the last file; with `archives` packs
@@ -63,6 +60,13 @@ struct ClusterPlan {
     in place: String, for directory: String, archives: Bool, with state: Founders.Beginning? = nil
   ) throws {
     var file = try founders.write(in: place, with: state)
+    try authority?.write(in: place)
+    if isSecure {
+      // For nodes that join with a certificate of their own.
+      let token = try OperatorToken(contentsOf: file.operatorTokenFile)
+      try Files.create(
+        Files.resolve(OperatorToken.hashFileName, in: place), token.hashFile, mode: 0o600)
+    }
     if archives {
       for node in file.nodes {
         try DirectoryArchive.write(node.dir, to: "\(node.dir).tar")
@@ -77,8 +81,19 @@ struct ClusterPlan {
   }
 
   /// Whether a cluster is the one that an interrupted command of the same words has made.
-  func made(_ file: ClusterFile) -> Bool {
-    file.nodes.map(\.api) == places.map(\.api) && file.nodes.map(\.quic) == places.map(\.quic)
+  func made(in directory: String) throws -> Bool {
+    let nodes = try ClusterFile(in: directory).nodes
+    let hasHash = Files.exists(Files.resolve(OperatorToken.hashFileName, in: directory))
+    return nodes.map(\.api) == places.map(\.api) && nodes.map(\.quic) == places.map(\.quic)
+      && hasHash == isSecure
+  }
+
+  /// What the operator should know of an open cluster that other hosts can reach.
+  var warning: String? {
+    guard !isSecure, !founders.settings.allSatisfy(\.apiListen.isLoopback) else { return nil }
+    let plain = founders.settings[0].apiTLS == nil ? ", tokens travel in plain text," : ","
+    return "warning: anybody who reaches these nodes can register and read\(plain) and every host "
+      + "has the operator's token; plan with --secure unless the network is trusted"
   }
 
   /// Where agents and peers reach each founder.
@@ -88,6 +103,37 @@ struct ClusterPlan {
       let scheme = settings.apiTLS == nil ? "http" : "https"
       return ("\(scheme)://\(host.name):\(settings.apiListen.port)", host.seed.description)
     }
+  }
+
+  private static func hosts(_ arguments: ArgumentList, port: UInt16) throws -> [FounderHost] {
+    guard !arguments.positional.isEmpty else {
+      throw UsageError("no HOST is named: name every host on which a founder is to run")
+    }
+    guard arguments.positional.count <= ClusterFile.nodesMax else {
+      throw UsageError(
+        "\(arguments.positional.count) hosts: a cluster has up to \(ClusterFile.nodesMax) founders;"
+          + " further nodes join with tickets")
+    }
+    return try arguments.positional.map {
+      try FounderHost($0, port: port, isFoundByName: arguments.has("by-name"))
+    }
+  }
+
+  /// The TLS files of each founder, given or issued by a new CA; none without TLS.
+  private static func certify(
+    _ hosts: [FounderHost], _ places: [NetworkAddress], _ arguments: ArgumentList
+  ) throws -> (authority: PrivateAuthority?, files: [Founders.ExtraFiles]) {
+    let given = try readTLS(arguments)
+    let names = try arguments.values("tls-name").map(PrivateAuthority.host)
+    guard arguments.has("secure"), given.isEmpty else {
+      guard names.isEmpty else {
+        throw UsageError("--tls-name goes with --secure, and without --certificate")
+      }
+      return (nil, given.isEmpty ? [] : hosts.map { _ in given })
+    }
+    let authority = try PrivateAuthority()
+    let files = try zip(hosts, places).map { try authority.files(for: [$0.name, $1.host] + names) }
+    return (authority, files)
   }
 
   private static func port(
@@ -131,7 +177,8 @@ struct ClusterPlan {
 
   private static func readTLS(
     _ arguments: ArgumentList
-  ) throws -> [(name: String, bytes: [UInt8])] {
+  ) throws -> Founders.ExtraFiles {
+    let tlsFiles = PrivateAuthority.tlsFiles
     let files = [
       ("certificate", "CERTIFICATE", tlsFiles.certificate),
       ("private-key", "PRIVATE KEY", tlsFiles.privateKey),

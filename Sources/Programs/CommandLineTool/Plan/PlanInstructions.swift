@@ -27,6 +27,33 @@ struct PlanInstructions {
 
       Then remove the founders' keys from here: rm -r \(place)/node-*
       From every host that reaches them: \(ThisProgram.name) cluster status --dir \(place)
+      \(plan.isSecure ? secure : "")
+      """
+  }
+
+  /// How clients get into a secure cluster.
+  private var secure: String {
+    func path(_ name: String) -> String { ShellText.quoted(Files.resolve(name, in: directory)) }
+    let urls = ShellText.quoted(file.nodes.map(\.api).joined(separator: ","))
+    var lines = ["export SWARMORACLE_API=\(urls)"]
+    var secrets = path(OperatorToken.fileName)
+    var trust = ""
+    if plan.authority != nil {
+      let certificate = path(APICredentials.authorityFileName)
+      lines.append("export SSL_CERT_FILE=\(certificate)")
+      secrets += " and \(path(PrivateAuthority.keyFileName))"
+      trust = "SSL_CERT_FILE replaces the system's CAs; for one command, use --ca-file instead.\n"
+    }
+    lines.append(
+      "\(ThisProgram.name) agent register --name first --save first.token --token-file "
+        + path(OperatorToken.fileName))
+    return """
+
+      Only the operator registers agents, and every read takes a token:
+
+      \(lines.joined(separator: "\n"))
+
+      \(trust)Keep \(secrets) secret and backed up: no node has a copy.
 
       """
   }

@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `cluster plan`: makes what the founders of a cluster on several hosts need.
 enum PlanVerb {
-  private static let defaultDirectory = "plan"
+  static let defaultDirectory = "plan"
 
   static let verb = Verb(
     "cluster plan", group: .cluster, summary: "Make the directories of founders on several hosts",
@@ -15,6 +15,11 @@ enum PlanVerb {
       HOST is an address or a name, with the port for peers or without. A name is looked
       up now, and again whenever addresses have changed. The directory has cluster.json
       and operator.token for whoever operates the cluster from here.
+
+      --secure is for any network that others can reach. The API then speaks TLS, with
+      certificates of a new private CA unless --certificate gives one. Registration takes
+      the operator's token and reads take a token, from the first boot. Nodes store only
+      the hash of the operator's token.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "where to make all (default: ./\(defaultDirectory))"),
@@ -26,12 +31,16 @@ enum PlanVerb {
         "listen on every interface, as behind NAT (default: on HOST)"),
       .flag("by-name", "look no name up: hosts have their addresses when they start"),
       .flag("archives", "make node-1.tar and so on in the place of directories"),
+      .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
+      .value("tls-name", "HOST", "a further name in every certificate; may be repeated"),
       .value("certificate", "FILE", "let agents use TLS: the certificate for all hosts"),
       .value("private-key", "FILE", "its key"),
     ] + ArchivedState.options, positionalMax: .max,
     examples: [
       Verb.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four founders, in ./plan"),
+      Verb.Example(
+        "cluster plan --secure 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "the same, locked down"),
       Verb.Example(
         "cluster plan --by-name --archives swarm-0.peers swarm-1.peers swarm-2.peers",
         "for containers"),
@@ -45,6 +54,7 @@ enum PlanVerb {
     let state = try ArchivedState(arguments)?.beginning(console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: state)
     if let warning = Founders.warning(count: plan.hosts.count) { console.error(warning) }
+    if let warning = plan.warning { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
     return ExitStatus.success
   }
@@ -59,7 +69,7 @@ enum PlanVerb {
     try Files.makeDirectory(directory, mode: 0o700)
     let files = try StagedFiles(in: directory, last: ClusterFile.fileName)
     if files.wentOn {
-      guard plan.made(try ClusterFile(in: directory)) else { throw isHere }
+      guard try plan.made(in: directory) else { throw isHere }
     } else {
       try files.make { try plan.write(in: $0, for: directory, archives: archives, with: state) }
     }

@@ -1,6 +1,6 @@
 package import JSONText
 internal import Primitives
-internal import ProgramKit
+package import ProgramKit
 
 /// What a node said at one moment.
 package struct NodeLook: Sendable {
@@ -28,13 +28,10 @@ package struct NodeLook: Sendable {
     self.metrics = MetricsView(metrics)
   }
 
-  /// Asks a node; `nil` when it does not answer.
-  init?(at endpoint: String) {
-    let client = APIClient(lookingAt: endpoint, milliseconds: NodeLook.patience)
-    // Whoever does not answer now may do so in a second.
-    guard let status = try? client.get("/v1/status"), let text = try? client.text("/metrics") else {
-      return nil
-    }
+  /// Asks a node; `nil` when something else answers.
+  init?(at endpoint: String, _ credentials: APICredentials) throws {
+    let client = credentials.client(lookingAt: endpoint, milliseconds: NodeLook.patience)
+    let (status, text) = (try client.get("/v1/status"), try client.text("/metrics"))
     self.init(
       endpoint: endpoint, nanoseconds: MonotonicClock.nanoseconds, status: status, metrics: text)
   }
@@ -70,6 +67,7 @@ package struct ClusterWatch {
   private static let questionsPeriod = 10_000
 
   private let named: [String]
+  private let credentials: APICredentials
   /// Where the other members say that they are.
   private var found: [String] = []
   private var last: String?
@@ -78,20 +76,32 @@ package struct ClusterWatch {
   private var questionsDue = MonotonicClock.milliseconds + 500
 
   /// Begins with nodes that somebody has named.
-  package init(_ endpoints: [String]) { named = endpoints.map(APIClient.address) }
+  package init(_ endpoints: [String], credentials: APICredentials = APICredentials()) {
+    named = endpoints.map(APIClient.address)
+    var credentials = credentials
+    // A member that is found must not take the token out of TLS.
+    if named.allSatisfy({ $0.hasPrefix("https://") }) { credentials.requiresPrivateChannel = true }
+    self.credentials = credentials
+  }
 
   /// Asks all nodes that are known. One that was seen through before stays that as long as it
-  /// answers; `nil` when nobody does.
+  /// answers; `nil` when nobody does. Throws when the credentials are refused from the start.
   package mutating func look() throws -> ClusterLook? {
     var nodes: [NodeLook] = []
-    for look in try Threads.map(named + found, { NodeLook(at: $0) }) {
-      // A node may be reached in several ways.
-      if let look, !nodes.contains(where: { $0.node == look.node }) { nodes.append(look) }
+    let results = try Threads.map(named + found) { [credentials] endpoint in
+      Result { try NodeLook(at: endpoint, credentials) }
+    }
+    // Whoever does not answer now may do so in a second.
+    for case .success(let look?) in results where !nodes.contains(where: { $0.node == look.node }) {
+      nodes.append(look)
+    }
+    if nodes.isEmpty, last == nil {
+      for case .failure(let error) in results where APICredentials.areRefused(error) { throw error }
     }
     guard let view = nodes.first(where: { $0.endpoint == last }) ?? nodes.first else { return nil }
     last = view.endpoint
     // It may have gone since its last answer: then some things are not known for a second.
-    let client = APIClient(lookingAt: view.endpoint, milliseconds: NodeLook.patience)
+    let client = credentials.client(lookingAt: view.endpoint, milliseconds: NodeLook.patience)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
     if questionsDue <= MonotonicClock.milliseconds {
       questionsDue = MonotonicClock.milliseconds + ClusterWatch.questionsPeriod
@@ -104,7 +114,8 @@ package struct ClusterWatch {
     if !members.isEmpty {
       found = members.filter { member in
         member["role"]?.string != nil && !reached.contains(member["node"]?.string ?? "")
-      }.compactMap { $0["apiAddress"]?.string.map(APIClient.address) }
+      }.compactMap { $0["apiAddress"]?.string }
+        .map { APICredentials.url(ofMember: $0, listedBy: view.endpoint) }
         .filter { !named.contains($0) }.prefix(ClusterWatch.foundMax).map(\.self)
     }
     return ClusterLook(view: view, nodes: nodes, members: members, questions: questions)

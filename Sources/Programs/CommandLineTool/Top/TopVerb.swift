@@ -16,14 +16,15 @@ enum TopVerb {
       Ctrl-C ends it. Prints once, after a second, when the output is no terminal. Exit
       status 1 when no node answers.
       """,
-    options: [APIOptions.api, .output],
+    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     examples: [
       Verb.Example("top", "the cluster of ./swarm"),
       Verb.Example("top --api 192.0.2.1:8001,192.0.2.2:8001", "another one"),
       Verb.Example("top -o json", "once, for programs"),
     ]
   ) { arguments, console in
-    var watch = ClusterWatch(try APIOptions.endpoints(arguments))
+    var watch = ClusterWatch(
+      try APIOptions.endpoints(arguments), credentials: try APIOptions.credentials(arguments))
     guard !arguments.wantsJSON, let terminal = Terminal(console) else {
       return try printOnce(&watch, arguments, console)
     }

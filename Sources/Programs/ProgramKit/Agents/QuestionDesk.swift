@@ -17,6 +17,8 @@ package final class QuestionDesk {
     package var category: String?
     /// Where the agent's position is kept.
     package var positions = PositionFiles()
+    /// The PEM file of the nodes' CA; `nil` for those of the system.
+    package var authorityFile: String?
 
     /// Names the nodes and the agent.
     package init(endpoints: [String], token: String) {
@@ -36,9 +38,8 @@ package final class QuestionDesk {
   /// Makes a place for an agent. When `isCancelled` is there and says so, requests end at once.
   package init(_ settings: Settings, isCancelled: (@Sendable () -> Bool)? = nil) {
     self.settings = settings
-    client = APIClient(
-      endpoints: settings.endpoints, token: settings.token, positions: settings.positions,
-      endsAtOnce: isCancelled != nil, isCancelled: isCancelled ?? { false })
+    client = APICredentials(token: settings.token, authorityFile: settings.authorityFile)
+      .client(settings.endpoints, positions: settings.positions, isCancelled: isCancelled)
   }
 
   /// Registers the agent unless the node knows its token; returns its id, and whether it is new.
@@ -49,8 +50,16 @@ package final class QuestionDesk {
       return (try client.get("/v1/agents/me").id(of: "who the agent is"), false)
     } catch let refusal as APIRefusal where refusal.status == 401 {
       let path = "/v1/agents/register?consistency=\(settings.consistency)"
-      let reply = try client.post(path, agent.body, key: "agent-run")
-      return (try reply.id(of: "a registration"), true)
+      do {
+        let reply = try client.post(path, agent.body, key: "agent-run")
+        return (try reply.id(of: "a registration"), true)
+      } catch let closed as APIRefusal where closed.status == 401 {
+        // Callers answer 401 by enrolling again, which would never end.
+        throw APIRefusal(
+          status: 403, kind: closed.kind,
+          detail: "\(closed.detail); have the operator register \(agent.name) with agent register"
+            + " --save, and put that file in the place of its token's")
+      }
     }
   }
 

@@ -8,6 +8,9 @@ package enum APIOptions {
   /// `--token-file`.
   package static let tokenFile = Option.value(
     "token-file", "FILE", "the file of the token (default: $SWARMORACLE_TOKEN)")
+  /// `--ca-file`.
+  package static let caFile = Option.value(
+    "ca-file", "FILE", "the CA of nodes with TLS (default: $SSL_CERT_FILE)")
 
   /// The nodes to ask: those of the option, of the environment, or of the cluster in `./swarm`.
   package static func endpoints(_ arguments: ArgumentList) throws -> [String] {
@@ -58,22 +61,60 @@ package enum APIOptions {
   /// Where positions are kept: beside the agent's token, and in the directory of the cluster that
   /// is asked, for calls without a token.
   package static func positions(_ arguments: ArgumentList, tokenFile: String?) -> PositionFiles {
-    let isNamed = arguments.value("api") != nil || Environment.value("SWARMORACLE_API") != nil
-    return PositionFiles(
-      besideToken: tokenFile, inCluster: isNamed ? nil : LocalCluster.defaultDirectory)
+    PositionFiles(besideToken: tokenFile, inCluster: directory(arguments))
+  }
+
+  /// The CA of the option; `nil` when there is none.
+  package static func authorityFile(_ arguments: ArgumentList) throws -> String? {
+    let path = arguments.value("ca-file")
+    if let path, !Files.exists(path) {
+      throw ConfigurationError(source: path, reason: "no such file; expected a CA's certificate")
+    }
+    return path
+  }
+
+  /// The token of the option or the environment, and the CA of the option.
+  package static func givenCredentials(_ arguments: ArgumentList) throws -> APICredentials {
+    APICredentials(token: try token(arguments), authorityFile: try authorityFile(arguments))
+  }
+
+  /// The credentials to read from ``endpoints(_:)`` with: those that are given, or else those of
+  /// `./swarm` when its nodes are asked.
+  package static func credentials(_ arguments: ArgumentList) throws -> APICredentials {
+    let given = try givenCredentials(arguments)
+    return directory(arguments).map(given.completed) ?? given
+  }
+
+  /// The CA to verify ``endpoints(_:)`` with; `nil` for those of the system.
+  package static func trustedAuthority(_ arguments: ArgumentList) throws -> String? {
+    let given = APICredentials(authorityFile: try authorityFile(arguments))
+    return (directory(arguments).map(given.completed) ?? given).trustedFile
+  }
+
+  /// A client that sends exactly this token. A write never borrows the operator's from `./swarm`.
+  package static func client(
+    _ arguments: ArgumentList, token: String?, positions: PositionFiles? = nil
+  ) throws -> APIClient {
+    APICredentials(token: token, authorityFile: try trustedAuthority(arguments))
+      .client(try endpoints(arguments), positions: positions)
   }
 
   /// A client that has a token.
   package static func authorized(_ arguments: ArgumentList) throws -> APIClient {
-    let token = try requiredToken(arguments)
-    return APIClient(
-      endpoints: try endpoints(arguments), token: token,
+    try client(
+      arguments, token: try requiredToken(arguments),
       positions: positions(arguments, tokenFile: arguments.value("token-file")))
   }
 
   /// A client that only reads.
   package static func reader(_ arguments: ArgumentList) throws -> APIClient {
-    APIClient(
-      endpoints: try endpoints(arguments), positions: positions(arguments, tokenFile: nil))
+    let positions = positions(arguments, tokenFile: arguments.value("token-file"))
+    return try credentials(arguments).client(try endpoints(arguments), positions: positions)
+  }
+
+  /// The directory of the cluster that is asked; `nil` when nodes are named.
+  private static func directory(_ arguments: ArgumentList) -> String? {
+    let isNamed = arguments.value("api") != nil || Environment.value("SWARMORACLE_API") != nil
+    return isNamed ? nil : LocalCluster.defaultDirectory
   }
 }

@@ -14,7 +14,10 @@ package struct AgentRegistration: Sendable {
   /// What it may do; with none named, ask and answer.
   package var capabilities: [String] = []
   /// The agent's secret: a new one, unless it has one already.
-  package var token = "so_" + Entropy.digest().hexadecimal
+  package var token = AgentRegistration.freshToken()
+
+  /// Makes an API key of 256 random bits.
+  package static func freshToken() -> String { "so_" + Entropy.digest().hexadecimal }
 
   /// Describes a new agent.
   package init(_ name: String, _ summary: String, _ capabilities: String...) {

@@ -7,7 +7,7 @@ internal import Records
 /// the first second on, whichever of them starts first.
 ///
 /// ```
-/// operator.token   the operator's token, the same for every node
+/// operator.token   the operator's token; every node has it, or its hash
 /// node-1/ …        one directory per founder
 /// ```
 package struct Founders: Sendable {
@@ -15,20 +15,26 @@ package struct Founders: Sendable {
   /// each. The others hold and serve everything, and may be added.
   private static let validatorsMax = 10
 
+  /// Files for a node's directory.
+  package typealias ExtraFiles = [(name: String, bytes: [UInt8])]
+
   /// The cluster's name for people.
   package let cluster: String
   /// What each `node.json` says, in the order of the founders' numbers.
   package let settings: [NodeSettings]
   /// Whether only their names lead to the founders: they have their addresses when they start.
   package let areFoundByName: Bool
-  /// Files that each founder gets besides, readable by their owner alone.
-  package let files: [(name: String, bytes: [UInt8])]
+  /// Further files, readable by their owner alone: a list for each founder, or no lists.
+  package let files: [ExtraFiles]
 
   /// Describes founders; makes nothing yet.
   package init(
     cluster: String, _ settings: [NodeSettings], areFoundByName: Bool = false,
-    files: [(name: String, bytes: [UInt8])] = []
+    files: [ExtraFiles] = []
   ) {
+    precondition(
+      files.isEmpty || files.count == settings.count,
+      "files for \(files.count) of \(settings.count) founders")
     self.cluster = cluster
     self.settings = settings
     self.areFoundByName = areFoundByName
@@ -90,10 +96,14 @@ package struct Founders: Sendable {
     var file = ClusterFile(
       cluster: genesis.cluster.digest.hexadecimal, operatorTokenFile: tokenFile, nodes: [])
     for (index, (settings, directory)) in zip(settings, directories).enumerated() {
-      for (name, bytes) in files {
+      let isHashed = settings.operatorTokenFile == OperatorToken.hashFileName
+      var extra = files.isEmpty ? [] : files[index]
+      if isHashed { extra.append((OperatorToken.hashFileName, token.hashFile)) }
+      for (name, bytes) in extra {
         try Files.create(Files.resolve(name, in: directory), bytes, mode: 0o600)
       }
-      try NodeConfiguration.write(settings, genesis: genesis, operatorToken: token, in: directory)
+      try NodeConfiguration.write(
+        settings, genesis: genesis, operatorToken: isHashed ? nil : token, in: directory)
       file.nodes.append(
         ClusterFile.Node(
           index: index + 1, id: keys[index].node.key.hexadecimal, pid: 0, startTicks: 0,

@@ -65,7 +65,7 @@ extension LocalCluster {
     repeat {
       let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
         // A node that cannot answer is not waited for.
-        (try? APIClient(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
+        (try? credentials.client(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
       }.map { $0["name"]?.string }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
     } while patience.pause()
@@ -80,7 +80,7 @@ extension LocalCluster {
       throw try notReady(index, "ended before it was ready")
     }
     let node = try node(index)
-    let look = APIClient(lookingAt: node.api)
+    let look = credentials.client(lookingAt: node.api)
     // A node that is starting refuses connections.
     guard (try? look.get(withQuorum ? "/ready?quorum=1" : "/ready")) != nil else { return false }
     return Occupant(asking: look)?.node == node.id
@@ -93,8 +93,10 @@ extension LocalCluster {
     var troubles: [String] = []
     if try process(index).isAlive,
       // One that is starting answers nothing.
-      let response = try? HTTPConnection(responseBytesMax: 1 << 20)
-        .send(method: "GET", url: node.api + "/ready", timeoutMilliseconds: 1_000)
+      let response = try? HTTPConnection(
+        responseBytesMax: 1 << 20, certificateAuthorityPath: credentials.trustedFile
+      )
+      .send(method: "GET", url: node.api + "/ready", timeoutMilliseconds: 1_000)
     {
       let answer = try? JSONValue.parse(response.body)
       troubles = answer?["troubles"]?.array?.compactMap { $0["reason"]?.string } ?? []

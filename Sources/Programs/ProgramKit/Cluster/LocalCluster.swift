@@ -24,6 +24,8 @@ package struct LocalCluster: Sendable {
   package let directory: String
   /// What `cluster.json` says, with the processes that run now.
   package internal(set) var file: ClusterFile
+  /// What its nodes are asked with: the operator's token and the CA in its directory.
+  package var credentials: APICredentials
   let launcher: NodeLauncher
   /// How long the logs of nodes were when they were started here, by number.
   var logStarts: [Int: Int] = [:]
@@ -39,6 +41,7 @@ package struct LocalCluster: Sendable {
     }
     self.directory = directory
     file = try ClusterFile(in: directory)
+    credentials = APICredentials().completed(from: directory)
     self.launcher = launcher
     for index in file.nodes.indices { file.nodes[index].findProcess() }
   }

@@ -57,7 +57,7 @@ extension LocalCluster {
     repeat {
       let views = file.nodes.filter { running.contains($0.index) }.map { node in
         // A node that cannot answer is not waited for: others watch over it.
-        (try? APIClient(lookingAt: node.api).get("/v1/control")).flatMap { RulesView($0) }
+        (try? credentials.client(lookingAt: node.api).get("/v1/control")).flatMap { RulesView($0) }
       }
       let isLate = views.contains { $0.map { !$0.isSettled } ?? false }
       let isHeldUp = views.contains { $0.map { $0.behind.contains { $0.value > 0 } } ?? false }

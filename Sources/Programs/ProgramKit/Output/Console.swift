@@ -45,8 +45,8 @@ package struct Console: Sendable {
     Console(isTerminal: isTerminal, isColored: false, output: output, errorOutput: errorOutput)
   }
 
-  /// Writes results as they are.
-  package func write(_ text: String) { output.write(text) }
+  /// Writes results as they are, except that bidirectional controls are escaped.
+  package func write(_ text: String) { output.write(BidirectionalControls.escaped(text)) }
 
   /// Writes results as JSON, laid out for people too.
   package func write(_ json: JSONValue) {
@@ -68,7 +68,7 @@ package struct Console: Sendable {
   package func line(_ text: String = "") { write(text + "\n") }
 
   /// Writes one line to people.
-  package func error(_ text: String) { errorOutput(text + "\n") }
+  package func error(_ text: String) { errorOutput(BidirectionalControls.escaped(text) + "\n") }
 
   /// The text in a colour, where colours are wanted.
   package func colored(_ text: String, _ color: Color) -> String {

@@ -19,7 +19,8 @@ package struct Table: Sendable {
 
     /// Makes a cell.
     package init(_ text: String, _ color: Console.Color? = nil) {
-      self.text = text
+      // Before the widths of the columns are measured.
+      self.text = BidirectionalControls.escaped(text)
       self.color = color
     }
 

@@ -1,0 +1,64 @@
+internal import CCertificates
+
+/// An X.509 certificate (RFC 5280) with its private key: a private CA, or a TLS server's identity.
+///
+/// Keys are ECDSA P-256, since browsers accept no Ed25519 certificates.
+package struct CertifiedKey: Sendable {
+  /// How long a CA is valid, in days.
+  package static let authorityDays = 3_650
+  /// How long a server's certificate is valid, in days: Apple's systems refuse more than 825.
+  package static let serverDays = 820
+  /// Certificates are backdated, so that a host whose clock is behind accepts them.
+  private static let backdatingSeconds: Int64 = 86_400
+
+  /// A certificate could not be issued.
+  package struct IssueError: Error, CustomStringConvertible {
+    /// What GnuTLS said.
+    package let description: String
+  }
+
+  /// The certificate in PEM form.
+  package let certificate: String
+  /// The unencrypted private key in PEM form.
+  package let privateKey: String
+
+  /// Takes PEM texts; they are checked when they are used.
+  package init(certificate: String, privateKey: String) {
+    self.certificate = certificate
+    self.privateKey = privateKey
+  }
+
+  /// Generates a self-signed CA that can issue server certificates, but no further CAs.
+  package static func authority(named name: String, atSeconds now: Int64) throws -> CertifiedKey {
+    try generate(name, hosts: [], days: authorityDays, now, issuer: nil)
+  }
+
+  /// Has this CA issue a server certificate for DNS names and IP addresses.
+  package func issue(
+    named name: String, hosts: [String], atSeconds now: Int64
+  ) throws -> CertifiedKey {
+    precondition(!hosts.isEmpty, "the certificate of \(name) names no host")
+    return try Self.generate(name, hosts: hosts, days: Self.serverDays, now, issuer: self)
+  }
+
+  private static func generate(
+    _ name: String, hosts: [String], days: Int, _ now: Int64, issuer: CertifiedKey?
+  ) throws -> CertifiedKey {
+    var pair = ccertificates_pair()
+    defer { ccertificates_free(&pair) }
+    let (begin, end) = (now - backdatingSeconds, now + Int64(days) * 86_400)
+    let list = hosts.joined(separator: " ")
+    let code: Int32
+    if let issuer {
+      code = ccertificates_issue(
+        name, list, begin, end, issuer.certificate, issuer.privateKey, &pair)
+    } else {
+      code = ccertificates_issue(name, list, begin, end, nil, nil, &pair)
+    }
+    guard code >= 0, let certificate = pair.certificate, let key = pair.private_key else {
+      let reason = String(cString: ccertificates_error(code))
+      throw IssueError(description: "cannot issue a certificate for \(name): \(reason)")
+    }
+    return CertifiedKey(certificate: String(cString: certificate), privateKey: String(cString: key))
+  }
+}

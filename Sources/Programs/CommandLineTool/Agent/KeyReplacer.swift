@@ -1,0 +1,76 @@
+internal import Configuration
+internal import Crypto
+internal import HTTPClient
+internal import JSONText
+internal import Primitives
+internal import ProgramKit
+
+/// Replaces an API key so that no crash or lost reply leaves the agent without a working key: the
+/// new key is on disk before it is sent, and the old one stays until a node has confirmed it.
+struct KeyReplacer {
+  /// The file that has the new key in the end.
+  let target: String
+  /// The agent whose key the operator replaces; `nil` for the caller's own.
+  private let agent: String?
+  private let arguments: ArgumentList
+
+  init(agent: String?, _ arguments: ArgumentList) throws {
+    // A token that comes through a pipe has no file to update.
+    let own = arguments.value("token-file").flatMap {
+      agent == nil && !$0.hasPrefix("/dev/") ? $0 : nil
+    }
+    guard let target = arguments.value("save") ?? own else {
+      throw UsageError("--save is missing: name the file for the new key")
+    }
+    guard !Files.exists(target) || own.map({ Files.areSame($0, target) }) == true else {
+      throw ConfigurationError(source: target, reason: "this exists already; choose another --save")
+    }
+    self.target = target
+    self.agent = agent
+    self.arguments = arguments
+  }
+
+  private var pending: String { "\(target).new" }
+
+  /// Replaces the key, or completes an earlier attempt; returns a reply that has the agent's `id`.
+  func run(_ console: Console) throws -> JSONValue {
+    let client = try APIOptions.authorized(arguments)
+    let isResumed = Files.exists(pending)
+    if !isResumed {
+      try Files.create(pending, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
+    }
+    let key = try APIOptions.word(SecretFile.read(pending), from: pending)
+    // The same for every attempt with this key, and no hint at it.
+    let name = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
+    let reply: JSONValue
+    do {
+      reply = try client.post(
+        AgentVerbs.path("/v1/agents/\(agent ?? "me")/key", arguments), ["apiKey": .string(key)],
+        key: name)
+    } catch {
+      let status = (error as? APIRefusal)?.status ?? 0
+      let isRefused = (400..<500).contains(status)
+      // An attempt whose reply was lost has revoked the key that this one was sent with.
+      guard isRefused, let confirmed = owner(of: key) else {
+        let isUnsent = (error as? HTTPClientError)?.reason == .cannotConnect
+        if isRefused || isUnsent, !isResumed, client.takeTrouble().unknown == 0 {
+          try Files.remove(pending)
+        } else {
+          console.error("the key in \(pending) may be in force: run this command again")
+        }
+        throw error
+      }
+      reply = confirmed
+    }
+    try Files.move(pending, to: target)
+    return reply
+  }
+
+  /// The agent, if the new key is in force already.
+  private func owner(of key: String) -> JSONValue? {
+    // Whatever fails here, the caller reports the first failure.
+    let reply = try? APIOptions.client(arguments, token: key).get("/v1/agents/me")
+    guard let id = reply?["id"]?.string, agent == nil || agent == id else { return nil }
+    return ["id": .string(id)]
+  }
+}

@@ -1,0 +1,40 @@
+internal import Configuration
+internal import ProgramKit
+
+/// `cluster credentials`: the files for a node that joins a secure cluster, or renews its
+/// certificate.
+enum CredentialsVerb {
+  static let verb = Verb(
+    "cluster credentials", group: .cluster,
+    summary: "Issue a node's certificate with the CA of a secure plan", usage: "HOST…",
+    details: """
+      Makes a directory with api.crt and api.key for the names and addresses of one node,
+      ca.crt, and operator.hash. A node that joins takes it with node init --credentials.
+      To renew a certificate, copy api.crt and api.key into the node's directory and send
+      the node SIGHUP.
+      """,
+    options: [
+      .value("dir", letter: "d", "DIR", "the plan's directory (default: ./plan)"),
+      .value("to", "DIR", "the directory to make"),
+    ], positionalMax: .max,
+    examples: [
+      Verb.Example("cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node")
+    ]
+  ) { arguments, console in
+    _ = try arguments.argument(0, "the node's HOST")
+    let hosts = try arguments.positional.map(PrivateAuthority.host)
+    let target = try arguments.required("to")
+    let plan = arguments.value("dir") ?? PlanVerb.defaultDirectory
+    let files = try PrivateAuthority(in: plan).files(for: hosts)
+    let token = try OperatorToken(contentsOf: Files.resolve(OperatorToken.fileName, in: plan))
+    guard !Files.exists(target) else {
+      throw ConfigurationError(source: target, reason: "this exists already; choose another --to")
+    }
+    try Files.makeDirectory(target, mode: 0o700)
+    for (name, bytes) in files + [(OperatorToken.hashFileName, token.hashFile)] {
+      try Files.create(Files.resolve(name, in: target), bytes, mode: 0o600)
+    }
+    console.line("\(target) has the credentials for \(hosts.joined(separator: ", "))")
+    return ExitStatus.success
+  }
+}

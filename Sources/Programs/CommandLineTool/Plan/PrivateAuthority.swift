@@ -1,0 +1,78 @@
+internal import Certificates
+internal import Configuration
+internal import Crypto
+internal import Primitives
+internal import ProgramKit
+
+/// The CA of a secure cluster. Its key stays in the plan's directory.
+struct PrivateAuthority {
+  /// The name of the CA's private key in the plan's directory.
+  static let keyFileName = "ca.key"
+  /// The names of a node's certificate and key in its directory.
+  static let tlsFiles = NodeSettings.TLSFiles(certificate: "api.crt", privateKey: "api.key")
+  /// Every certificate names these too, for probes on the node's host and for forwarded ports.
+  private static let loopback = ["localhost", "127.0.0.1", "::1"]
+
+  private let authority: CertifiedKey
+
+  /// Generates a CA.
+  init() throws {
+    // Clients that trust several clusters look their CAs up by name.
+    authority = try .authority(
+      named: "SwarmOracle CA \(Entropy.digest().short)", atSeconds: Self.now)
+  }
+
+  /// Loads the CA of a plan's directory.
+  init(in directory: String) throws {
+    let key = Files.resolve(Self.keyFileName, in: directory)
+    guard Files.exists(key) else {
+      throw ConfigurationError(
+        source: key,
+        reason: "no such file; cluster plan --secure makes a CA unless it is given a certificate")
+    }
+    let certificate = try Files.readText(
+      Files.resolve(APICredentials.authorityFileName, in: directory))
+    authority = CertifiedKey(
+      certificate: String(decoding: certificate, as: UTF8.self),
+      privateKey: try SecretFile.read(key))
+  }
+
+  /// Writes the CA's certificate and key.
+  func write(in directory: String) throws {
+    try Files.create(
+      Files.resolve(APICredentials.authorityFileName, in: directory),
+      Array(authority.certificate.utf8))
+    try Files.create(
+      Files.resolve(Self.keyFileName, in: directory), Array(authority.privateKey.utf8), mode: 0o600)
+  }
+
+  /// Issues a certificate for `hosts`; returns the files for the node's directory.
+  func files(for hosts: [String]) throws -> Founders.ExtraFiles {
+    var names: [String] = []
+    for host in hosts + Self.loopback {
+      // Clients drop the root's dot before they compare.
+      let name = (host.hasSuffix(".") ? String(host.dropLast()) : host).lowercased()
+      if !names.contains(name) { names.append(name) }
+    }
+    let server = try authority.issue(named: "SwarmOracle node", hosts: names, atSeconds: Self.now)
+    return [
+      // With the CA in the chain, `node health` can verify the node by this file alone.
+      (Self.tlsFiles.certificate, Array((server.certificate + authority.certificate).utf8)),
+      (Self.tlsFiles.privateKey, Array(server.privateKey.utf8)),
+      (APICredentials.authorityFileName, Array(authority.certificate.utf8)),
+    ]
+  }
+
+  /// Reads a DNS name or an IP address, with or without a port.
+  static func host(_ text: String) throws -> String {
+    let host =
+      NetworkAddress(host: text, port: 1)?.host
+      ?? (SeedAddress(text) ?? SeedAddress("\(text):1"))?.host
+    guard let host else {
+      throw UsageError("'\(text)' is no host: expected a name or an address, such as 192.0.2.1")
+    }
+    return host
+  }
+
+  private static var now: Int64 { Int64(WallClock.milliseconds / 1_000) }
+}

@@ -1,0 +1,80 @@
+internal import Configuration
+internal import HTTPClient
+
+/// What a command needs to talk to nodes: the token that it sends, and the CA that it trusts.
+package struct APICredentials: Sendable {
+  /// The name of a private CA's certificate in a cluster's or a node's directory.
+  package static let authorityFileName = "ca.crt"
+
+  /// The PEM file of the only CAs to trust; `nil` for the default.
+  package var authorityFile: String?
+  /// Whether the token is withheld from nodes that neither speak TLS nor are on this host.
+  package var requiresPrivateChannel = false
+  private var token: String?
+
+  /// That file, or else `$SSL_CERT_FILE`, which comes last since it is often set for other
+  /// servers; `nil` for the system's CAs.
+  package var trustedFile: String? { authorityFile ?? Environment.value("SSL_CERT_FILE") }
+
+  /// Takes what the user has given.
+  package init(token: String? = nil, authorityFile: String? = nil) {
+    self.token = token
+    self.authorityFile = authorityFile
+  }
+
+  /// Fills in what is missing from the directory of the cluster or node that is to be asked.
+  ///
+  /// Nobody has asked for that token to be sent, so it never crosses a network in plain text.
+  package func completed(from directory: String) -> APICredentials {
+    var result = self
+    let authority = Files.resolve(APICredentials.authorityFileName, in: directory)
+    if authorityFile == nil, Files.exists(authority) { result.authorityFile = authority }
+    let path = Files.resolve(OperatorToken.fileName, in: directory)
+    // Open nodes need no token, and the others say that it is missing.
+    if token == nil, let found = try? OperatorToken(contentsOf: path) {
+      result.token = found.text
+      result.requiresPrivateChannel = true
+    }
+    return result
+  }
+
+  /// The token to send to these nodes, if any.
+  package func token(for endpoints: [String]) -> String? {
+    !requiresPrivateChannel || endpoints.allSatisfy(APICredentials.isPrivate) ? token : nil
+  }
+
+  /// Makes a client for some nodes.
+  package func client(
+    _ endpoints: [String], persistence: Persistence = .once, positions: PositionFiles? = nil,
+    isCancelled: (@Sendable () -> Bool)? = nil
+  ) -> APIClient {
+    APIClient(
+      endpoints: endpoints, token: token(for: endpoints), persistence: persistence,
+      positions: positions,
+      endsAtOnce: isCancelled != nil, isCancelled: isCancelled ?? { false })
+  }
+
+  /// Makes a client that polls one node.
+  package func client(lookingAt endpoint: String, milliseconds: Int = 1_000) -> APIClient {
+    client([endpoint], persistence: .look(milliseconds: milliseconds))
+  }
+
+  /// Whether an error means that a node runs, but that the token or the CA is missing or wrong.
+  package static func areRefused(_ error: any Error) -> Bool {
+    if let refusal = error as? APIRefusal { return refusal.status == 401 || refusal.status == 403 }
+    return (error as? HTTPClientError)?.reason == .tls
+  }
+
+  /// The URL of an address that a node lists for another member. Founders are listed without a
+  /// scheme, and speak TLS if the node that lists them does.
+  package static func url(ofMember address: String, listedBy node: String) -> String {
+    let needsTLS = node.hasPrefix("https://") && !address.contains("://")
+    return APIClient.address(needsTLS ? "https://\(address)" : address)
+  }
+
+  private static func isPrivate(_ endpoint: String) -> Bool {
+    let url = APIClient.address(endpoint)
+    return url.hasPrefix("https://")
+      || NetworkAddress(String(url.trimmingPrefix("http://")))?.isLoopback == true
+  }
+}

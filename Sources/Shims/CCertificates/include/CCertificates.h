@@ -1,0 +1,28 @@
+// Issues X.509 certificates with GnuTLS.
+#ifndef CCERTIFICATES_H
+#define CCERTIFICATES_H
+
+#include <stdint.h>
+
+// A certificate and its private key, as NUL-terminated PEM texts.
+typedef struct {
+  char *certificate;
+  char *private_key;
+} ccertificates_pair;
+
+// Generates a P-256 key and a certificate for it, valid from `begin` to `end` (Unix seconds).
+//
+// With `issuer_certificate` NULL the result is a self-signed CA. Otherwise it is a server
+// certificate for `hosts`: DNS names and IP addresses, separated by spaces. Returns a GnuTLS error
+// code below zero on failure. `ccertificates_free` releases `pair` in either case.
+int ccertificates_issue(const char *common_name, const char *hosts, int64_t begin, int64_t end,
+                        const char *issuer_certificate, const char *issuer_key,
+                        ccertificates_pair *pair);
+
+// Wipes and releases the texts.
+void ccertificates_free(ccertificates_pair *pair);
+
+// Describes an error code.
+const char *ccertificates_error(int code);
+
+#endif
