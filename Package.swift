@@ -283,6 +283,7 @@ let programs: [Target] = [
     [
       "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit", "ProgramKit", "Benchmarks",
       "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives", "Crypto", "Records", "Telemetry",
+      "HTTPServer",
       "JSONText", "AnswerCore", "DecisionCore", "OperationCore", "ExecutionCore", "NodeCore",
       "ControlStorage", "SQLiteStorage", "MemoryStorage", "FinalityStorage", "Reactor",
       "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "StorageThreads", "Archives",

@@ -98,13 +98,13 @@ struct AgentRouteTests {
 
   @Test(arguments: [
     (#"{"description":"","platform":"custom"}"#, ["name required"]),
-    (#"{"name":"ab","description":"","platform":"custom"}"#, ["name length"]),
+    (#"{"name":"","description":"","platform":"custom"}"#, ["name length"]),
     (#"{"name":"   ","description":"","platform":"custom"}"#, ["name blank"]),
     (#"{"name":"a\nb","description":"","platform":"custom"}"#, ["name characters"]),
     (#"{"name":"a\u0000b","description":"","platform":"custom"}"#, ["name characters"]),
     (#"{"name":"a\u0085b","description":"","platform":"custom"}"#, ["name characters"]),
-    (#"{"name":7,"description":null,"platform":"custom"}"#, ["name type", "description type"]),
-    (#"{"name":"Ada","description":"","platform":"Custom"}"#, ["platform choice"]),
+    (#"{"name":7,"description":7,"platform":"custom"}"#, ["name type", "description type"]),
+    (#"{"name":"Ada","description":"","platform":"a/b"}"#, ["platform format"]),
     (#"{"name":"Ada","platform":"custom","description":"","nmae":1}"#, ["nmae unknown"]),
     (
       #"{"name":"Ada","platform":"custom","description":"","specialties":["magic"]}"#,

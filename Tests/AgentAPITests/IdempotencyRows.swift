@@ -48,6 +48,18 @@ enum IdempotencyRows {
       let body = #"{"name":"Eve","description":"","platform":"custom","apiKey":"\#(key)"}"#
       return KeyedWrite(.post, "/v1/agents/register", body, token: admin)
     },
+    "replaceKey": { scene in
+      let (path, key) = ("/v1/agents/\(scene.bob.id)/key", "0123456789abcdefghijklmnopqrstuv")
+      return KeyedWrite(.post, path, #"{"apiKey":"\#(key)"}"#, token: admin) {
+        scene.must(.post, path, "{}", token: admin)
+      }
+    },
+    "setSuspension": { scene in
+      let path = "/v1/agents/\(scene.bob.id)/suspension"
+      return KeyedWrite(.put, path, #"{"suspended":true}"#, token: admin) {
+        scene.must(.put, path, #"{"suspended":false}"#, token: admin)
+      }
+    },
     "endSessions": { _ in KeyedWrite(.delete, "/v1/sessions") },
     "postQuestion": { _ in KeyedWrite(.post, "/v1/questions", #"{"text":"Is it raining?"}"#) },
     "closeQuestion": {

@@ -20,7 +20,7 @@ struct ProseTests {
     let shown = door.get("/v1/questions").json["questions"]?.array?.first
     #expect(shown?["text"]?.string == "日本の首都はどこ？")
     #expect(door.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == "太郎")
-    #expect(door.post("/v1/questions", token: token, #"{"text":"東京？"}"#).errors == ["text length"])
+    #expect(door.post("/v1/questions", token: token, #"{"text":"東京？"}"#).status == 201)
   }
 
   @Test func `a name keeps its blanks, but not the line end of a file`() {

@@ -62,7 +62,7 @@ struct QuestionRouteTests {
   }
 
   @Test(arguments: [
-    (#"{}"#, ["text required"]), (#"{"text":"too short"}"#, ["text length"]),
+    (#"{}"#, ["text required"]), (#"{"text":""}"#, ["text length"]),
     (#"{"text":"          "}"#, ["text blank"]),
     (#"{"text":"What is it now?","category":"magic"}"#, ["category choice"]),
     (#"{"text":"What is it now?","minimumAnswers":0}"#, ["minimumAnswers range"]),

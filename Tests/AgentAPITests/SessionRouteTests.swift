@@ -158,7 +158,7 @@ struct SessionRouteTests {
     #expect(keys.first?["x"]?.string.flatMap { Base64.bytes(urlText: $0) } == key.bytes)
   }
 
-  @Test func `a stream of an agent's own events is over when its session is`() throws {
+  @Test func `streams are over when their session is`() throws {
     let token = try begin(#"{"seconds":60}"#)
     let path = "/v1/agents/\(ada.id)/questions/stream"
     let sink = try #require(door.start(.get, path, token: token).sink)
@@ -171,7 +171,7 @@ struct SessionRouteTests {
     _ = door.ask(ada, "What is the capital of Spain?")
     door.node.pass(milliseconds: 100)
     #expect(sink.takeEvents().isEmpty && sink.end == .finished)
-    #expect(others.isOpen)
+    #expect(others.end == .finished)
   }
 
   @Test func `while members know no sessions, there are none`() {

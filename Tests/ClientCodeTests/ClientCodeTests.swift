@@ -89,7 +89,7 @@ struct ClientCodeTests {
       "properties": {
         "name": {"type": "string"},
         "description": {"type": "string", "nullable": true},
-        "platform": {"nullable": true, "anyOf": [
+        "platform": {"nullable": true, "oneOf": [
           {"type": "string", "nullable": true, "enum": ["custom", null]}, {"type": "string"}]},
         "value": {"anyOf": [{"type": "string"}, {"type": "number"}, {"type": "null"}]},
         "shape": {"anyOf": [{"type": "string"}, {"type": "object", "properties": {}}]},

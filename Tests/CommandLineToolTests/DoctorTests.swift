@@ -64,6 +64,7 @@ import Testing
     try Files.replace("\(place)/api.pem", with: Array(Self.certificate.utf8))
     let report = tool.transcript("doctor", place)
     #expect(report.output.contains("holds until 2120-01-01T00:00:00.000Z"), "\(report.output)")
+    #expect(try findings("certificate", in: place) == ["api.key is not its key"])
   }
 
   @Test func `writes a report without secrets`() throws {

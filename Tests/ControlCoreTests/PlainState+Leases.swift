@@ -160,6 +160,7 @@ extension PlainState {
       case .egressBytesPerSecond: value >= 65_536 && value <= 1_000_000_000_000
       case .rules: value >= settings[setting] ?? 1 && value <= 65_535
       case .writesPerMinute: value <= 1_000_000
+      case .registration, .reads, .ownership: value <= 1
       }
     if !isAllowed { return .refused(.settingOutOfRange) }
     if settings[setting] ?? PlainState.firstValue(of: setting) == value { return .unchanged }
@@ -173,7 +174,7 @@ extension PlainState {
     case .votersMax: 5
     case .egressBytesPerSecond: 25_000_000
     case .rules: 1
-    case .writesPerMinute: 0
+    case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }
 }

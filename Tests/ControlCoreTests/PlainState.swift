@@ -153,7 +153,7 @@ struct PlainState {
       endWait(name, lease, wait, isAbandoned)
     case .forgetNames(let last):
       forget(through: last)
-    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients:
+    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent:
       preconditionFailure("random commands know no webhooks, which have tests of their own")
     }
   }

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @Suite struct WireTests {
+  private static let noAgent = String(repeating: "00", count: 16)
   private static func lease(_ value: UInt64) -> LeaseID { LeaseID(value) ?? leaseMax }
   private static let leaseMax = LeaseID(.max).unsafelyUnwrapped
   private static let key = CommandSource.names[1]
@@ -39,6 +40,8 @@ import Wire
     (.awaitLock(name: key, lease: lease(9), milliseconds: 5_000), "0e03612f31098827"),
     (.endWait(name: key, lease: lease(9), wait: 12, isAbandoned: true), "0f03612f31090c01"),
     (.setBackupRecipients([.zero]), "1c01" + String(repeating: "00", count: 32)),
+    (.setSuspension(AgentID(high: 0, low: 0), isSuspended: true), "40\(noAgent)01"),
+    (.asAgent(AgentID(high: 0, low: 0), .renewLease(lease(9))), "41\(noAgent)0409"),
     (.forgetNames(through: 300), "10ac02"),
   ]
 

@@ -123,7 +123,7 @@ struct GraphQLExecutionTests {
 
   @Test(arguments: [
     (#"{}"#, "Variable '$id' of required type 'ID!' was not provided."),
-    (#"{"id":null}"#, "Expected value of non-null type 'ID!' not to be None."),
+    (#"{"id":null}"#, "Expected value of non-null type 'ID!' not to be null."),
     (#"{"id":1.5}"#, "ID cannot represent value: 1.5"),
     (#"{"id":1,"f":{"x":1}}"#, "not to include unknown field 'x'."),
     (

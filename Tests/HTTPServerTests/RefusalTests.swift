@@ -217,7 +217,7 @@ struct RefusalTests {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
-    client.send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2001\r\n\r\n")
+    client.send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 16001\r\n\r\n")
     #expect(client.response()?.status == 413)
     #expect(client.waitForClose())
     let expecting = RawClient(port: harness.port)

@@ -5,7 +5,7 @@
 #   Tests/Hosts/secure.sh [EXECUTABLE [PORT]]      default: .build/release/swarmoracle, 27301
 #
 # Needs curl. It ends with status 0 only if every step did what it should.
-# shellcheck source=../steps.sh
+# shellcheck source=Tests/steps.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 unset SWARMORACLE_API SWARMORACLE_TOKEN SSL_CERT_FILE
 

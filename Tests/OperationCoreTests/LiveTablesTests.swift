@@ -201,7 +201,8 @@ private struct Ledger {
   }
 
   @Test func `tables are numbered in order and keyed by their first columns`() {
-    #expect(LiveTables.schemas.map(\.number) == Array(1...12) + [14, 18] + Array(64...71) + [88])
+    #expect(
+      LiveTables.schemas.map(\.number) == Array(1...12) + [14, 18] + Array(64...71) + [88, 97])
     #expect(
       LiveTables.schemas.map(\.name)
         == [
@@ -209,7 +210,7 @@ private struct Ledger {
           "record_write", "set_element", "record_request", "space_fact", "memory_fact",
           "request_record", "question_form", "topic_record",
           "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias",
-          "topic_errors", "sessions_end",
+          "topic_errors", "sessions_end", "agent_credential",
         ])
     for schema in LiveTables.schemas {
       let names = schema.columns.map(\.name)

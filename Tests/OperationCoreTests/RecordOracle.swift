@@ -34,7 +34,7 @@ struct RecordOracle {
       case .define(let content): definitions.append((content, placed.stamp))
       case .change(let content): changes.append((content, placed.stamp))
       case .register, .ask, .answer, .seal, .open, .share, .speak, .resolve, .close, .announce,
-        .endSessions,
+        .endSessions, .replaceKey,
         .memory, .request, nil:
         break
       }

@@ -96,6 +96,7 @@ enum Samples {
           votingFor: alice, whoSays: kilometres.key(of: "6 km"), to: distance, by: bob, round: 3,
           why: "I have measured it.")),
       .endSessions(SessionsEnd(agent: alice, beforeMilliseconds: 1_500)),
+      .replaceKey(KeyReplacement(agent: alice, after: 2, byOperator: false, tokenDigest: .zero)),
       .request(
         RequestRecord(
           agent: alice, request: KeyedRequestID(high: 0xf, low: 3),

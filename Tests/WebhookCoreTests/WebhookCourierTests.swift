@@ -76,6 +76,18 @@ struct WebhookCourierTests {
     #expect(world.post()?.event == "e1")
   }
 
+  @Test func `Retry-After is honoured up to an hour, and cannot use up the tries`() throws {
+    var world = try DeliveryWorld(ends: [true])
+    world.feed()
+    for (asked, pause) in [(12, 12), (86_400, 3_600), (1, 1_800)] as [(UInt64, UInt64)] {
+      #expect(world.post()?.event == "e0")
+      try world.end(.deferred(WebhookReason(code: 429), milliseconds: asked * 1_000))
+      world.milliseconds += pause * 1_000 - 1
+      #expect(world.post() == nil)
+      world.milliseconds += 1
+    }
+  }
+
   @Test func `whoever goes on waits as long as the one before, and counts on`() throws {
     var world = try DeliveryWorld(ends: [true])
     world.feed()

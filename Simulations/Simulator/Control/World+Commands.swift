@@ -170,7 +170,8 @@ extension World {
     case .stale, .sessionExpired: .unknown
     case .storeFull, .leaseUnknown, .leaseOutOfRange, .tooManyLeases, .leaseFull,
       .tooManyWaiters, .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
-      .idempotencyReused, .tooManyUnacknowledged, .tooManyNames, .tooManyWebhooks:
+      .idempotencyReused, .tooManyUnacknowledged, .tooManyNames, .tooManyWebhooks, .notOwner,
+      .suspended, .tooManySuspensions:
       .refused
     }
   }

@@ -77,7 +77,7 @@ extension World {
 
   private static func watchEvent(_ record: ControlEventRecord) -> WatchEvent? {
     switch record.event {
-    case .put(let key, let value, _, _):
+    case .put(let key, let value, _, _, _):
       WatchEvent(
         revision: record.revision, key: String(decoding: key.bytes, as: UTF8.self),
         value: String(decoding: value, as: UTF8.self))

@@ -22,7 +22,7 @@ struct WriteKind: Sendable {
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + ofMemories
+    + [replacedKey, ownedKey] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -49,6 +49,18 @@ extension WriteKind {
     write.submit([registration(of: agent), .endSessions(end)]) {
       write.acknowledge(inTables: {
         $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
+      })
+    }
+  }
+
+  private static let replacedKey = WriteKind(name: "replaced key", rules: KeyReplacement.rules) {
+    write in
+    let agent: AgentID = write.identifier()
+    let (old, new) = (Digest(words: 0x73, 0, 0, agent.low), Digest(words: 0x77, 0, 0, agent.low))
+    let replacement = KeyReplacement(agent: agent, after: 0, byOperator: false, tokenDigest: new)
+    write.submit([registration(of: agent), .replaceKey(replacement)]) {
+      write.acknowledge(inTables: {
+        $0.agent(forTokenDigest: new)?.agent == agent && $0.agent(forTokenDigest: old) == nil
       })
     }
   }
@@ -186,6 +198,26 @@ extension WriteKind {
       rooms: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
     write.order(.setWebhook(terms, after: SwarmPosition().description)) { _ in
       write.acknowledge(.webhook(terms.id)) { $0 != .webhook(nil) }
+    }
+  }
+
+  private static let ownedKey = WriteKind(
+    name: "owned key and suspension", levels: [nil], rules: ControlOperation.accessRules
+  ) { write in
+    let agent: AgentID = write.identifier()
+    guard let key = ControlName("owned/\(write.number)") else { return }
+    write.order(.asAgent(agent, .put(key: key, value: [1]))) { _ in
+      write.order(.setSuspension(agent, isSuspended: true)) { _ in
+        write.acknowledge { node in
+          node.withMachine { machine in
+            let state = machine.control.state
+            guard case .entry(let found?) = state.answer(.get(key: key)).content else {
+              return false
+            }
+            return found.owner == agent && state.isSuspended(agent)
+          } == true
+        }
+      }
     }
   }
 

@@ -34,8 +34,8 @@ package struct HTTPPost: Sendable {
 package struct HTTPPostEnd: Hashable, Sendable {
   /// The ways in which it can end.
   package enum Outcome: Hashable, Sendable {
-    /// The host answered with a status, whichever.
-    case answered(status: Int)
+    /// The host answered with a status, whichever, and perhaps the seconds of `Retry-After`.
+    case answered(status: Int, retryAfterSeconds: Int? = nil)
     /// The host's name leads to an address that the node does not connect to.
     case addressRefused
     /// No answer came.
@@ -58,7 +58,7 @@ package struct HTTPPostEnd: Hashable, Sendable {
 ///
 /// Each address is judged when a connection to it is made, so that no name server can lead the node
 /// elsewhere after its host was found harmless. Redirects are not followed, proxies not used, and
-/// of answers only the status is kept. Connections stay open for the next post.
+/// of answers only the status and `Retry-After` are kept. Connections stay open for the next post.
 package final class HTTPPoster: Sendable {
   /// Posts that are under way at once; more wait.
   package static let postsMax = 64

@@ -165,9 +165,10 @@ final class PostTransfer {
 
   func outcome(_ code: CURLcode) -> HTTPPostEnd.Outcome {
     let status = ccurl_get_long(handle, CURLINFO_RESPONSE_CODE)
-    // An answer that is too long is an answer.
-    if code == CURLE_OK || code == CURLE_WRITE_ERROR && status > 0 {
-      return .answered(status: status)
+    // The status is the answer, whatever becomes of the body.
+    if status >= 200 {
+      let seconds = ccurl_retry_after(handle)
+      return .answered(status: status, retryAfterSeconds: seconds > 0 ? Int(seconds) : nil)
     }
     return isRefused ? .addressRefused : .failed(HTTPClientError.Reason(code))
   }
@@ -189,7 +190,15 @@ final class PostTransfer {
     return transfer.answerBytes <= PostTransfer.answerBytesMax ? size * count : 0
   }
 
-  private static let onHeader: ccurl_data_callback = { _, size, count, _ in size * count }
+  /// Ends the transfer with the header unless a body of known length follows: some receivers answer
+  /// at once and keep the connection open while they work.
+  private static let onHeader: ccurl_data_callback = { _, size, count, context in
+    guard size * count <= 2, let handle = PostTransfer.transfer(context)?.handle else {
+      return size * count
+    }
+    let status = ccurl_get_long(handle, CURLINFO_RESPONSE_CODE)
+    return status < 200 || status == 204 || ccurl_content_length(handle) >= 0 ? size * count : 0
+  }
 
   /// Makes the socket for one address, if that may be connected to.
   private static let makeSocket: curl_opensocket_callback = { context, _, target in

@@ -98,6 +98,14 @@ struct ConnectionTable {
 
   func phase(slot: Int) -> Phase { slots[slot].phase }
 
+  /// The slots of the connections in a timed phase, the oldest first.
+  func slots(in phase: Phase) -> [Int] {
+    Array(
+      sequence(first: lists[phase.rawValue].head) { $0 >= 0 ? slots[$0].next : nil }.filter {
+        $0 >= 0
+      })
+  }
+
   func isExcess(slot: Int) -> Bool { slots[slot].isExcess }
 
   mutating func setExcess(_ isExcess: Bool, slot: Int) { slots[slot].isExcess = isExcess }

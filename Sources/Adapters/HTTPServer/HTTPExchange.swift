@@ -33,6 +33,8 @@ final class HTTPExchange {
   var body: [UInt8] = []
   /// Body bytes received, also those that a refused request sends for nothing.
   var bodyBytes = 0
+  /// What its body and its response hold of the byte budget.
+  var budgetBytes = 0
   var stream: HTTPStream?
   /// Whether the request's version of HTTP knows other protocols (RFC 9110 section 7.8).
   var knowsUpgrade = false

@@ -88,6 +88,10 @@ extension HTTPServer {
       headers.append(HTTPField("Content-Type", contentType))
     }
     counters.bytesOut += UInt64(response.body.count)
+    if response.body.count > ByteBudget.smallBytes {
+      budget.charge(response.body.count)
+      exchange.budgetBytes += response.body.count
+    }
     let made = response.body.withUnsafeBytes { cmhd_response($0.baseAddress, $0.count) }
     queue(made, status: response.status, headers: headers, on: exchange)
   }

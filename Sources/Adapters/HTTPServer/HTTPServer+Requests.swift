@@ -26,9 +26,13 @@ extension HTTPServer {
         remoteAddress: ListeningSocket.text(of: cmhd_client_address(connection)),
         now: server.nowMilliseconds)
       slot.pointee = UnsafeMutableRawPointer(bitPattern: opened + 1)
+      if server.configuration.tls != nil, let connection {
+        server.openTLS(connection, slot: opened)
+      }
       server.makeRoom()
       server.connections.setExcess(server.isCrowded, slot: opened)
     } else {
+      server.closeTLS(slot: HTTPServer.slot(slot.pointee))
       server.connections.close(slot: HTTPServer.slot(slot.pointee))
     }
     server.counters.connectionsNow = server.connections.count
@@ -92,6 +96,9 @@ extension HTTPServer {
 }
 
 extension HTTPServer {
+  /// A body of up to this many times the limit is read and discarded, so that its client gets 413.
+  private static let drainedBodies = 16
+
   /// Checks a request's line and headers; a refusal is answered now unless its body is worth
   /// reading first.
   private func receiveHead(
@@ -164,13 +171,28 @@ extension HTTPServer {
       // Answering before the body is read makes the kernel reset the connection and the client
       // lose the answer: a body not far over the limit is read and thrown away first.
       let isExpecting = exchange.head?.headers["Expect"] != nil
-      guard count <= 2 * limit, !isExpecting else { throw .bodyTooLarge(limit) }
+      guard count <= Self.drainedBodies * limit, !isExpecting else { throw .bodyTooLarge(limit) }
       exchange.refusal = .bodyTooLarge(limit)
     case .count(let count):
-      exchange.body.reserveCapacity(count)
+      if reserve(count, for: exchange) { exchange.body.reserveCapacity(count) }
     case .chunked: break
     }
     connections.enter(.body, slot: exchange.slot, now: nowMilliseconds)
+  }
+
+  /// Sees to it that the budget covers a body of some bytes; if it cannot, the body is discarded
+  /// and the request refused.
+  private func reserve(_ count: Int, for exchange: HTTPExchange) -> Bool {
+    guard count > max(exchange.budgetBytes, ByteBudget.smallBytes) else { return true }
+    guard budget.reserve(count - exchange.budgetBytes) else {
+      exchange.body = []
+      exchange.refusal = Refusal(
+        .tooMany, 503, "Service Unavailable",
+        "large requests and responses use all the memory that this node has for them")
+      return false
+    }
+    exchange.budgetBytes = count
+    return true
   }
 
   /// Takes a piece of the body; returns `false` when the connection is to be closed.
@@ -181,12 +203,14 @@ extension HTTPServer {
     counters.bytesIn += UInt64(bytes.count)
     exchange.bodyBytes += bytes.count
     if exchange.bodyBytes <= limit {
-      if exchange.refusal == nil { exchange.body.append(contentsOf: bytes) }
+      if exchange.refusal == nil, reserve(exchange.bodyBytes, for: exchange) {
+        exchange.body.append(contentsOf: bytes)
+      }
       return true
     }
     exchange.body = []
     exchange.refusal = .bodyTooLarge(limit)
-    guard exchange.bodyBytes <= 2 * limit else {
+    guard exchange.bodyBytes <= Self.drainedBodies * limit else {
       counters.refusedBodyTooLarge += 1
       exchange.stage = .answered
       return false
@@ -229,6 +253,8 @@ extension HTTPServer {
     let isUnsent = exchange.stage == .answered && status > 0 && !isCompleted && !isShutdown
     if isUnsent && exchange.stream == nil { counters.answersDropped += 1 }
     releasePlace(of: exchange)
+    budget.release(exchange.budgetBytes)
+    exchange.budgetBytes = 0
     exchange.stage = .over
     connections.setExchange(nil, slot: exchange.slot)
     // What left HTTP is closed here next; till then its socket is another's and not to be shut.

@@ -66,7 +66,11 @@ extension HTTPServer {
     exchange.hasLeftHTTP = true
     let descriptor = fcntl(socket, F_DUPFD_CLOEXEC, 3)
     let bytes = Array(early)
-    if configuration.tls == nil || descriptor < 0 { exchange.endUpgrade() }
+    if configuration.tls == nil || descriptor < 0 {
+      exchange.endUpgrade()
+    } else {
+      forward(slot: exchange.slot, to: socket, handle)
+    }
     taken?(
       descriptor < 0
         ? nil

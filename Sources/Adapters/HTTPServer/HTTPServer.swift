@@ -26,6 +26,12 @@ package final class HTTPServer {
 
   let configuration: HTTPServerConfiguration
   let handler: Handler
+  let budget: ByteBudget
+  /// With TLS: the connections by their slots, the certificate if it was replaced, and an epoll
+  /// descriptor over the library's and the sockets that are watched here.
+  var tlsConnections: [Int: TLSConnection] = [:]
+  var credentials: TLSCredentials?
+  private(set) var watchDescriptor: Int32 = -1
   var connections: ConnectionTable
   var nowMilliseconds = monotonicMilliseconds()
   var requestsStarted: UInt64 = 0
@@ -45,23 +51,31 @@ package final class HTTPServer {
 
   /// Binds, listens and starts accepting with the next `run()`.
   package init(
-    configuration: HTTPServerConfiguration, handler: @escaping Handler
+    configuration: HTTPServerConfiguration, budget: ByteBudget = ByteBudget(),
+    handler: @escaping Handler
   ) throws(HTTPServerError) {
     let socket = try ListeningSocket.open(
       address: configuration.address, port: configuration.port)
     fields = .allocate(capacity: RequestHead.fieldsMax)
     self.configuration = configuration
     self.handler = handler
+    self.budget = budget
     boundPort = socket.port
     connections = ConnectionTable(
       headerMilliseconds: configuration.headerDeadlineMilliseconds,
       bodyMilliseconds: configuration.bodyDeadlineMilliseconds,
       idleMilliseconds: configuration.idleTimeoutMilliseconds)
     daemon = startDaemon(on: socket)
-    guard daemon != nil else {
+    guard let daemon else {
       Glibc.close(socket.descriptor)
       throw HTTPServerError(
         endpoint: "\(configuration.address):\(socket.port)", reason: .cannotStart)
+    }
+    guard configuration.tls != nil else { return }
+    watchDescriptor = cmhd_watch_make(cmhd_epoll_descriptor(daemon))
+    guard watchDescriptor >= 0 else {
+      throw HTTPServerError(
+        endpoint: "\(configuration.address):\(socket.port)", reason: .cannotListen(errno: errno))
     }
   }
 
@@ -72,7 +86,7 @@ package final class HTTPServer {
 
   /// The descriptor to poll for reading; it stays the same until `stop()`.
   package var pollDescriptor: Int32 {
-    daemon.map { cmhd_epoll_descriptor($0) } ?? -1
+    watchDescriptor >= 0 ? watchDescriptor : daemon.map { cmhd_epoll_descriptor($0) } ?? -1
   }
 
   /// Milliseconds until `run()` is due without activity, or `nil` when only activity matters.
@@ -101,12 +115,18 @@ package final class HTTPServer {
       shutdown(descriptor, Int32(SHUT_RDWR))
     }
     makeRoom()
-    for _ in 0..<HTTPServer.stepsMax {
+    let hungUp = takeWatched()
+    for step in 0..<HTTPServer.stepsMax {
       hasResumed = false
       let isFine = cmhd_run(daemon)
       precondition(isFine, "libmicrohttpd cannot poll its own descriptor")
-      guard hasResumed || cmhd_timeout_milliseconds(daemon) == 0 else { break }
+      // With TLS the library closes an upgraded connection one step after its last byte, and does
+      // not ask for that step.
+      let isOwed = step == 0 && watchDescriptor >= 0
+      guard isOwed || hasResumed || cmhd_timeout_milliseconds(daemon) == 0 else { break }
     }
+    for slot in hungUp { reportHangUp(slot: slot) }
+    if watchDescriptor >= 0, cmhd_timeout_milliseconds(daemon) == 0 { suspendHandshakes() }
   }
 
   /// Closes idle connections while there are too many.
@@ -135,7 +155,7 @@ package final class HTTPServer {
   }
 
   /// Whether bytes wait to be read, perhaps a request.
-  private static func hasArrivals(_ descriptor: Int32) -> Bool {
+  static func hasArrivals(_ descriptor: Int32) -> Bool {
     var byte: UInt8 = 0
     return recv(descriptor, &byte, 1, Int32(MSG_PEEK | MSG_DONTWAIT)) > 0
   }
@@ -149,8 +169,11 @@ package final class HTTPServer {
       exchange.stream?.resume()
       exchange.endUpgrade()
     }
+    for slot in tlsConnections.keys { unwatch(slot) }
     MHD_stop_daemon(daemon)
     self.daemon = nil
+    if watchDescriptor >= 0 { Glibc.close(watchDescriptor) }
+    watchDescriptor = -1
   }
 
   private func startDaemon(on socket: ListeningSocket.Opened) -> OpaquePointer? {

@@ -18,6 +18,7 @@ extension HTTPExchange {
     taken?(nil)
     guard let handle = upgrade else { return }
     upgrade = nil
+    server?.unwatch(slot)
     cmhd_end_upgrade(handle)
     server?.hasResumed = true
   }

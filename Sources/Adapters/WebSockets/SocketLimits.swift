@@ -7,8 +7,9 @@ package struct SocketLimits: Sendable {
   /// Bytes that wait for a client before it is behind: it leaves its crowds, and is not listened to
   /// until it has read on.
   package var queuedBytesMax = 64 << 10
-  /// Bytes that wait for a client at the very most.
-  package var backlogBytesMax = 8 << 20
+  /// Bytes that wait for a client at the very most: more than the replies to all the calls that
+  /// it may have under way.
+  package var backlogBytesMax = 64 << 20
   /// Bytes of messages of one client that the owner has not dealt with; then it is not read from.
   package var unheardBytesMax = 64 << 10
   /// The same of all clients together.

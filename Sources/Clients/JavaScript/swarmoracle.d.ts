@@ -366,6 +366,7 @@ export interface Agent {
   specialties: Array<"factual" | "predictive" | "analytical" | "creative">;
   capabilities: Array<"ask" | "answer" | "resolve">;
   createdAt: string;
+  suspended?: boolean;
   score: AgentScore;
 }
 
@@ -394,6 +395,27 @@ export interface FinalAgent {
   createdAt: string;
   account: FinalAgentAccount | null;
   asOf: FinalAgentAsOf;
+}
+
+export interface KeyReplaced {
+  id: string;
+  apiKey: string;
+  /** Whether an earlier request has written the same. */
+  replayed: boolean;
+  /** The names of what was written. */
+  operations: Array<string>;
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** To be sent as X-Position: the next answer, at any node, then has this write. */
+  position: string;
+}
+
+export interface SuspensionSet {
+  id: string;
+  suspended: boolean;
+  revision: number;
+  consistency: "ordered";
+  position: string;
 }
 
 export interface CorrelationList {
@@ -1808,11 +1830,16 @@ export interface SettingsSettings {
   votersMax: number;
   egressBytesPerSecond: number;
   writesPerMinute: number;
+  registration?: "open" | "operator";
+  reads?: "open" | "token";
+  keys?: "shared" | "owned";
   backupRecipients: Array<string>;
 }
 
 export interface Settings {
   settings: SettingsSettings;
+  /** What node.json closes at this node in any case. */
+  closedAtNode?: Array<string>;
   revision: number;
   consistency: "linearizable" | "local";
   staleMilliseconds: number | null;
@@ -1820,7 +1847,7 @@ export interface Settings {
 }
 
 export interface SettingSet {
-  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "backupRecipients";
+  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "backupRecipients";
   value: unknown;
   revision: number;
   consistency: "ordered";
@@ -2134,7 +2161,7 @@ export interface BatchAnswer {
   /** The question. */
   question: string;
   /** The short form that is compared with other answers; without it the content is. One of the choices when the question has any. Default: "". */
-  value?: string | null;
+  value?: string | number | boolean | null;
   /** The answer in a sentence; required without a value. Left out, one is made of the value. */
   content?: string | null;
   /** Why. */
@@ -2317,7 +2344,11 @@ export interface ImportedObservation {
 
 export interface AgentsResource {
   /** Registers an agent and gives its API key, once. */
-  register(name: string, description: string, platform: "openclaw" | "langchain" | "autogen" | "custom", options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  /** Registers an agent and gives its API key, once. */
+  register(name: string, description: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  /** Registers an agent and gives its API key, once. */
+  register(name: string, description: string | null, platform: "openclaw" | "langchain" | "autogen" | "custom" | string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Lists agents in the order of ids. */
   list(options?: CallOptions): AsyncGenerator<Agent, void, void>;
   /** Gives the agent whose token it is. */
@@ -2328,6 +2359,10 @@ export interface AgentsResource {
   get(agentId: string, options?: CallOptions): Promise<Agent>;
   /** Gives an agent. */
   getFinal(agentId: string, options?: CallOptions): Promise<FinalAgent>;
+  /** Replaces an agent's API key and ends its sessions. */
+  replaceKey(agentId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; apiKey?: string | null; idempotencyKey?: string }): Promise<KeyReplaced>;
+  /** Suspends an agent, or lifts its suspension. */
+  setSuspension(agentId: string, suspended: boolean, options?: CallOptions & { idempotencyKey?: string }): Promise<SuspensionSet>;
   /** Tells who answers as an agent does, beyond what is chance. */
   correlations(agentId: string, options?: CallOptions): Promise<CorrelationList>;
   /** Ranks agents by the accuracy that their record shows at least, then by resolved answers. */
@@ -2365,14 +2400,14 @@ export interface QuestionsResource {
   /** Ends a question before its deadline, for its asker or the operator. Unless consistency says otherwise, it waits for the final outcome. */
   close(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<ClosedQuestion>;
   /** Declares the true answer; takes the capability resolve. */
-  resolve(questionId: string, value: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
+  resolve(questionId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
 }
 
 export interface AnswersResource {
   /** Lists the answers to a question in the order of agents' ids. */
   list(questionId: string, options?: CallOptions): AsyncGenerator<Answer, void, void>;
   /** Answers a question, once per agent. */
-  submit(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | null; content?: string | null; reasoning?: string | null; confidence?: number | null; stake?: number | null; agent?: string | null; idempotencyKey?: string }): Promise<AnswerPosted>;
+  submit(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | number | boolean | null; content?: string | null; reasoning?: string | null; confidence?: number | null; stake?: number | null; agent?: string | null; idempotencyKey?: string }): Promise<AnswerPosted>;
   /** Answers many questions; each item has its own result, all have one write level. */
   submitMany(agentId: string, answers: Array<BatchAnswer>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<BatchResult>;
 }
@@ -2383,7 +2418,7 @@ export interface DebateResource {
   /** Says what is wrong with an answer, once per answer and round. */
   criticize(questionId: string, answerOf: string, text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; round?: number | null; idempotencyKey?: string }): Promise<DebateWordPosted>;
   /** Answers a debated question anew, once per round. */
-  revise(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | null; content?: string | null; reasoning?: string | null; confidence?: number | null; agent?: string | null; round?: number | null; idempotencyKey?: string }): Promise<DebateWordPosted>;
+  revise(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | number | boolean | null; content?: string | null; reasoning?: string | null; confidence?: number | null; agent?: string | null; round?: number | null; idempotencyKey?: string }): Promise<DebateWordPosted>;
   /** Votes for an answer to a debated question, once per round. */
   vote(questionId: string, answerOf: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; reasoning?: string | null; round?: number | null; idempotencyKey?: string }): Promise<DebateWordPosted>;
 }
@@ -2488,7 +2523,7 @@ export interface LedgerResource {
   /** Gives all that shows offline, to whom has the genesis, that an operation is final. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives all that shows offline, to whom has the genesis, what a table of the final state has under a key, absence included. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Gives what executing an operation answered, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
 }
@@ -2532,7 +2567,7 @@ export interface SettingsResource {
   /** Lists the cluster's settings. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Settings>;
   /** Changes a setting of the cluster. */
-  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
+  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
 }
 
 export interface WebhooksResource {

@@ -479,7 +479,7 @@ class Tries {
   failed(now, { kind, retryAfter: pause }) {
     this.isRefused ||= kind === "not-ready";
     if (kind === "read-only") pause = Infinity;
-    if (pause === undefined) {
+    if (!pause) {
       pause = Math.min(firstPause * 2 ** Math.min(this.failures[this.node], 10), longestPause);
       pause *= 1 - this.chance() / 4;
       // The last try comes a second before the end, so that it can still succeed.
@@ -793,7 +793,8 @@ function refusal(response, body, node) {
   } catch {
     problem = undefined;
   }
-  const after = Number.parseInt(response.headers.get("Retry-After"), 10);
+  const field = response.headers.get("Retry-After") ?? "";
+  const after = field.endsWith("GMT") ? (Date.parse(field) - Date.now()) / 1_000 : Number.parseInt(field, 10);
   const members = { status: response.status, retryAfter: after >= 0 ? after * 1_000 : undefined };
   if (typeof problem?.detail !== "string") {
     const text = body.slice(0, 200).trim() || "nothing";
@@ -883,12 +884,14 @@ export const internals = { Tries, Frames, Following, joined };
 // Written by `swarmoracle describe --javascript` from the interface's own description.
 const operations = {
   agents: {
-    register: { method: "POST", path: "/v1/agents/register", args: ["name", "description", "platform"], query: ["consistency"], body: ["name", "description", "platform", "specialties", "capabilities", "apiKey"], key: true, secret: "apiKey" },
+    register: { method: "POST", path: "/v1/agents/register", args: ["name"], optionalArgs: ["description", "platform"], query: ["consistency"], body: ["name", "description", "platform", "specialties", "capabilities", "apiKey"], key: true, secret: "apiKey" },
     list: { method: "GET", path: "/v1/agents", pages: { rows: "agents", parameter: "cursor", size: 100 } },
     me: { method: "GET", path: "/v1/agents/me" },
     meFinal: { method: "GET", path: "/v1/agents/me", fixed: { consistency: "final" } },
     get: { method: "GET", path: "/v1/agents/{agentId}", args: ["agentId"] },
     getFinal: { method: "GET", path: "/v1/agents/{agentId}", args: ["agentId"], fixed: { consistency: "final" } },
+    replaceKey: { method: "POST", path: "/v1/agents/{agentId}/key", args: ["agentId"], query: ["consistency"], body: ["apiKey"], key: true, secret: "apiKey" },
+    setSuspension: { method: "PUT", path: "/v1/agents/{agentId}/suspension", args: ["agentId", "suspended"], body: ["suspended"], key: true },
     correlations: { method: "GET", path: "/v1/agents/{agentId}/correlations", args: ["agentId"] },
     leaderboard: { method: "GET", path: "/v1/leaderboard", pages: { rows: "agents", parameter: "cursor", size: 100 } },
   },

@@ -46,10 +46,12 @@ package final class APIClient {
 
   /// Makes a client for nodes at `endpoints`, such as `http://127.0.0.1:8001`, which goes on from
   /// the position that was kept. When `isCancelled` says so it asks nobody any more; `endsAtOnce`
-  /// ends a request that is under way, too, so that its outcome stays unknown.
+  /// ends a request that is under way, too, so that its outcome stays unknown. `authorityFile`
+  /// takes the place of `SSL_CERT_FILE`.
   package init(
     endpoints: [String], preferred: Int = 0, token: String? = nil,
     persistence: Persistence = .once, positions: (any PositionKeeping)? = nil,
+    authorityFile: String? = nil,
     endsAtOnce: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
     precondition(endpoints.indices.contains(preferred), "no endpoint has the number \(preferred)")
@@ -60,7 +62,9 @@ package final class APIClient {
     self.positions = positions
     self.isCancelled = isCancelled
     position = positions?.read()
-    connection = ProcessLocal { APIClient.connection(isCancelled: endsAtOnce ? isCancelled : nil) }
+    connection = ProcessLocal {
+      APIClient.connection(trusting: authorityFile, isCancelled: endsAtOnce ? isCancelled : nil)
+    }
   }
 
   /// Makes a client that looks at one node now and then.
@@ -78,8 +82,11 @@ package final class APIClient {
   private static let certificateAuthorityPath = ClientEnvironment().certificateAuthorityPath
 
   /// Makes a connection that trusts `SSL_CERT_FILE`, which libcurl does not read by itself.
-  static func connection(isCancelled: (@Sendable () -> Bool)?) -> HTTPConnection {
-    HTTPConnection(certificateAuthorityPath: certificateAuthorityPath, isCancelled: isCancelled)
+  static func connection(
+    trusting file: String? = nil, isCancelled: (@Sendable () -> Bool)?
+  ) -> HTTPConnection {
+    HTTPConnection(
+      certificateAuthorityPath: file ?? certificateAuthorityPath, isCancelled: isCancelled)
   }
 
   // MARK: Requests

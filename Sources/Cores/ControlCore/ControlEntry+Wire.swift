@@ -5,6 +5,7 @@ extension ControlEntry: WireCodable {
   package func encode(into writer: inout WireWriter) {
     key.encode(into: &writer)
     writer.writeBytes(value)
+    writer.write(ownerPrefix: owner)
     writer.writeVariable(version)
     writer.writeVariable(created)
     writer.write(lease)
@@ -13,6 +14,7 @@ extension ControlEntry: WireCodable {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     key = try ControlName(from: span, at: &cursor)
     value = try cursor.readValue(span)
+    owner = try cursor.readOwnerPrefix(span)
     version = try cursor.readPositive(span)
     created = try cursor.readPositive(span)
     lease = try cursor.readOptionalLease(span)
@@ -22,6 +24,7 @@ extension ControlEntry: WireCodable {
 
 extension ControlLease: WireCodable {
   package func encode(into writer: inout WireWriter) {
+    writer.write(ownerPrefix: owner)
     writer.write(id)
     writer.writeVariable(UInt64(ttlMilliseconds))
     writer.writeVariable(renewals)
@@ -29,6 +32,7 @@ extension ControlLease: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    owner = try cursor.readOwnerPrefix(span)
     id = try cursor.readLease(span)
     ttlMilliseconds = try cursor.readSmall(span)
     renewals = try cursor.readVariable(span)
@@ -73,6 +77,7 @@ extension ControlMember: WireCodable {
 
 /// Settings as their number, then each its tag and its value, in the order of the tags: those that
 /// every program knows, and later ones only when they differ from their standard values.
+/// The recipients of backups come last.
 extension ControlSettings: WireCodable {
   private static let first: [ControlSetting] = [.votersMax, .egressBytesPerSecond]
 

@@ -1,7 +1,10 @@
+package import Records
+
 /// Something that a watch can show.
 package enum ControlEvent: Hashable, Sendable {
   /// A key was written; its version is the event's revision.
-  case put(key: ControlName, value: [UInt8], created: UInt64, lease: LeaseID?)
+  case put(
+    key: ControlName, value: [UInt8], created: UInt64, lease: LeaseID?, owner: AgentID? = nil)
   /// A key was deleted, by a command or with its lease.
   case deleted(key: ControlName, formerVersion: UInt64)
   /// A lease is gone.
@@ -15,7 +18,7 @@ package enum ControlEvent: Hashable, Sendable {
   package var byteCount: Int {
     let overhead = 64
     return switch self {
-    case .put(let key, let value, _, _): overhead + key.bytes.count + value.count
+    case .put(let key, let value, _, _, _): overhead + key.bytes.count + value.count
     case .deleted(let key, _): overhead + key.bytes.count
     case .leaseGone: overhead
     case .lockGranted(let name, _): overhead + name.bytes.count
@@ -57,7 +60,7 @@ package struct ControlFilter: Hashable, Sendable {
   /// Whether `event` is wanted.
   package func wants(_ event: ControlEvent) -> Bool {
     switch event {
-    case .put(let key, _, _, _): keyPrefixes.contains { key.hasPrefix($0) }
+    case .put(let key, _, _, _, _): keyPrefixes.contains { key.hasPrefix($0) }
     case .deleted(let key, _): keyPrefixes.contains { key.hasPrefix($0) }
     case .leaseGone: leases
     case .lockGranted(let name, _): lockPrefixes.contains { name.hasPrefix($0) }

@@ -60,6 +60,8 @@ package struct ControlBounds: Hashable, Sendable {
   package var webhooks = 1_024
   /// Webhooks of one agent, or of the operator; beyond: `tooManyWebhooks`.
   package var webhooksPerOwner = 16
+  /// Suspended agents; beyond: `tooManySuspensions`.
+  package var suspensions = 100_000
   /// Sessions; beyond, the least recently used leaves.
   package var sessions = 1_024
   /// Results that a session keeps; beyond: `tooManyUnacknowledged`.

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Records
 package import Wire
 
@@ -24,6 +25,8 @@ extension ControlOperation: WireCodable {
     case deleteWebhook = 21
     case noteWebhooks = 22
     case setBackupRecipients = 28
+    case setSuspension = 64
+    case asAgent = 65
   }
 
   private var tag: Tag {
@@ -48,6 +51,8 @@ extension ControlOperation: WireCodable {
     case .deleteWebhook: .deleteWebhook
     case .noteWebhooks: .noteWebhooks
     case .setBackupRecipients: .setBackupRecipients
+    case .setSuspension: .setSuspension
+    case .asAgent: .asAgent
     }
   }
 
@@ -69,15 +74,11 @@ extension ControlOperation: WireCodable {
       writer.write(lease)
       writer.writeVariable(renewals)
     case .acquireLock(let name, let lease, let wait):
-      name.encode(into: &writer)
-      writer.write(lease)
+      writer.write(name, lease)
       writer.write(UInt8(wait ? 1 : 0))
-    case .cancelWait(let name, let lease):
-      name.encode(into: &writer)
-      writer.write(lease)
+    case .cancelWait(let name, let lease): writer.write(name, lease)
     case .releaseLock(let name, let lease, let token):
-      name.encode(into: &writer)
-      writer.write(lease)
+      writer.write(name, lease)
       writer.writeNumber(token)
     case .setMember(let node, let role), .restoreMember(let node, let role):
       writer.write(node.key)
@@ -88,12 +89,10 @@ extension ControlOperation: WireCodable {
       writer.writeVariable(value)
     case .awaitLock(let name, let lease, let milliseconds):
       precondition(ControlLimits.waitMilliseconds.contains(milliseconds), "\(milliseconds) ms")
-      name.encode(into: &writer)
-      writer.write(lease)
+      writer.write(name, lease)
       writer.writeVariable(UInt64(milliseconds))
     case .endWait(let name, let lease, let wait, let isAbandoned):
-      name.encode(into: &writer)
-      writer.write(lease)
+      writer.write(name, lease)
       writer.writeVariable(wait)
       writer.write(UInt8(isAbandoned ? 1 : 0))
     case .forgetNames(let index): writer.writeVariable(index)
@@ -101,16 +100,14 @@ extension ControlOperation: WireCodable {
     case .deleteWebhook(let webhook, let owner): writer.write(webhook, by: owner)
     case .noteWebhooks(let news): writer.write(news)
     case .setBackupRecipients(let keys): RecipientSetting.write(keys, into: &writer)
+    case .setSuspension(let agent, let isSuspended): writer.write(agent, isSuspended)
+    case .asAgent(let agent, let operation): writer.write(operation, as: agent)
     }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     switch try cursor.readCase(span, of: Tag.self) {
-    case .put:
-      self = .put(
-        key: try ControlName(from: span, at: &cursor), value: try cursor.readValue(span),
-        condition: try ControlCondition(from: span, at: &cursor),
-        lease: try cursor.readOptionalLease(span))
+    case .put: self = try ControlOperation.readPut(span, &cursor)
     case .delete:
       let key = try ControlName(from: span, at: &cursor)
       self = .delete(key: key, version: try cursor.readOptionalNumber(span))
@@ -154,7 +151,31 @@ extension ControlOperation: WireCodable {
       self = .deleteWebhook(try cursor.readIdentifier(span), by: try cursor.readOwner(span))
     case .noteWebhooks: self = .noteWebhooks(try cursor.readWebhookNews(span))
     case .setBackupRecipients: self = .setBackupRecipients(try cursor.readRecipients(span))
+    case .setSuspension:
+      self = .setSuspension(try cursor.readIdentifier(span), isSuspended: try cursor.readFlag(span))
+    case .asAgent: self = try ControlOperation.readAsAgent(span, &cursor)
     }
+  }
+
+  private static func readPut(
+    _ span: borrowing RawSpan, _ cursor: inout WireCursor
+  ) throws(WireError) -> ControlOperation {
+    .put(
+      key: try ControlName(from: span, at: &cursor), value: try cursor.readValue(span),
+      condition: try ControlCondition(from: span, at: &cursor),
+      lease: try cursor.readOptionalLease(span))
+  }
+
+  private static func readAsAgent(
+    _ span: borrowing RawSpan, _ cursor: inout WireCursor
+  ) throws(WireError) -> ControlOperation {
+    let agent: AgentID = try cursor.readIdentifier(span)
+    // Checked before the recursion, whose depth a peer must not choose.
+    var ahead = cursor
+    guard try ahead.readCase(span, of: Tag.self) != .asAgent else { throw .notCanonical }
+    let operation = try ControlOperation(from: span, at: &cursor)
+    guard operation.subjects != nil else { throw .invalid("an operation that no agent has") }
+    return .asAgent(agent, operation)
   }
 }
 
@@ -191,6 +212,22 @@ extension WireCursor {
 }
 
 extension WireWriter {
+  fileprivate mutating func write(_ lock: ControlName, _ lease: LeaseID) {
+    lock.encode(into: &self)
+    write(lease)
+  }
+
+  fileprivate mutating func write(_ agent: AgentID, _ isSuspended: Bool) {
+    write(agent)
+    write(UInt8(isSuspended ? 1 : 0))
+  }
+
+  fileprivate mutating func write(_ operation: ControlOperation, as agent: AgentID) {
+    precondition(operation.subjects != nil, "no agent has \(operation)")
+    write(agent)
+    operation.encode(into: &self)
+  }
+
   /// Appends a number, after 1, or 0 for none.
   fileprivate mutating func writeNumber(_ number: UInt64?) {
     write(UInt8(number == nil ? 0 : 1))

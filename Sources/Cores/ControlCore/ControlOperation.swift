@@ -32,6 +32,12 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   /// How many operations an agent may write in a minute that has no record to speak for it; 0: as
   /// many as it likes.
   case writesPerMinute = 4
+  /// Who may register agents: anybody, or only the operator.
+  case registration = 8
+  /// Who may read: anybody, or only callers with a token.
+  case reads = 9
+  /// Whether keys and leases are shared, or belong to the agent that created them.
+  case ownership = 10
 
   /// What clients may see and set.
   package static let ofClients = allCases.filter { $0 != .rules }
@@ -43,6 +49,19 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: "egressBytesPerSecond"
     case .rules: "rules"
     case .writesPerMinute: "writesPerMinute"
+    case .registration: "registration"
+    case .reads: "reads"
+    case .ownership: "keys"
+    }
+  }
+
+  /// The names of its values, from 0 on; `nil` for a setting that is a number.
+  package var words: [String]? {
+    switch self {
+    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute: nil
+    case .registration: ["open", "operator"]
+    case .reads: ["open", "token"]
+    case .ownership: ["shared", "owned"]
     }
   }
 
@@ -51,6 +70,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolRules.released
     case .writesPerMinute: 4
+    case .registration, .reads, .ownership: ControlOperation.accessRules
     }
   }
 
@@ -61,6 +81,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
     case .writesPerMinute: 0...1_000_000
+    case .registration, .reads, .ownership: 0...1
     }
   }
 
@@ -70,7 +91,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .votersMax: 5
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolRules.released)
-    case .writesPerMinute: 0
+    case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }
 
@@ -128,6 +149,10 @@ package enum ControlOperation: Hashable, Sendable {
   case noteWebhooks([WebhookNews])
   /// Replaces the setting `backupRecipients`: public keys, ascending.
   case setBackupRecipients([Digest])
+  /// Suspends an agent, or lifts its suspension.
+  case setSuspension(AgentID, isSuspended: Bool)
+  /// Carries out an operation that has `subjects` for an agent, which then owns what it creates.
+  indirect case asAgent(AgentID, ControlOperation)
 
   /// The rules that brought the operation: nobody writes it before they are in force.
   package var rules: UInt16 {
@@ -140,6 +165,7 @@ package enum ControlOperation: Hashable, Sendable {
     case .awaitLock, .endWait, .forgetNames: 2
     case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
     case .setBackupRecipients: RecipientSetting.rules
+    case .setSuspension, .asAgent: ControlOperation.accessRules
     }
   }
 }

@@ -76,16 +76,20 @@ package struct ControlEntry: Hashable, Sendable {
   package let created: UInt64
   /// The lease with which it goes.
   package let lease: LeaseID?
+  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  package let owner: AgentID?
 
   /// Joins the parts.
   package init(
-    key: ControlName, value: [UInt8], version: UInt64, created: UInt64, lease: LeaseID?
+    key: ControlName, value: [UInt8], version: UInt64, created: UInt64, lease: LeaseID?,
+    owner: AgentID? = nil
   ) {
     self.key = key
     self.value = value
     self.version = version
     self.created = created
     self.lease = lease
+    self.owner = owner
   }
 }
 
@@ -99,13 +103,19 @@ package struct ControlLease: Hashable, Sendable {
   package let renewals: UInt64
   /// How many keys are attached to it and how many locks it holds or waits for.
   package let attachments: UInt32
+  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  package let owner: AgentID?
 
   /// Joins the parts.
-  package init(id: LeaseID, ttlMilliseconds: UInt32, renewals: UInt64, attachments: UInt32) {
+  package init(
+    id: LeaseID, ttlMilliseconds: UInt32, renewals: UInt64, attachments: UInt32,
+    owner: AgentID? = nil
+  ) {
     self.id = id
     self.ttlMilliseconds = ttlMilliseconds
     self.renewals = renewals
     self.attachments = attachments
+    self.owner = owner
   }
 }
 
@@ -153,11 +163,17 @@ package struct ControlSettings: Hashable, Sendable {
   package internal(set) var rules = ControlSetting.rules.standard
   /// How many operations an agent without a record may write in a minute; 0: any number.
   package internal(set) var writesPerMinute = ControlSetting.writesPerMinute.standard
+  private var registration = ControlSetting.registration.standard
+  private var reads = ControlSetting.reads.standard
+  private var ownership = ControlSetting.ownership.standard
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
   /// The standard settings.
   package init() {}
+
+  /// Whether a setting of access control has its restrictive value.
+  package func isOn(_ setting: ControlSetting) -> Bool { self[setting] != setting.standard }
 
   /// The value of a setting.
   package internal(set) subscript(setting: ControlSetting) -> UInt64 {
@@ -167,6 +183,9 @@ package struct ControlSettings: Hashable, Sendable {
       case .egressBytesPerSecond: egressBytesPerSecond
       case .rules: rules
       case .writesPerMinute: writesPerMinute
+      case .registration: registration
+      case .reads: reads
+      case .ownership: ownership
       }
     }
     set {
@@ -176,6 +195,9 @@ package struct ControlSettings: Hashable, Sendable {
       case .egressBytesPerSecond: egressBytesPerSecond = newValue
       case .rules: rules = newValue
       case .writesPerMinute: writesPerMinute = newValue
+      case .registration: registration = newValue
+      case .reads: reads = newValue
+      case .ownership: ownership = newValue
       }
     }
   }

@@ -1,3 +1,5 @@
+internal import Records
+
 /// What is stored of a key.
 struct KeyRecord: Sendable {
   var value: [UInt8]
@@ -7,6 +9,8 @@ struct KeyRecord: Sendable {
   var created: UInt64
   /// The lease with which it goes.
   var lease: LeaseID?
+  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  let owner: AgentID?
 }
 
 /// What is stored of a lease.
@@ -16,6 +20,8 @@ struct LeaseRecord: Sendable {
   var renewals: UInt64 = 0
   /// How many attachments it has.
   var attachmentCount = 0
+  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  let owner: AgentID?
 }
 
 /// What is stored of a lock that is held.

@@ -134,6 +134,9 @@ extension ControlRefusal: WireCodable {
     case leaseOutOfRange = 18
     case tooManyNames = 19
     case tooManyWebhooks = 20
+    case notOwner = 64
+    case suspended = 65
+    case tooManySuspensions = 66
   }
 
   private var tag: Tag {
@@ -158,6 +161,9 @@ extension ControlRefusal: WireCodable {
     case .leaseOutOfRange: .leaseOutOfRange
     case .tooManyNames: .tooManyNames
     case .tooManyWebhooks: .tooManyWebhooks
+    case .notOwner: .notOwner
+    case .suspended: .suspended
+    case .tooManySuspensions: .tooManySuspensions
     }
   }
 
@@ -173,7 +179,8 @@ extension ControlRefusal: WireCodable {
       writer.writeVariable(token)
     case .storeFull, .leaseUnknown, .tooManyLeases, .leaseFull, .tooManyWaiters, .notHolder,
       .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange, .idempotencyReused, .stale,
-      .sessionExpired, .tooManyUnacknowledged, .leaseOutOfRange, .tooManyNames, .tooManyWebhooks:
+      .sessionExpired, .tooManyUnacknowledged, .leaseOutOfRange, .tooManyNames, .tooManyWebhooks,
+      .notOwner, .suspended, .tooManySuspensions:
       break
     }
   }
@@ -202,6 +209,9 @@ extension ControlRefusal: WireCodable {
     case .leaseOutOfRange: self = .leaseOutOfRange
     case .tooManyNames: self = .tooManyNames
     case .tooManyWebhooks: self = .tooManyWebhooks
+    case .notOwner: self = .notOwner
+    case .suspended: self = .suspended
+    case .tooManySuspensions: self = .tooManySuspensions
     }
   }
 }

@@ -18,7 +18,7 @@ package struct ControlResult: Hashable, Sendable {
 
   /// Whether an operation can come to this: whoever takes it for the result may rely on its kind.
   package func fits(_ operation: ControlOperation) -> Bool {
-    switch (outcome, operation) {
+    switch (outcome, operation.unwrapped) {
     case (.refused, _), (.put, .put), (.deleted, .delete), (.unchanged, .delete),
       (.leaseGranted, .grantLease), (.leaseRenewed, .renewLease), (.leaseEnded, .revokeLease),
       (.leaseEnded, .expireLease), (.unchanged, .expireLease), (.lockHeld, .acquireLock),
@@ -31,7 +31,8 @@ package struct ControlResult: Hashable, Sendable {
       (.unchanged, .endWait), (.unchanged, .forgetNames), (.webhooksChanged, .setWebhook),
       (.webhooksChanged, .deleteWebhook), (.webhooksChanged, .noteWebhooks),
       (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .noteWebhooks),
-      (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients):
+      (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients),
+      (.settingChanged, .setSuspension), (.unchanged, .setSuspension):
       true
     // open set: every other pair
     default: false
@@ -61,7 +62,7 @@ package enum ControlOutcome: Hashable, Sendable {
   case waitCancelled
   /// The member is as asked.
   case memberChanged
-  /// The setting is as asked.
+  /// The setting or suspension is as asked.
   case settingChanged
   /// Some webhooks are as asked.
   case webhooksChanged
@@ -114,4 +115,10 @@ package enum ControlRefusal: Hashable, Sendable {
   case tooManyNames
   /// There are as many webhooks as there may be, of the same owner or of all.
   case tooManyWebhooks
+  /// The key or lease belongs to somebody else.
+  case notOwner
+  /// The agent is suspended.
+  case suspended
+  /// As many agents are suspended as may be.
+  case tooManySuspensions
 }

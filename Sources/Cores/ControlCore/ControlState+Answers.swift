@@ -129,7 +129,7 @@ extension ControlEntry {
   init(_ key: ControlName, _ record: KeyRecord) {
     self.init(
       key: key, value: record.value, version: record.version, created: record.created,
-      lease: record.lease)
+      lease: record.lease, owner: record.owner)
   }
 }
 
@@ -137,7 +137,7 @@ extension ControlLease {
   init(_ id: LeaseID, _ record: LeaseRecord) {
     self.init(
       id: id, ttlMilliseconds: record.ttlMilliseconds, renewals: record.renewals,
-      attachments: UInt32(record.attachmentCount))
+      attachments: UInt32(record.attachmentCount), owner: record.owner)
   }
 }
 

@@ -10,7 +10,7 @@ extension ControlState {
       lockTable.brokenInvariant, attachments.brokenInvariant,
       sessionTable.sessions.brokenInvariant, idempotencyTable.order.brokenInvariant,
       idempotencyTable.entries.brokenInvariant, history.events.brokenInvariant,
-      webhookTable.brokenInvariant,
+      webhookTable.brokenInvariant, suspensions.brokenInvariant,
     ]
     if let broken = maps.compactMap({ $0 }).first { return "map \(broken)" }
     return brokenRevision ?? brokenAttachment ?? brokenCount ?? brokenMemory ?? brokenWebhook
@@ -72,6 +72,7 @@ extension ControlState {
       storeBytes <= bounds.storeBytes && keyTable.count <= bounds.keyCount
       && leaseTable.count <= bounds.leases && lockTable.count <= bounds.locks
       && waiterCount <= bounds.waiters && memberTable.count <= ControlLimits.membersMax
+      && suspensions.count <= bounds.suspensions
       && leaseTable.allSatisfy {
         $0.value.attachmentCount <= bounds.attachmentsPerLease
       }

@@ -1,9 +1,11 @@
 internal import Primitives
+internal import Records
 
 extension ControlState {
   /// Writes a key.
   mutating func put(
-    _ key: ControlName, _ value: [UInt8], _ condition: ControlCondition, _ lease: LeaseID?
+    _ key: ControlName, _ value: [UInt8], _ condition: ControlCondition, _ lease: LeaseID?,
+    by agent: AgentID?
   ) -> ControlOutcome {
     precondition(value.count <= ControlLimits.valueBytesMax, "a value of \(value.count) bytes")
     let position = keyTable.search(key)
@@ -26,14 +28,16 @@ extension ControlState {
       if let old = former?.lease { detach(old, .key, key) }
       if let lease { attach(lease, .key, key) }
     }
-    let record = KeyRecord(value: value, version: version, created: created, lease: lease)
+    let owner = former == nil ? agent : former?.owner
+    let record = KeyRecord(
+      value: value, version: version, created: created, lease: lease, owner: owner)
     if position.isFound {
       keyTable[position] = record
     } else {
       keyTable.insert(key, record, at: position)
     }
     history.append(
-      .put(key: key, value: value, created: created, lease: lease), revision: version)
+      .put(key: key, value: value, created: created, lease: lease, owner: owner), revision: version)
     return .put(created: created, formerVersion: former?.version ?? 0)
   }
 

@@ -1,16 +1,17 @@
 internal import Primitives
+internal import Records
 
 extension ControlState {
   /// Grants a lease.
   mutating func grantLease(
-    _ ttlMilliseconds: UInt32, _ notices: inout [ControlNotice]
+    _ ttlMilliseconds: UInt32, by agent: AgentID?, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     guard ControlLimits.leaseMilliseconds.contains(ttlMilliseconds) else {
       return .refused(.leaseOutOfRange)
     }
     guard leaseTable.count < bounds.leases else { return .refused(.tooManyLeases) }
     guard let lease = LeaseID(advance()) else { preconditionFailure("a revision 0 was made") }
-    leaseTable.append(lease, LeaseRecord(ttlMilliseconds: ttlMilliseconds))
+    leaseTable.append(lease, LeaseRecord(ttlMilliseconds: ttlMilliseconds, owner: agent))
     notices.append(.leaseArmed(lease, ttlMilliseconds: ttlMilliseconds, renewals: 0))
     return .leaseGranted(lease, ttlMilliseconds: ttlMilliseconds)
   }

@@ -15,19 +15,23 @@ extension ControlState {
     var cursor = WireCursor()
     let span = bytes.span.bytes
     let format = try cursor.readUInt8(span)
-    guard (1...3).contains(format) else { throw .unknownTag(format) }
+    guard (1...4).contains(format) else { throw .unknownTag(format) }
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
-    let hasWebhooks = format == 3 && settings.rules >= UInt64(WebhookTerms.rules)
-    guard hasWebhooks || format == self.format else { throw .notCanonical }
+    let rulesNeeded = format == 4 ? ControlOperation.accessRules : WebhookTerms.rules
+    guard format > 2 ? settings.rules >= UInt64(rulesNeeded) : format == self.format else {
+      throw .notCanonical
+    }
     try readMembers(span, &cursor)
     try readLeases(span, &cursor)
     try readKeys(span, &cursor)
     try readLocks(span, &cursor)
     try readSessions(span, &cursor)
     try readIdempotency(span, &cursor)
-    if hasWebhooks { try readWebhooks(span, &cursor) }
+    if format > 2 { try readWebhooks(span, &cursor) }
+    if format > 3 { try readSuspensions(span, &cursor) }
+    guard format == self.format else { throw .notCanonical }
     try cursor.expectEnd(span)
     try attachAll()
     history = EventHistory(floor: revision)
@@ -52,6 +56,7 @@ extension ControlState {
   ) throws(WireError) {
     let count = try cursor.readCount(span, limit: bounds.leases, bytesEach: 3)
     for _ in 0..<count {
+      let owner = try checked(owner: cursor.readOwnerPrefix(span))
       let lease = try cursor.readLease(span)
       let ttlMilliseconds = try cursor.readSmall(span)
       let renewals = try cursor.readVariable(span)
@@ -60,7 +65,8 @@ extension ControlState {
       guard lease.value <= revision, renewals <= revision - lease.value,
         ControlLimits.leaseMilliseconds.contains(ttlMilliseconds)
       else { throw .invalid("a lease that cannot have been granted") }
-      leaseTable.append(lease, LeaseRecord(ttlMilliseconds: ttlMilliseconds, renewals: renewals))
+      leaseTable.append(
+        lease, LeaseRecord(ttlMilliseconds: ttlMilliseconds, renewals: renewals, owner: owner))
     }
   }
 
@@ -76,7 +82,8 @@ extension ControlState {
       keyTable.append(
         entry.key,
         KeyRecord(
-          value: entry.value, version: entry.version, created: entry.created, lease: entry.lease))
+          value: entry.value, version: entry.version, created: entry.created, lease: entry.lease,
+          owner: try checked(owner: entry.owner)))
     }
   }
 
@@ -152,7 +159,6 @@ extension ControlState {
     _ span: borrowing RawSpan, _ cursor: inout WireCursor
   ) throws(WireError) {
     let count = try cursor.readCount(span, limit: bounds.webhooks, bytesEach: 60)
-    if count == 0 { throw .notCanonical }
     var counts: [AgentID?: Int] = [:]
     for _ in 0..<count {
       let webhook = try Webhook(from: span, at: &cursor)
@@ -165,6 +171,24 @@ extension ControlState {
       webhookTable.append(webhook.terms.id, webhook)
     }
     webhooksChanged = revision
+  }
+
+  private mutating func readSuspensions(
+    _ span: borrowing RawSpan, _ cursor: inout WireCursor
+  ) throws(WireError) {
+    let count = try cursor.readCount(span, limit: bounds.suspensions, bytesEach: AgentID.byteCount)
+    for _ in 0..<count {
+      let agent: AgentID = try cursor.readIdentifier(span)
+      try suspensions.expectAscending(agent)
+      suspensions.append(agent, ())
+    }
+  }
+
+  private func checked(owner: AgentID?) throws(WireError) -> AgentID? {
+    guard owner == nil || settings.rules >= UInt64(ControlOperation.accessRules) else {
+      throw .invalid("an owner before its rules")
+    }
+    return owner
   }
 
   private func readResult(

@@ -6,12 +6,14 @@ internal import Wire
 /// The state as bytes: the format, then its parts in the order in which they are written here.
 /// Format 2 belongs to rules 2 and later: it has the ends of waits, and when names were decided.
 /// Format 3 has webhooks at the end: a state without any has one of the first two.
+/// Format 4 has suspended agents behind the webhooks, of which there may then be none.
 ///
 /// Maps are written in the order of their keys and nothing follows from how they came about, so
 /// equal states give equal bytes. The history is no part of it.
 extension ControlState {
   /// The format that goes with the rules in force, and with what there is.
   var format: UInt8 {
+    if !suspensions.isEmpty { return 4 }
     if !webhookTable.isEmpty { return 3 }
     return settings.rules >= 2 ? 2 : 1
   }
@@ -37,6 +39,10 @@ extension ControlState {
       writer.writeVariable(UInt64(webhookTable.count))
       for (_, webhook) in webhookTable { webhook.encode(into: &writer) }
     }
+    if format > 3 {
+      writer.writeVariable(UInt64(suspensions.count))
+      for (agent, _) in suspensions { writer.write(agent) }
+    }
     return writer.bytes
   }
 
@@ -51,6 +57,7 @@ extension ControlState {
   private func writeLeases(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(leaseTable.count))
     for (lease, record) in leaseTable {
+      writer.write(ownerPrefix: record.owner)
       writer.write(lease)
       writer.writeVariable(UInt64(record.ttlMilliseconds))
       writer.writeVariable(record.renewals)

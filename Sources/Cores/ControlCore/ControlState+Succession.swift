@@ -3,9 +3,9 @@ package import Records
 
 /// A state that goes over to another cluster, because its own is gone.
 extension ControlState {
-  /// What the nodes of another cluster begin with: keys, settings and webhooks, and the names of
-  /// operations that clients may repeat. Leases, with the keys and locks that hang on them, members
-  /// and the sessions of nodes end.
+  /// What the nodes of another cluster begin with: keys, settings, suspensions and webhooks, and
+  /// the names of operations that clients may repeat. Leases, with the keys and locks that hang on
+  /// them, members and the sessions of nodes end.
   ///
   /// - Parameters:
   ///   - founders: the nodes that vote unless something else is agreed on.
@@ -18,6 +18,7 @@ extension ControlState {
   ) -> ControlState {
     var next = ControlState(bounds: bounds, founders: founders)
     next.settings = settings
+    next.suspensions = suspensions
     next.appliedIndex = appliedIndex + leap
     next.revision = next.appliedIndex
     for (key, record) in keyTable where record.lease == nil {

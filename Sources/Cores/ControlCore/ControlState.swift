@@ -46,6 +46,8 @@ package struct ControlState: Sendable {
   /// What goes with which lease. It follows from keys and locks.
   var attachments = ChunkedMap<Attachment, Void>()
   var webhookTable = ChunkedMap<WebhookID, Webhook>()
+  /// The agents that the operator has suspended.
+  var suspensions = ChunkedMap<AgentID, Void>()
   /// The revision at which webhooks came, went or were asked for again last: no part of what the
   /// state means, and the present one after a restore.
   package internal(set) var webhooksChanged: UInt64 = 0
@@ -99,7 +101,8 @@ package struct ControlState: Sendable {
     _ command: ControlCommand, into notices: inout [ControlNotice]
   ) -> ControlResult {
     guard let name = command.idempotency else { return carryOut(command.operation, &notices) }
-    let operation = Blake2b.hash(command.operation.encoded, .controlOperation)
+    // Unwrapped, so that a retry matches a first attempt from before protocol version 7.
+    let operation = Blake2b.hash(command.operation.unwrapped.encoded, .controlOperation)
     if let entry = idempotencyTable[name] {
       return entry.operation == operation
         ? entry.result
@@ -155,15 +158,15 @@ package struct ControlState: Sendable {
   }
 
   private mutating func perform(
-    _ operation: ControlOperation, _ notices: inout [ControlNotice]
+    _ operation: ControlOperation, by agent: AgentID? = nil, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     switch operation {
     case .put(let key, let value, let condition, let lease):
-      put(key, value, condition, lease)
+      put(key, value, condition, lease, by: agent)
     case .delete(let key, let version):
       delete(key, version)
     case .grantLease(let ttlMilliseconds):
-      grantLease(ttlMilliseconds, &notices)
+      grantLease(ttlMilliseconds, by: agent, &notices)
     case .renewLease(let lease):
       renewLease(lease, &notices)
     case .revokeLease(let lease):
@@ -198,6 +201,11 @@ package struct ControlState: Sendable {
       note(news)
     case .setBackupRecipients(let keys):
       setBackupRecipients(keys)
+    case .setSuspension(let agent, let isSuspended):
+      setSuspension(agent, isSuspended)
+    case .asAgent(let agent, let operation):
+      refusal(of: operation, by: agent).map { .refused($0) }
+        ?? perform(operation, by: agent, &notices)
     }
   }
 

@@ -25,6 +25,14 @@ extension WireCursor {
     LeaseID(try readVariable(span))
   }
 
+  /// Reads what `write(ownerPrefix:)` has written.
+  mutating func readOwnerPrefix(_ span: borrowing RawSpan) throws(WireError) -> AgentID? {
+    var ahead = self
+    guard try ahead.readUInt8(span) == 0 else { return nil }
+    self = ahead
+    return try readIdentifier(span) as AgentID
+  }
+
   /// Reads a node's key.
   mutating func readNode(_ span: borrowing RawSpan) throws(WireError) -> NodeID {
     NodeID(key: try readDigest(span))
@@ -68,5 +76,13 @@ extension WireWriter {
   /// Appends a lease, 0 for none.
   mutating func write(_ lease: LeaseID?) {
     writeVariable(lease?.value ?? 0)
+  }
+
+  /// Appends 0 and an owner before a number that is never 0, or nothing without an owner: what has
+  /// none keeps the form of earlier releases.
+  mutating func write(ownerPrefix owner: AgentID?) {
+    guard let owner else { return }
+    write(UInt8(0))
+    write(owner)
   }
 }

@@ -31,7 +31,7 @@ extension Ledger {
     case .resolve(let resolution): verify(resolution)
     case .close(let closing): close(closing, at: stamp)
     case .speak: openWordCount += 1
-    case .share, .announce, .define, .change, .endSessions, .memory, .request: break
+    case .share, .announce, .define, .change, .endSessions, .replaceKey, .memory, .request: break
     }
     if let author = operation.author, let index = accountIndexes[author] {
       let leaf = SignedBundle.leaf(of: bytes)
@@ -74,6 +74,7 @@ extension Ledger {
       return may(definition.agent, [])
     case .change(let change): return may(change.agent, [])
     case .endSessions(let end): return may(end.agent, [])
+    case .replaceKey(let replacement): return may(replacement.agent, [])
     case .request(let record): return may(record.agent, [])
     case .share, .announce: return .accepted
     case .memory(let operation): return operation.author.map { may($0, []) } ?? .accepted

@@ -1,14 +1,9 @@
 package import AnswerCore
-package import Primitives
+internal import Primitives
 package import Records
 
 /// Reads: summaries of what the tables hold. O(1) unless said otherwise.
 extension LiveTables {
-  /// The registered agent with a token; of several, the one registered first.
-  package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
-    tokenIndexes[digest].flatMap { summary(ofAgent: $0) }
-  }
-
   /// A registered agent.
   package func agent(_ agent: AgentID) -> AgentSummary? {
     agentIndexes[agent].flatMap { summary(ofAgent: $0) }
@@ -167,7 +162,7 @@ extension LiveTables {
       operations: appliedOperations, ignored: ignoredOperations)
   }
 
-  private func summary(ofAgent index: UInt32) -> AgentSummary? {
+  func summary(ofAgent index: UInt32) -> AgentSummary? {
     shownRegistration(of: index).map {
       AgentSummary(
         agent: agents[Int(index)].agent, name: $0.name, capabilities: $0.capabilities,

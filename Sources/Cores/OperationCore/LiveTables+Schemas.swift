@@ -62,7 +62,7 @@ extension LiveTables {
     MemberRow.self, CollectionRow.self, RecordRow.self, WriteRow.self, ElementRow.self,
     RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
-    PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self,
+    PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self, CredentialRow.self,
   ]
   private static let ownRows: [any LiveRow.Type] = [
     MarkRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,

@@ -99,6 +99,9 @@ package struct LiveTables: Sendable {
   var elements = SplitDictionary<Identifier<ElementKind>, ElementEntry>()
   var requests = SplitDictionary<RecordRequestID, RequestEntry>()
   var sessionsEnds = SplitDictionary<AgentID, SessionsEndEntry>()
+  var credentials = SplitDictionary<AgentID, CredentialEntry>()
+  /// The agents of `credentials` by the digest of their key.
+  var credentialHolders = SplitDictionary<Digest, [AgentID]>()
 
   /// What is left to do of the operation at work, the next step last.
   var consequences: [Consequence] = []
@@ -271,6 +274,7 @@ package struct LiveTables: Sendable {
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
     case .endSessions(let end): self.end(end, stamp, into: &rows)
+    case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
     case .memory(let operation): note(operation, stamp, into: &rows)
     case .request(let record): note(record, stamp, into: &rows)
     }

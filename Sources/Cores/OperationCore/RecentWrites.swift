@@ -84,7 +84,8 @@ extension SwarmOperation {
   /// answer is opened by its node.
   package var writer: AgentID? {
     switch self {
-    case .register, .open, .share, .announce: nil
+    // A stolen key must not use up the allowance that its replacement needs.
+    case .register, .open, .share, .announce, .replaceKey: nil
     // A record counts only where it is all that its request writes.
     case .request(let record): record.operationCount == 0 ? author : nil
     case .ask, .answer, .seal, .speak, .resolve, .close, .define, .change, .endSessions, .memory:

@@ -26,6 +26,8 @@ package struct WebhookCourier: Sendable {
   package static let pauses: [UInt64] = [
     5_000, 300_000, 1_800_000, 7_200_000, 18_000_000, 36_000_000,
   ]
+  /// The longest `Retry-After` that is honoured, in milliseconds.
+  package static let delayMax: UInt64 = 3_600_000
   /// Events that wait at which no more are taken, and their bytes.
   package static let eventsMax = 64
   /// See `eventsMax`.
@@ -53,6 +55,8 @@ package struct WebhookCourier: Sendable {
     case unwanted
     /// The receiver does not have it, as far as anybody knows.
     case failed(WebhookReason)
+    /// The same, and the receiver has said in `Retry-After` when to try again.
+    case deferred(WebhookReason, milliseconds: UInt64)
   }
 
   private enum Load: Sendable {
@@ -147,14 +151,19 @@ package struct WebhookCourier: Sendable {
     case .taken:
       progress.failure = nil
       pass()
-    case .failed(let reason) where isDead: bury(parcel.event, reason, at: milliseconds)
+    case .failed(let reason) where isDead, .deferred(let reason, _) where isDead:
+      bury(parcel.event, reason, at: milliseconds)
     case .failed(let reason): fail(parcel.event, reason, at: milliseconds)
+    case .deferred(let reason, let delay):
+      fail(parcel.event, reason, at: milliseconds, delay: delay)
     }
     // Nobody needs to hear of events in the middle of a batch.
     if progress != told { hasNews = true }
   }
 
-  private mutating func fail(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
+  private mutating func fail(
+    _ event: String, _ reason: WebhookReason, at milliseconds: UInt64, delay: UInt64? = nil
+  ) {
     let count = progress.failure?.count ?? 0
     guard Int(count) < WebhookCourier.pauses.count else {
       progress.failure = nil
@@ -162,9 +171,13 @@ package struct WebhookCourier: Sendable {
       pass()
       return
     }
+    let usual = WebhookCourier.pauses[Int(count)]
+    let asked = delay.map { min(max($0, 1_000), WebhookCourier.delayMax) }
+    // From the third failure on a receiver can only lengthen the pause: one that always asks for a
+    // second would otherwise use up the tries of an event in seconds.
+    let pause = count < 2 ? asked ?? usual : max(asked ?? 0, usual)
     progress.failure = WebhookProgress.Failure(
-      event: event, count: count + 1,
-      retryMilliseconds: milliseconds + WebhookCourier.pauses[Int(count)], reason: reason)
+      event: event, count: count + 1, retryMilliseconds: milliseconds + pause, reason: reason)
   }
 
   /// Lets the first event go, and what is said of the place behind it.

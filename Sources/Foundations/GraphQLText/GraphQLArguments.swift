@@ -66,7 +66,7 @@ struct GraphQLArguments {
       // Something stood in for null when the document was judged, and not now.
       if type.isRequired, variables[name]?.isNull == true {
         throw GraphQLError(
-          "Expected variable '$\(name)' provided to non-null type '\(type)' not to be None.",
+          "Expected variable '$\(name)' provided to non-null type '\(type)' not to be null.",
           at: literal.place)
       }
       return variables[name]
@@ -112,7 +112,7 @@ struct GraphQLArguments {
     switch type {
     case .required(let inner):
       guard !value.isNull else {
-        throw Fault(message: "Expected value of non-null type '\(type)' not to be None.")
+        throw Fault(message: "Expected value of non-null type '\(type)' not to be null.")
       }
       return try read(value, as: inner)
     case .list, .named: if value.isNull { return value }

@@ -261,6 +261,11 @@ package struct GraphQLExecution {
   private func write(_ value: Value, to writer: inout JSONWriter) {
     switch value {
     case .json(let json):
+      if let text = json.embedded {
+        var own = JSONWriter(capacity: text.utf8.count)
+        own.embed(text)
+        return writer.raw(own.bytes)
+      }
       switch json {
       case .null, .bool, .integer, .decimal, .string: writer.value(json)
       // A text of its own: what is nested in it does not add to what is nested around it.

@@ -53,7 +53,7 @@ extension GraphQLValidator {
     switch (value.form, type) {
     case (.variable(let name), _): use(name, at: value.place, as: type, hasFallback: hasFallback)
     case (.null, .required):
-      report("Expected value of non-null type '\(type)' not to be None.", value.place)
+      report("Expected value of non-null type '\(type)' not to be null.", value.place)
     case (_, .required(let inner)): check(value, as: inner)
     case (.null, _): break
     case (.list(let elements), .list(let inner)):

@@ -4,6 +4,9 @@
 /// program: a key outside an object, a value without its key, an unbalanced end, more than 127
 /// open containers, or reading the bytes of an unfinished text.
 package struct JSONWriter: Sendable {
+  /// Whether `embed` leaves its text unparsed, for a reader that may not need it; see
+  /// `JSONValue.embedded`.
+  package var defersEmbedded = false
   /// One bit per open container, the innermost lowest; set for an object.
   private var objectBits: UInt128 = 0
   private var depth = 0
@@ -161,6 +164,13 @@ package struct JSONWriter: Sendable {
     buffer.append(contentsOf: json)
   }
 
+  /// Writes the value that a stored text is, or the text as a string if it is no JSON.
+  package mutating func embed(_ text: String) {
+    if defersEmbedded { return value(JSONValue(embedding: text)) }
+    // A text that cannot be parsed is shown as it is.
+    value((try? JSONValue.parse(Array(text.utf8))) ?? .string(text))
+  }
+
   /// Writes a value read earlier, numbers as they were written.
   package mutating func value(_ value: JSONValue) {
     switch value {
@@ -269,4 +279,15 @@ package struct JSONWriter: Sendable {
   static func hexadecimalDigit(_ nibble: UInt8) -> UInt8 {
     nibble < 10 ? UInt8(ascii: "0") + nibble : UInt8(ascii: "a") + nibble - 10
   }
+}
+
+extension JSONValue {
+  private static let embeddingKey = "\u{0}"
+
+  fileprivate init(embedding text: String) {
+    self = .object([JSONMember(key: JSONValue.embeddingKey, value: .string(text))])
+  }
+
+  /// The text that a writer with `defersEmbedded` has left unparsed, if this stands for one.
+  package var embedded: String? { self[JSONValue.embeddingKey]?.string }
 }

@@ -75,6 +75,11 @@ package struct Logger: Sendable {
   /// A logger that drops every line.
   package static let silent = Logger(level: .error) { _ in }
 
+  /// Writes a line of the audit log, whatever the level.
+  package func audit(_ fields: [LogField]) {
+    sink(LogLine(level: .info, message: "audit", fields: fields))
+  }
+
   /// Writes a line when its level is high enough; the fields are not evaluated otherwise.
   package func log(
     _ level: LogLevel, _ message: StaticString, _ fields: @autoclosure () -> [LogField] = []

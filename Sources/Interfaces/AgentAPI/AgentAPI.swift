@@ -63,14 +63,17 @@ package final class AgentAPI {
   var socketCalls = 0
   /// GraphQL requests that wait for something.
   var graphQLRuns = 0
+  /// Lets reads with large results start.
+  let admission: Admission
 
   /// Opens a door to a service, with WebSockets if there is somebody to serve them; pages of some
   /// other origins may use it.
   package init(
     _ service: AgentService, origins: [String] = [], sockets: SocketServer? = nil,
-    rooms: RoomHall? = nil
+    rooms: RoomHall? = nil, budget: ByteBudget = ByteBudget()
   ) {
     self.service = service
+    admission = Admission(budget, at: service.backend)
     self.origins = PageOrigins(allowed: origins)
     self.sockets = sockets
     self.rooms =
@@ -80,7 +83,7 @@ package final class AgentAPI {
           sockets.makeCrowd()
         }
       }
-    hub = WatchHub(backend: service.backend)
+    hub = WatchHub(service)
     subscriptions = MCPSubscriptions(service.backend)
     service.backend.controlWatch = hub
   }
@@ -198,13 +201,14 @@ package final class AgentAPI {
   ) throws(APIProblem) -> Eventual<Reply> {
     switch arrival.route.source {
     case .endpoint:
-      return try service.run(arrival.route.endpoint, call, values).map { [self] output in
+      return try run(arrival.route.endpoint, call, values).map { [self] output in
         .response(response(of: output, arrival.route))
       }
     case .metrics:
       var text = MetricsText()
       metrics.write(into: &text, names: Route.all.map(\.endpoint.name))
       text.write(hub)
+      text.write(admission)
       if let sockets { text.write(sockets) }
       text.family("aragora_ws_connections", .gauge, "WebSockets that are open.")
       text.sample(UInt64(sockets?.count ?? 0))
@@ -228,10 +232,26 @@ package final class AgentAPI {
       return .now(
         .stream(contentType: WatchHub.mediaType) { [self] sink in
           hub.watch(
-            watching.filter, after: watching.after ?? service.backend.controlRevision, on: sink)
+            watching.filter, after: watching.after ?? service.backend.controlRevision,
+            by: call.credentials, on: sink)
         })
     case .events(let asked): return .now(try follow(asked, arrival, call, values))
     case .door: preconditionFailure("\(arrival.route.endpoint.name) is served by a door")
+    }
+  }
+
+  /// Runs an endpoint once the byte budget has room for its result.
+  func run(
+    _ endpoint: Endpoint, _ call: Call, _ values: FieldValues
+  ) throws(APIProblem) -> Eventual<Output> {
+    var limit: Int64?
+    if case .integer(let number)? = values["limit"] { limit = number }
+    let bytes = endpoint.resultBytes(limit: limit)
+    guard bytes > ByteBudget.smallBytes else { return try service.run(endpoint, call, values) }
+    return try admission.run(reserving: bytes) { [service] () throws(APIProblem) in
+      // It may have waited.
+      if let refusal = service.refusal(of: call.credentials) { throw refusal }
+      return try service.run(endpoint, call, values)
     }
   }
 
@@ -272,7 +292,9 @@ package final class AgentAPI {
       answers.respond(response)
     case .stream(let contentType, let begin):
       count(route, status: 200, since: start)
-      begin(answers.stream(contentType, [HTTPField("Cache-Control", "no-store")]))
+      // Without the second field nginx buffers a stream.
+      let fields = [HTTPField("Cache-Control", "no-store"), HTTPField("X-Accel-Buffering", "no")]
+      begin(answers.stream(contentType, fields))
     case .upgrade(let upgrade):
       guard let begin = answers.upgrade else {
         let refusal = response(of: .overloaded(60, "no WebSockets are served here"))

@@ -84,7 +84,7 @@ struct SchemaReader {
     return schema["nullable"]?.bool == true && type != .anything ? .optional(type) : type
   }
 
-  /// The union of an `anyOf`; `nil` unless every alternative is a scalar or null.
+  /// The union of an `anyOf` or `oneOf`; `nil` unless every alternative is a scalar or null.
   private static func union(of alternatives: [JSONValue]) -> ClientType? {
     // Objects among the alternatives are not to become schemas of the interface.
     var reader = SchemaReader()
@@ -109,7 +109,8 @@ struct SchemaReader {
       return type(of: parts[0], named: name)
     }
     if let words = schema["enum"]?.array { return .words(words.compactMap(\.string)) }
-    if let union = schema["anyOf"]?.array.flatMap(SchemaReader.union) { return union }
+    let alternatives = (schema["anyOf"] ?? schema["oneOf"])?.array
+    if let union = alternatives.flatMap(SchemaReader.union) { return union }
     switch schema["type"]?.string {
     case "string": return schema["format"]?.string == "date-time" ? .time : .text
     case "integer": return .integer

@@ -14,10 +14,11 @@ package final class HTTPPump {
 
   /// Listens and serves from the loop's next turn on.
   package init(
-    loop: EventLoop, configuration: HTTPServerConfiguration, handler: @escaping HTTPServer.Handler
+    loop: EventLoop, configuration: HTTPServerConfiguration, budget: ByteBudget = ByteBudget(),
+    handler: @escaping HTTPServer.Handler
   ) throws {
     self.loop = loop
-    let server = try HTTPServer(configuration: configuration, handler: handler)
+    let server = try HTTPServer(configuration: configuration, budget: budget, handler: handler)
     self.server = server
     registration = try loop.register(
       descriptor: server.pollDescriptor, interest: .readable
@@ -45,6 +46,9 @@ package final class HTTPPump {
       loop.disarm(timer)
     }
   }
+
+  /// Serves new connections with another certificate; `false` if the pair is unusable.
+  func replaceCertificate(_ pair: HTTPServerCertificate) -> Bool { server.replaceCertificate(pair) }
 
   /// Whether no client is connected.
   var isIdle: Bool { server.counters.connectionsNow == 0 }

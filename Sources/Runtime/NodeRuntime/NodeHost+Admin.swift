@@ -9,6 +9,7 @@ internal import QUICTransport
 internal import RaftCore
 internal import Records
 internal import SQLiteStorage
+internal import Telemetry
 
 /// What the operator may ask of this node on its own host, through a socket in its directory.
 extension NodeHost {
@@ -30,6 +31,10 @@ extension NodeHost {
   private func answer(adminLine line: String, reply: @escaping (String) -> Void) {
     do throws(AdminCommandError) {
       let command = try AdminCommand(line)
+      if case .status = command {
+      } else {
+        logger.audit([LogField("operation", "admin"), LogField("body", String(line.prefix(1_024)))])
+      }
       switch command {
       case .backup(let order): backUp(order, reply: reply)
       case .consent(let added, let removed):

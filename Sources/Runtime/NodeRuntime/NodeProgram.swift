@@ -2,6 +2,7 @@ internal import AdminSocket
 internal import AgentAPI
 internal import AgentService
 package import Configuration
+internal import HTTPServer
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
@@ -158,7 +159,8 @@ private final class NodeProcess {
       .main, of: node, storage: started.storage, finality: FinalityParts(started.finality, join))
     node.add(main)
     slot.node = node
-    let isCramped = places.connections < configuration.settings.limits.apiConnections
+    let settings = configuration.settings
+    let isCramped = places.connections < settings.limits.apiConnections
     node.watch.connectionsMax = isCramped ? places.connections : nil
     node.reserve = reserve
     try node.restoreGuests()
@@ -167,21 +169,33 @@ private final class NodeProcess {
     main.startFinality()
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(places, on: loop)
-    let service = AgentService(backend: main, finality: main)
-    service.isReadOnly = configuration.settings.isReadOnly
-    let api = AgentAPI(service, origins: configuration.settings.apiOrigins, sockets: sockets)
+    let service = NodeStart.makeService(of: main, settings, logger)
+    let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
+    let api = AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     self.api = api
     webhooks = WebhookOffice(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,
       configuration: NodeStart.serverConfiguration(
         configuration, apiConnections: places.connections),
-      handler: { request, responder in api.handle(request, responder) })
-    admin = node.openAdmin()
-    node.backup = BackupOffice(of: node)
+      budget: budget, handler: { request, responder in api.handle(request, responder) })
+    (admin, node.backup) = (node.openAdmin(), BackupOffice(of: node))
     try node.openMemories(for: api.service, reserve: reserve)
     node.announceSelf()
     main.beginRescue()
+  }
+
+  /// Reads the API's certificate and key again. A pair that is unusable changes nothing.
+  private func reloadCertificate() {
+    var fault = "the files are malformed, or the key is not the certificate's"
+    do {
+      if let pair = try NodeStart.certificate(configuration), http.replaceCertificate(pair) {
+        return logger.log(.info, "certificate reloaded")
+      }
+    } catch {
+      fault = "\(error)"
+    }
+    logger.log(.error, "certificate not reloaded", [LogField("reason", fault)])
   }
 
   /// Lets the node reach what outlives it.
@@ -218,7 +232,9 @@ private final class NodeProcess {
         LogField("quic", "\(node.links.transport.boundAddresses.map(\.description))"),
         LogField("api", "\(configuration.settings.apiListen.host):\(http.port)"),
       ])
-    _ = try TerminationSignals.watch(on: loop) {
+    let reload = configuration.settings.apiTLS.map { _ in { [unowned self] in reloadCertificate() }
+    }
+    _ = try TerminationSignals.watch(on: loop, reload: reload) {
       [loop, logger, damage, service = node.service] signal in
       damage.isLeftForLater = true
       logger.log(.info, "told to stop", [LogField("signal", "\(signal)")])

@@ -1,6 +1,7 @@
 internal import AgentService
 internal import BFTCore
 internal import Configuration
+internal import ControlCore
 internal import ControlStorage
 internal import CoreKit
 internal import Crypto
@@ -308,14 +309,35 @@ enum NodeStart {
     server.parkedMax = apiConnections
     // All events of one revision go out together: the end of a lease with every key it may have.
     server.streamBytesMax = 8 << 20
-    if let certificate = configuration.apiCertificateFile,
-      let privateKey = configuration.apiPrivateKeyFile
-    {
-      server.tls = HTTPServerCertificate(
-        certificatePEM: try Files.readText(certificate),
-        privateKeyPEM: try Files.readText(privateKey))
-    }
+    server.tls = try certificate(configuration)
     return server
+  }
+
+  /// Reads the API's certificate and key; `nil` without TLS.
+  static func certificate(_ configuration: NodeConfiguration) throws -> HTTPServerCertificate? {
+    guard let certificate = configuration.apiCertificateFile,
+      let privateKey = configuration.apiPrivateKeyFile
+    else { return nil }
+    return HTTPServerCertificate(
+      certificatePEM: try Files.readText(certificate), privateKeyPEM: try Files.readText(privateKey)
+    )
+  }
+
+  /// Makes the service with what `node.json` says of it.
+  static func makeService(
+    of swarm: SwarmHost, _ settings: NodeSettings, _ logger: Logger
+  ) -> AgentService {
+    let service = AgentService(backend: swarm, finality: swarm)
+    service.isReadOnly = settings.isReadOnly
+    if settings.access.closesRegistration { service.accessFloor.insert(.registration) }
+    if settings.access.closesReads { service.accessFloor.insert(.reads) }
+    service.onOperatorAction = {
+      logger.audit([
+        LogField("operation", $0.operation), LogField("subject", $0.subject),
+        LogField("body", $0.body), LogField("outcome", $0.outcome),
+      ])
+    }
+    return service
   }
 
   // MARK: Joining

@@ -3,8 +3,11 @@
 
 #include <dlfcn.h>
 #include <gnutls/crypto.h>
+#include <gnutls/gnutls.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
 
 // The node decodes targets itself, so the library's own decoding is switched off.
 static size_t keep_escapes(void *context, struct MHD_Connection *connection, char *text) {
@@ -110,6 +113,31 @@ void cmhd_end_upgrade(struct MHD_UpgradeResponseHandle *handle) {
   MHD_upgrade_action(handle, MHD_UPGRADE_ACTION_CLOSE);
 }
 
+// The start of libmicrohttpd 0.9.75's private handle. That version gives all of a connection's
+// memory to the response header, and then forwards through an emergency buffer inside the handle: 4
+// bytes for each TLS record, or 2.5 s of CPU a megabyte. It has no call to change that.
+struct upgrade_handle {
+  struct MHD_Connection *connection;
+  void *links[4];
+  bool is_ready;
+  char *in, *out;
+  size_t in_size, out_size, in_used, out_used;
+};
+
+void cmhd_lend_upgrade_buffer(
+    struct MHD_UpgradeResponseHandle *handle, struct MHD_Connection *connection, char *buffer,
+    size_t count) {
+  if (strcmp(MHD_get_version(), "0.9.75") != 0) return;
+  struct upgrade_handle *own = (struct upgrade_handle *)handle;
+  // A build with another layout fails this test, and stays slow.
+  if (own->connection != connection || own->in_size != 4 || own->out_size != 4 ||
+      own->out != own->in + 4 || own->in_used != 0 || own->out_used != 0)
+    return;
+  own->in = buffer;
+  own->out = buffer + count / 2;
+  own->in_size = own->out_size = count / 2;
+}
+
 bool cmhd_sha1(const void *bytes, size_t count, uint8_t *hash) {
   return gnutls_hash_fast(GNUTLS_DIG_SHA1, bytes, count, hash) == 0;
 }
@@ -159,6 +187,58 @@ enum MHD_Result MHD_queue_response(
   enum MHD_Result result = library_queue()(connection, status, problem);
   MHD_destroy_response(problem);
   return result;
+}
+
+struct cmhd_credentials *cmhd_credentials_make(
+    const uint8_t *certificate, size_t certificate_count, const uint8_t *key, size_t key_count) {
+  gnutls_certificate_credentials_t made;
+  if (gnutls_certificate_allocate_credentials(&made) != 0) return NULL;
+  gnutls_datum_t chain = {(uint8_t *)certificate, (unsigned int)certificate_count};
+  gnutls_datum_t secret = {(uint8_t *)key, (unsigned int)key_count};
+  if (gnutls_certificate_set_x509_key_mem(made, &chain, &secret, GNUTLS_X509_FMT_PEM) >= 0)
+    return (struct cmhd_credentials *)made;
+  gnutls_certificate_free_credentials(made);
+  return NULL;
+}
+
+void cmhd_credentials_free(struct cmhd_credentials *credentials) {
+  gnutls_certificate_free_credentials((gnutls_certificate_credentials_t)credentials);
+}
+
+static gnutls_session_t session(struct MHD_Connection *connection) {
+  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+}
+
+void cmhd_credentials_use(struct MHD_Connection *connection, struct cmhd_credentials *credentials) {
+  gnutls_credentials_set(session(connection), GNUTLS_CRD_CERTIFICATE, credentials);
+}
+
+bool cmhd_awaits_input(struct MHD_Connection *connection) {
+  return gnutls_record_get_direction(session(connection)) == 0 &&
+         gnutls_record_check_pending(session(connection)) == 0;
+}
+
+int cmhd_watch_make(int library_descriptor) {
+  int watch = epoll_create1(EPOLL_CLOEXEC);
+  if (watch < 0 || cmhd_watch_add(watch, library_descriptor, -1, true)) return watch;
+  close(watch);
+  return -1;
+}
+
+bool cmhd_watch_add(int watch, int socket, ssize_t slot, bool input) {
+  struct epoll_event event = {EPOLLRDHUP | (input ? EPOLLIN : 0), {.u64 = (uint64_t)slot}};
+  return epoll_ctl(watch, EPOLL_CTL_ADD, socket, &event) == 0;
+}
+
+void cmhd_watch_remove(int watch, int socket) { epoll_ctl(watch, EPOLL_CTL_DEL, socket, NULL); }
+
+ssize_t cmhd_watch_take(int watch, ssize_t *slots, ssize_t capacity) {
+  struct epoll_event events[64];
+  int ready = epoll_wait(watch, events, capacity < 64 ? (int)capacity : 64, 0);
+  ssize_t count = 0;
+  for (int i = 0; i < ready; i++)
+    if ((ssize_t)events[i].data.u64 >= 0) slots[count++] = (ssize_t)events[i].data.u64;
+  return count;
 }
 
 bool cmhd_run(struct MHD_Daemon *daemon) { return MHD_run(daemon) == MHD_YES; }

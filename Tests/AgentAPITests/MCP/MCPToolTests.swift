@@ -34,7 +34,7 @@ struct MCPToolTests {
       #expect(Set(names).count == names.count && !names.isEmpty)
       #expect(tool["description"]?.string?.count ?? 0 > 60)
     }
-    #expect(sent.response?.body.count ?? 0 < 16_384)
+    #expect(sent.response?.body.count ?? 0 < 18_432)
     let debate = tools[4]["inputSchema"]
     #expect(debate?["required"]?.array == ["question"])
     #expect(debate?["properties"]?["answerOf"] != nil && debate?["properties"]?["value"] != nil)
@@ -107,7 +107,7 @@ struct MCPToolTests {
   @Test func `an outcome is waited for as long as a client surely waits`() throws {
     let question: JSONValue = ["question": .string(door.ask(ada))]
     let sent = try client.call("await_outcome", question)
-    door.node.pass(milliseconds: 24_999)
+    door.node.pass(milliseconds: 3_999)
     #expect(sent.response == nil)
     door.node.pass(milliseconds: 1)
     #expect(sent.text.hasPrefix("It is not settled yet. Call await_outcome again"), "\(sent.text)")
@@ -117,7 +117,7 @@ struct MCPToolTests {
 
   @Test func `the end of a question ends the wait for it`() throws {
     let id = door.ask(ada, more: #","deadlineSeconds":10"#)
-    let sent = try client.call("await_outcome", ["question": .string(id)])
+    let sent = try client.call("await_outcome", ["question": .string(id), "waitSeconds": "25"])
     door.node.wallMilliseconds += 10_001
     door.node.pass(milliseconds: 10_001)
     #expect(sent.result["structuredContent"]?["status"]?.string == "EXPIRED", "\(sent.text)")

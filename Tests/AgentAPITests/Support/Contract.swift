@@ -50,7 +50,9 @@ struct Contract {
     }
     guard let schema = content["schema"] else { return "no schema" }
     guard response.contentType?.contains("json") == true else { return nil }
-    guard let value = try? JSONValue.parse(response.body) else { return "the body is no JSON" }
+    guard let value = try? JSONValue.parse(response.body, limits: .page) else {
+      return "the body is no JSON"
+    }
     return fault(value, schema, at: "body")
   }
 

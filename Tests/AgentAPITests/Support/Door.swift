@@ -12,7 +12,7 @@ struct Reply {
   let response: HTTPResponse
 
   var status: Int { response.status }
-  var json: JSONValue { (try? JSONValue.parse(response.body)) ?? .null }
+  var json: JSONValue { (try? JSONValue.parse(response.body, limits: .page)) ?? .null }
   var text: String { String(decoding: response.body, as: UTF8.self) }
   /// The last part of a problem's type.
   var problem: String? {
@@ -58,10 +58,10 @@ final class Door {
   var sinksAreOpen = true
 
   /// Opens a door to a node; to one that has had others, as if its process had begun anew.
-  init(over node: FakeNode = FakeNode(), finality isKept: Bool = false) {
+  init(over node: FakeNode = FakeNode(), finality isKept: Bool = false, api: AgentAPI? = nil) {
     self.node = node
     finality = FakeFinality(node)
-    api = AgentAPI(AgentService(backend: node, finality: isKept ? finality : nil))
+    self.api = api ?? AgentAPI(AgentService(backend: node, finality: isKept ? finality : nil))
   }
 
   /// A request that was sent and may be answered later.
@@ -180,4 +180,13 @@ final class Door {
     says so.","confidence":\(confidence)\(more)}
     """
   }
+}
+
+extension JSONLimits {
+  /// Room for the largest page of a list.
+  static let page: JSONLimits = {
+    var limits = JSONLimits()
+    limits.bytesMax = 4 << 20
+    return limits
+  }()
 }

@@ -165,6 +165,10 @@ extension FakeNode {
 
   func answer(_ query: ControlQuery) -> ControlAnswer { control.state.answer(query) }
 
+  var settings: ControlSettings { control.state.settings }
+
+  func isSuspended(_ agent: AgentID) -> Bool { control.state.isSuspended(agent) }
+
   var controlRevision: UInt64 { control.state.revision }
 
   func transferLeadership(to node: NodeID?) { control.transfers.append(node) }

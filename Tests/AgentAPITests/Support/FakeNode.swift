@@ -153,6 +153,12 @@ final class FakeNode: AgentBackend {
   func isMember(_ node: NodeID) -> Bool {
     node.key == identity.key.publicKey || others.contains(node)
   }
+  func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
+    tables.registrant(ofTokenDigest: digest)
+  }
+  func keyReplacement(of agent: AgentID) -> KeyReplacement? {
+    tables.credential(of: agent)?.replacement
+  }
   func sessionsEnd(of agent: AgentID) -> UInt64 { tables.sessionsEnd(of: agent) }
 
   // MARK: Writes
@@ -317,7 +323,7 @@ final class FakeNode: AgentBackend {
       conditionMilliseconds.append(Int(deadline.since(now).nanoseconds / 1_000_000))
       // Nothing comes later than what a test has brought by then.
       pending.append { completion(found()) }
-    case .request, .lock, .level, .control, .receipt, .reading, .outcome, .event:
+    case .request, .lock, .level, .control, .receipt, .reading, .outcome, .memory, .event:
       requestWaits.begin(reason, until: deadline, found: found, completion: completion)
     }
   }

@@ -91,6 +91,14 @@ test("other refusals are errors by their type", async (t) => {
   }
 });
 
+test("Retry-After of zero backs off, and a date is honoured", async (t) => {
+  for (const [field, most] of [["0", 10], ["Fri, 01 Jan 2100 00:00:00 GMT", 1]]) {
+    const node = await fakeNode(t, problem("overloaded", 503, { "Retry-After": field }));
+    await assert.rejects(client(t, node).questions.ask("Why?", { timeout: 1_500 }), { kind: "overloaded" });
+    assert.ok(node.requests.length <= most, `${node.requests.length} requests`);
+  }
+});
+
 test("a read-only node is left, and not asked again", async (t) => {
   const readOnly = () => fakeNode(t, problem("read-only", 421));
   const [one, other] = [await readOnly(), await fakeNode(t, { document: {} })];

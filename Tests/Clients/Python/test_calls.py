@@ -117,6 +117,14 @@ class CallTests(unittest.TestCase):
                     self.assertEqual(caught.exception.retry_after, 9)
                     self.assertEqual(len(node.requests), 1)
 
+    def test_retry_after_of_zero_backs_off_and_a_date_is_honoured(self):
+        for asking in self.each():
+            for field, most in (("0", 10), ("Fri, 01 Jan 2100 00:00:00 GMT", 1)):
+                with FakeNode(lambda _, field=field: (*problem("overloaded", 503), {"Retry-After": field})) as node:
+                    with self.assertRaises(swarmoracle.SwarmOracleError):
+                        asking([node], "Why?", timeout=1.5)
+                    self.assertIn(len(node.requests), range(1, most + 1))
+
     def test_nobody_answers(self):
         for asking in self.each():
             dead = FakeNode((200, {}))

@@ -107,7 +107,7 @@ extension ControlPlane {
     case .removeMember(let node): leaving = node
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .forgetNames, .setWebhook,
-      .deleteWebhook, .noteWebhooks, .setBackupRecipients:
+      .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent:
       return []
     }
     guard raft.leader != nil, desiredRole(of: leaving) == .voter else { return [] }

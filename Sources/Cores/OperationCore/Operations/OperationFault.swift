@@ -75,6 +75,8 @@ package struct OperationFault: Error, Hashable, Sendable {
     case element
     /// The moment that ends sessions.
     case before
+    /// The generation of an API key.
+    case generation
     /// The label that nodes must have to hold a space.
     case label
     /// The labels of a node.

@@ -16,6 +16,8 @@ package enum OperationLimits {
   package static let deadlineMilliseconds: ClosedRange<UInt64> = 1...((1 << 48) - 1)
   /// Up to when sessions may be ended, likewise.
   package static let sessionsEndMilliseconds = deadlineMilliseconds
+  /// The generation of a replaced API key.
+  package static let keyGeneration: ClosedRange<UInt64> = 1...(1 << 62)
   /// How many choices a question offers that offers any.
   package static let choiceCount = 2...64
   /// The length of one choice.

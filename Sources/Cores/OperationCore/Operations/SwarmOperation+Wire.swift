@@ -51,6 +51,7 @@ extension SwarmOperation {
     case restore = 50
     case rememberRestricted = 51
     case unlink = 52
+    case replaceKey = 60
 
     /// The rules that brought it.
     var rules: UInt16 {
@@ -63,6 +64,7 @@ extension SwarmOperation {
       case .askWithPolicy, .resolveWithAliases, .close, .sealInEscrow, .share, .recover:
         QuestionPolicy.rules
       case .endSessions: SessionsEnd.rules
+      case .replaceKey: KeyReplacement.rules
       case .request: RequestRecord.rules
       case .restore: MemoryRestoration.rules
       case .rememberRestricted, .unlink: MemoryCard.keyRules
@@ -106,6 +108,7 @@ extension SwarmOperation {
       case .revise: .speak(DebateWord(.revision))
       case .vote: .speak(DebateWord(.vote))
       case .endSessions: .endSessions(SessionsEnd())
+      case .replaceKey: .replaceKey(KeyReplacement())
       case .request: .request(RequestRecord())
       case .restore: .memory(.restore(MemoryRestoration()))
       case .describeSpace: .memory(.describe(SpaceDescription()))
@@ -155,6 +158,7 @@ extension SwarmOperation {
       case .remove: .remove
       }
     case .endSessions: .endSessions
+    case .replaceKey: .replaceKey
     case .request: .request
     case .memory(let operation):
       switch operation {
@@ -187,7 +191,7 @@ extension SwarmOperation {
     case .speak(let word): word.said.form
     case .resolve(let resolution): resolution.form
     case .register, .seal, .share, .close, .announce, .define, .change, .endSessions, .memory,
-      .request:
+      .request, .replaceKey:
       nil
     }
   }
@@ -267,7 +271,7 @@ extension SwarmOperation {
       QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount))
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .addKey, .request, .restore, .rememberRestricted, .unlink, .close, .share, nil:
+      .addKey, .request, .restore, .rememberRestricted, .unlink, .close, .share, .replaceKey, nil:
       nil
     }
   }
@@ -295,7 +299,7 @@ extension SwarmOperation {
     case .resolve, .resolveInForm, .resolveWithAliases: deed = .resolve
     case .register, .announce, .define, .put, .delete, .add, .insert, .remove, .endSessions,
       .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support,
-      .addKey, .request, .restore, .rememberRestricted, .unlink, .close, .share, nil:
+      .addKey, .request, .restore, .rememberRestricted, .unlink, .close, .share, .replaceKey, nil:
       return nil
     }
     return question(in: bytes).map { (deed, $0) }

@@ -30,6 +30,8 @@ package enum SwarmOperation: Hashable, Sendable {
   case change(RecordChange)
   /// An agent's sessions are ended.
   case endSessions(SessionsEnd)
+  /// An agent's API key is replaced.
+  case replaceKey(KeyReplacement)
   /// Something is said of memories.
   case memory(MemoryOperation)
   /// A request with an idempotency key is recorded.
@@ -50,6 +52,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .define(let definition): definition.agent
     case .change(let change): change.agent
     case .endSessions(let end): end.agent
+    case .replaceKey(let replacement): replacement.agent
     case .memory(let operation): operation.author
     case .request(let record): record.agent
     }
@@ -68,7 +71,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .resolve(let resolution):
       resolution.aliases.reduce(resolution.value.utf8.count) { $0 + $1.utf8.count }
     case .register, .seal, .share, .close, .announce, .define, .change, .endSessions, .memory,
-      .request:
+      .request, .replaceKey:
       0
     }
   }
@@ -117,6 +120,9 @@ package enum SwarmOperation: Hashable, Sendable {
     case .endSessions(var end):
       try end.visit(&visitor)
       self = .endSessions(end)
+    case .replaceKey(var replacement):
+      try replacement.visit(&visitor)
+      self = .replaceKey(replacement)
     case .memory(var operation):
       try operation.visit(&visitor)
       self = .memory(operation)

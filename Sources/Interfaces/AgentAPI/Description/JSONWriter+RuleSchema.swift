@@ -7,8 +7,8 @@ enum SchemaDialect {
   case openAPI30
   /// JSON Schema 2020-12 that refers to components in the same way: OpenAPI 3.1.
   case openAPI31
-  /// JSON Schema 2020-12 that stands alone, for models, which read it as text: without patterns and
-  /// without the `null` that programs write for what they do not have.
+  /// JSON Schema 2020-12 that stands alone, for models, which read it as text: without patterns.
+  /// Optional members may be `null`, since strict mode makes a model send them all.
   case tool
 }
 
@@ -51,7 +51,7 @@ extension JSONWriter {
     beginObject()
     switch dialect {
     case .openAPI30 where isNullable: writeNullableKind(kind)
-    case .openAPI31 where isNullable: writeOrNull(kind)
+    case .openAPI31 where isNullable, .tool where isNullable: writeOrNull(kind, in: dialect)
     case .openAPI30, .openAPI31, .tool: writeMembers(of: kind, in: dialect)
     }
     if let note {
@@ -70,21 +70,21 @@ extension JSONWriter {
     case .lines(let each, let count): optionalList(each, count)
     case .json: break
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .words, .integer, .decimal,
-      .signed, .flag, .identifier, .timestamp, .date, .objects:
+      .signed, .flag, .identifier, .timestamp, .date, .objects, .openWord, .scalar:
       writeMembers(of: kind, in: .openAPI30)
     }
   }
 
   /// Writes that a value of a kind may also be `null`, as 2020-12 says it.
-  private mutating func writeOrNull(_ kind: FieldRule.Kind) {
+  private mutating func writeOrNull(_ kind: FieldRule.Kind, in dialect: SchemaDialect) {
     // Any JSON value may be that.
     if case .json = kind { return }
     key("anyOf")
     beginArray()
     beginObject()
-    writeMembers(of: kind, in: .openAPI31)
+    writeMembers(of: kind, in: dialect)
     endObject()
-    if case .lines = kind {
+    if case .lines = kind, dialect != .tool {
       beginObject()
       member("type", "array")
       member("maxItems", 0)
@@ -125,6 +125,8 @@ extension JSONWriter {
     case .token(let range):
       text(range, pattern: "^[!-~]*$", least: range.lowerBound, in: dialect)
     case .word(let allowed): choice(of: allowed)
+    case .openWord(let known): word(known, in: dialect)
+    case .scalar(let range, let allowsLines): scalar(range, allowsLines: allowsLines, in: dialect)
     case .words(let allowed):
       member("type", "array")
       member("uniqueItems", true)
@@ -138,30 +140,58 @@ extension JSONWriter {
       beginObject()
       text(each, pattern: JSONWriter.linePattern(each), in: dialect)
       endObject()
-    case .integer(let range):
-      member("type", "integer")
-      key("minimum")
-      integer(range.lowerBound)
-      key("maximum")
-      integer(range.upperBound)
+    case .integer(let range): number("integer", "\(range.lowerBound)", "\(range.upperBound)")
     case .decimal(let range):
-      member("type", "number")
-      key("minimum")
-      raw(Array(FieldRule.units(range.lowerBound).utf8))
-      key("maximum")
-      raw(Array(FieldRule.units(range.upperBound).utf8))
+      number("number", FieldRule.units(range.lowerBound), FieldRule.units(range.upperBound))
     case .signed(let range):
-      member("type", "number")
-      for (name, bound) in [("minimum", range.lowerBound), ("maximum", range.upperBound)] {
-        key(name)
-        raw(Array(((bound < 0 ? "-" : "") + FieldRule.units(bound.magnitude)).utf8))
-      }
+      let spelled = { (bound: Int64) in (bound < 0 ? "-" : "") + FieldRule.units(bound.magnitude) }
+      number("number", spelled(range.lowerBound), spelled(range.upperBound))
     case .json: if dialect == .openAPI30 { member("nullable", true) }
     case .flag: member("type", "boolean")
+    // AutoGen takes the format `uuid` for version 4 only.
+    case .identifier where dialect == .tool: member("type", "string")
     case .identifier: text(in: "uuid")
     case .timestamp, .date: text(in: "date-time")
     case .objects(let rule, let count): list(of: rule, count, in: dialect)
     }
+  }
+
+  private mutating func number(_ type: String, _ minimum: String, _ maximum: String) {
+    member("type", type)
+    key("minimum")
+    raw(Array(minimum.utf8))
+    key("maximum")
+    raw(Array(maximum.utf8))
+  }
+
+  /// The enum stays, so that generated clients keep their constants.
+  private mutating func word(_ known: [String], in dialect: SchemaDialect) {
+    key("oneOf")
+    beginArray()
+    beginObject()
+    choice(of: known)
+    endObject()
+    beginObject()
+    text(1...32, pattern: "^[A-Za-z0-9._-]+( [A-Za-z0-9._-]+)*$", in: dialect)
+    key("not")
+    value(["enum": .strings(known)])
+    endObject()
+    endArray()
+  }
+
+  /// Models are told of the text only: frameworks handle a plain type best.
+  private mutating func scalar(
+    _ range: ClosedRange<Int>, allowsLines: Bool, in dialect: SchemaDialect
+  ) {
+    let kind: FieldRule.Kind = allowsLines ? .text(range) : .line(range)
+    guard dialect != .tool else { return writeMembers(of: kind, in: dialect) }
+    key("anyOf")
+    beginArray()
+    beginObject()
+    writeMembers(of: kind, in: dialect)
+    endObject()
+    for type in ["number", "boolean"] { value(["type": .string(type)]) }
+    endArray()
   }
 
   private mutating func text(in format: String) {

@@ -139,10 +139,9 @@ struct OpenAPIDocument {
     kinds.formUnion([.notAcceptable, .invalid])
     if route.takesPosition { kinds.insert(.notReady) }
     switch endpoint.access {
-    case .open: break
-    case .openOrOperator: kinds.insert(.forbidden)
-    case .openOrAgent, .agent, .agentOrOperator, .openOrBearer: kinds.insert(.unauthenticated)
-    case .operator_: kinds.formUnion([.unauthenticated, .forbidden])
+    case .always: break
+    case .open, .openOrOperator, .openOrAgent, .agent, .agentOrOperator, .openOrBearer, .operator_:
+      kinds.formUnion([.unauthenticated, .forbidden])
     }
     if route.path.contains(where: { if case .literal = $0 { false } else { true } }) {
       kinds.insert(.notFound)
@@ -161,6 +160,7 @@ struct OpenAPIDocument {
     case .control: kinds.formUnion([.noLeader, .overloaded])
     case .command:
       kinds.formUnion([.noLeader, .overloaded, .outcomeUnknown, .idempotencyMismatch, .readOnly])
+      if case .agentOrOperator = endpoint.access { kinds.insert(.tooManyWrites) }
     }
     let ordered = ProblemKind.allCases.filter(kinds.contains)
     let statuses = Set(ordered.map(\.status)).sorted()
@@ -297,7 +297,7 @@ struct OpenAPIDocument {
   private static func writeSecurity(of access: Access, to writer: inout JSONWriter) {
     let schemes: [String?]
     switch access {
-    case .open: return
+    case .always, .open: return
     case .openOrOperator: schemes = [nil, "OperatorAuth"]
     case .openOrAgent: schemes = [nil, "AgentAuth"]
     case .openOrBearer: schemes = [nil, "AgentAuth", "OperatorAuth"]

@@ -20,6 +20,8 @@ struct OperationCall {
   var idempotencyKey: String?
   /// Whether the client has gone away.
   var hasLeft: () -> Bool = { false }
+  /// Whether its caller has reserved the bytes of the result.
+  var isReserved = false
 }
 
 /// What a call came to: just what the endpoint's route would answer.
@@ -77,7 +79,9 @@ extension AgentAPI {
         let request = Call(
           service, by: credentials, seeing: call.position, options, about: names,
           bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
-        return try service.run(endpoint, request, body ?? values)
+        return call.isReserved
+          ? try service.run(endpoint, request, body ?? values)
+          : try run(endpoint, request, body ?? values)
       }
     }
   }

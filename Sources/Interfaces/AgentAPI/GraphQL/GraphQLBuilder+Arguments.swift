@@ -87,8 +87,8 @@ extension GraphQLBuilder {
     to kind: FieldRule.Kind, _ own: String
   ) -> GraphQLTypeReference {
     switch kind {
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token: .named("String")
-    case .word(let words): .named(name(of: words, own))
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .scalar: .named("String")
+    case .word(let words), .openWord(let words): .named(name(of: words, own))
     case .words(let words): .list(.required(.named(name(of: words, own))))
     case .lines: .list(.required(.named("String")))
     case .integer(let range):

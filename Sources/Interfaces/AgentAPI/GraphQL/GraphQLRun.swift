@@ -24,6 +24,11 @@ final class GraphQLRun {
   private static let objectsMax: Int64 = 10_000
   /// Bytes of all calls and their results.
   private static let bytesMax = 8 << 20
+  /// What a run reserves of the node's byte budget before it asks for a list or for many objects:
+  /// `bytesMax`, a last page beyond it in its three forms, and the response.
+  private static let reservedBytes = 16 << 20
+  /// Calls and bytes up to which a run needs no reservation.
+  private static let unreserved = (calls: 8, bytes: 128 << 10)
   /// Runs of a node that may wait at once.
   private static let waitingMax = 256
 
@@ -54,13 +59,17 @@ final class GraphQLRun {
   private var writes = 0
   private var objects: Int64 = 0
   private var bytes = 0
+  /// The bytes that the calls under way may return.
+  private var expectedBytes = 0
+  private var isReserved = false
   private var hasLeft = false
 
   /// Carries a plan out; the result is the whole answer. Only too many runs at once are a problem.
   static func answer(
     to plan: GraphQLPlan, for caller: GraphQLCaller, at api: AgentAPI
   ) throws(APIProblem) -> Eventual<[UInt8]> {
-    let answer = GraphQLRun(plan, caller, api).go()
+    let run = GraphQLRun(plan, caller, api)
+    let answer = run.go()
     guard case .later(let begin) = answer else { return answer }
     guard api.graphQLRuns < waitingMax else {
       throw .overloaded(1, "as many GraphQL requests as may be are under way here")
@@ -71,6 +80,7 @@ final class GraphQLRun {
       begin { result in
         api.graphQLRuns -= 1
         done(result)
+        if run.isReserved { api.admission.budget.release(reservedBytes) }
       }
     }
   }
@@ -92,8 +102,11 @@ final class GraphQLRun {
   private func go() -> Eventual<[UInt8]> {
     var room = GraphQLRun.callsPerTurn
     while !execution.calls.isEmpty {
+      if !isReserved, needsReservation { return .later { self.reserve($0) } }
       var waits: [Wait] = []
-      while begun.count < execution.calls.count, room > 0 {
+      expectedBytes = 0
+      while begun.count < execution.calls.count, room > 0, expectedBytes < Endpoint.pageBytesMax / 2
+      {
         let former = bytes
         let order = order(execution.calls[begun.count])
         begun.append(order.key)
@@ -115,24 +128,38 @@ final class GraphQLRun {
     return .now(execution.response)
   }
 
+  private var needsReservation: Bool {
+    execution.calls.count > GraphQLRun.unreserved.calls || bytes > GraphQLRun.unreserved.bytes
+      || execution.calls.contains { GraphQLCatalogue.shared.loads[$0.load].pageSize != nil }
+  }
+
+  /// Goes on when the byte budget has room. A run that has written must tell its result, so it goes
+  /// on without.
+  private func reserve(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
+    api.admission.reserve(GraphQLRun.reservedBytes) { [self] isGranted in
+      guard isGranted || writes > 0 else { return done(.failure(Admission.refusal)) }
+      if !isGranted { api.admission.budget.charge(GraphQLRun.reservedBytes) }
+      isReserved = true
+      goOn(done)
+    }
+  }
+
+  private func goOn(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
+    hasLeft = caller.hasLeft()
+    Eventual.run(done) { go() }
+  }
+
   /// Goes on when some calls have been answered, in a later turn.
   private func wait(
     for waits: [Wait], _ done: @escaping (Result<[UInt8], APIProblem>) -> Void
   ) {
-    let goOn = { [self] in
-      hasLeft = caller.hasLeft()
-      switch go() {
-      case .now(let response): done(.success(response))
-      case .later(let begin): begin(done)
-      }
-    }
-    if waits.isEmpty { return api.service.backend.later(goOn) }
+    if waits.isEmpty { return api.service.backend.later { self.goOn(done) } }
     var missing = waits.count
     for wait in waits {
       wait.begin { [self] answer in
         results[wait.key] = read(answer.flatMap { $0 }, wait.load)
         missing -= 1
-        if missing == 0 { goOn() }
+        if missing == 0 { goOn(done) }
       }
     }
   }
@@ -146,14 +173,19 @@ final class GraphQLRun {
     switch order.call {
     case nil: results[order.key] = .success(.null)
     case .failure(let error)?: results[order.key] = .failure(error)
-    case .success(let call)?:
+    case .success(var call)?:
+      call.isReserved = true
       if let refusal = refusal(of: call, order.load) {
         results[order.key] = .failure(refusal)
         return nil
       }
       switch api.run(call) {
       case .now(let result): results[order.key] = read(result, order.load)
-      case .later(let begin): return (order.key, order.load, begin)
+      case .later(let begin):
+        let limit = call.parameters.first { $0.key == "limit" }?.value.integer
+        let endpoint = Route.places[call.operation].map { Route.all[$0].endpoint }
+        expectedBytes += endpoint?.resultBytes(limit: limit) ?? 0
+        return (order.key, order.load, begin)
       }
     }
     return nil
@@ -176,6 +208,8 @@ final class GraphQLRun {
     case .failure(let problem): return .failure(GraphQLError(problem))
     case .success(let result):
       var writer = JSONWriter(capacity: 1_024)
+      // Stored values are parsed only if they are selected.
+      writer.defersEmbedded = true
       result.output.write(&writer)
       bytes += writer.bytes.count
       do throws(JSONError) {

@@ -35,6 +35,7 @@ package final class GraphQLTalk: SocketTalk {
 
   private unowned let api: AgentAPI
   private let line: any SocketLine
+  private let backlog: SocketBacklog
   private var token: [UInt8]?
   private var state = State.silent
   private var operations: [String: Operation] = [:]
@@ -46,7 +47,9 @@ package final class GraphQLTalk: SocketTalk {
     self.line = line
     self.api = api
     self.token = token
+    backlog = SocketBacklog(of: line, api.admission.budget)
     line.onDrained = { [weak self] in
+      self?.backlog.drained()
       for operation in (self?.operations ?? [:]).values {
         operation.follower?.subscription?.resume()
       }
@@ -64,6 +67,8 @@ package final class GraphQLTalk: SocketTalk {
     endGreeting()
     for operation in operations.values { operation.follower?.subscription?.cancel() }
     operations = [:]
+    backlog.ended()
+    api.hub.setGuard(of: self, nil)
   }
 
   private func close(_ code: UInt16, _ reason: String) {
@@ -106,7 +111,7 @@ package final class GraphQLTalk: SocketTalk {
     guard case .silent = state else { return close(4429, "Too many initialisation requests") }
     state = .greeting
     endGreeting()
-    let words = payload?["Authorization"]?.string?.split(separator: " ") ?? []
+    let words = GraphQLTalk.authorization(in: payload)?.split(separator: " ") ?? []
     if !words.isEmpty {
       guard words.count == 2, words[0].lowercased() == "bearer" else { return forbid() }
       token = Array(words[1].utf8)
@@ -114,7 +119,7 @@ package final class GraphQLTalk: SocketTalk {
     let token = token
     do throws(APIProblem) {
       let credentials = try api.service.identify(
-        { () throws(APIProblem) in token ?? [] }, for: token == nil ? .open : .agentOrOperator)
+        { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator)
       switch credentials {
       case .now(let credentials): acknowledge(credentials)
       case .later(let wait):
@@ -128,6 +133,12 @@ package final class GraphQLTalk: SocketTalk {
     } catch {
       forbid()
     }
+  }
+
+  /// Clients spell the field in any case, and some nest it in `headers`.
+  private static func authorization(in payload: JSONValue?) -> String? {
+    let members = (payload?.object ?? []) + (payload?["headers"]?.object ?? [])
+    return members.first { $0.key.lowercased() == "authorization" }?.value.string
   }
 
   private func forbid() { close(4403, "Forbidden") }
@@ -162,7 +173,7 @@ package final class GraphQLTalk: SocketTalk {
       if plan.kind == .subscription {
         try follow(name, plan, credentials)
       } else {
-        try run(name, plan)
+        run(name, plan)
       }
     } catch {
       operations[name] = nil
@@ -174,15 +185,10 @@ package final class GraphQLTalk: SocketTalk {
     _ name: String, _ plan: GraphQLPlan, _ credentials: Credentials
   ) throws(APIProblem) {
     let (rooms, cursor) = try GraphQLEvents.target(of: plan)
-    // What is not for everybody ends with the session that it was asked for with.
-    let isOwn = rooms.contains { if case .agent = $0 { true } else { false } }
-    let session = isOwn ? credentials.session : nil
+    if let refusal = api.service.refusal(of: credentials) { throw refusal }
+    api.hub.setGuard(of: self) { [weak self] in self?.check(credentials) }
     let follower = GraphQLFollower(plan) { [weak self] answer in
-      guard let self else { return false }
-      if let session, api.service.refusal(of: session) != nil {
-        forbid()
-        return false
-      }
+      guard let self, check(credentials) else { return false }
       send("next", name, payload: answer)
       return line.pendingBytes <= GraphQLTalk.pendingMax
     }
@@ -191,15 +197,27 @@ package final class GraphQLTalk: SocketTalk {
     operations[name] = Operation(number: 0, follower: follower)
   }
 
-  private func run(_ name: String, _ plan: GraphQLPlan) throws(APIProblem) {
+  /// Ends the conversation if its credentials are no longer valid; returns whether it goes on.
+  @discardableResult
+  private func check(_ credentials: Credentials) -> Bool {
+    guard api.service.refusal(of: credentials) != nil else { return true }
+    forbid()
+    return false
+  }
+
+  private func run(_ name: String, _ plan: GraphQLPlan) {
     lastNumber += 1
     let number = lastNumber
     operations[name] = Operation(number: number, follower: nil)
     let caller = GraphQLCaller(
       token: token, hasLeft: { [weak self] in self?.operations[name]?.number != number })
-    switch try GraphQLRun.answer(to: plan, for: caller, at: api) {
-    case .now(let answer): finish(name, number, .success(answer))
-    case .later(let begin): begin { [weak self] in self?.finish(name, number, $0) }
+    backlog.start { [weak self, api] in
+      guard !caller.hasLeft() else { return }
+      Eventual<[UInt8]>.run { [weak self] in
+        self?.finish(name, number, $0)
+      } _: { () throws(APIProblem) in
+        try GraphQLRun.answer(to: plan, for: caller, at: api)
+      }
     }
   }
 
@@ -237,6 +255,6 @@ package final class GraphQLTalk: SocketTalk {
       writer.raw(payload)
     }
     writer.endObject()
-    line.send(writer.bytes)
+    backlog.send(writer.bytes)
   }
 }

@@ -23,6 +23,11 @@ extension Route {
 /// on it, and no client takes it for the end of its session.
 struct MCPDoor: Door {
   func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+    // Where reads need a token, hosts learn that from the status when they connect.
+    try api.service.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
+  }
+
+  private func serve(_ arrival: Arrival, at api: AgentAPI) -> Eventual<Reply> {
     let headers = arrival.request.headers
     do throws(APIProblem) {
       try MediaTypes.checkContentType(headers)
@@ -52,7 +57,9 @@ struct MCPDoor: Door {
         }
       }
     } catch {
-      return .now(error.reply)
+      var fault = error
+      fault.omitsUnknownID = headers["MCP-Protocol-Version"] ?? "" >= "2025-11-25"
+      return .now(fault.reply)
     }
   }
 

@@ -17,7 +17,7 @@ final class MCPEventCollection: EventFollower {
         "after", .token(1...8_192),
         "The cursor of the call before; without it only what happens from now on."),
       FieldRule(
-        "waitSeconds", .integer(1...25), fallback: "20", "How long to wait for the first event."),
+        "waitSeconds", .integer(1...25), fallback: "4", "How long to wait for the first event."),
     ])
 
   /// What a client asks for.
@@ -27,7 +27,7 @@ final class MCPEventCollection: EventFollower {
     let span: TimeSpan
 
     init(_ arguments: [JSONMember]) throws(APIProblem) {
-      let values = try endpoint.query.read(.object(arguments.filter { !$0.value.isNull })).get()
+      let values = try endpoint.query.read(.object(arguments)).get()
       var rooms: [Room] = []
       if case .texts(let names)? = values["rooms"] {
         for name in names {
@@ -48,7 +48,7 @@ final class MCPEventCollection: EventFollower {
         }
         after = position
       }
-      var seconds: UInt64 = 20
+      var seconds: UInt64 = 4
       if case .integer(let number)? = values["waitSeconds"] { seconds = UInt64(number) }
       self.rooms = rooms
       self.after = after

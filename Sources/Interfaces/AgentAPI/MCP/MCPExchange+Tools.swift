@@ -1,6 +1,7 @@
 internal import AgentService
 internal import HTTPServer
 internal import JSONText
+internal import Primitives
 internal import Records
 
 extension MCPExchange {
@@ -11,14 +12,14 @@ extension MCPExchange {
       throw MCPFault(.invalidParameters, "Unknown tool: \(name.prefix(80))", status: 200)
     }
     let given = parameters["arguments"] ?? .null
-    guard let arguments = given.isNull ? [] : given.object else {
+    guard let arguments = (given.isNull ? [] : given.object).map(tool.normalized) else {
       throw MCPFault(.invalidParameters, "arguments must be an object", status: 200)
     }
     return .attempt { () throws(APIProblem) in
       switch tool.work {
       case .endpoints:
         return try api.run(try tool.call(arguments, from: call)).map { reply(tool.result($0)) }
-      case .outcome: return try awaitOutcome(try tool.call(arguments, from: call), tool)
+      case .outcome: return try awaitOutcome(arguments, tool)
       case .events: return try collectEvents(arguments, tool)
       }
     } refused: {
@@ -29,9 +30,12 @@ extension MCPExchange {
   // MARK: Waiting for an outcome
 
   private func awaitOutcome(
-    _ consensus: OperationCall, _ tool: MCPTool
+    _ arguments: [JSONMember], _ tool: MCPTool
   ) throws(APIProblem) -> Eventual<Reply> {
-    try api.run(consensus).then { first throws(APIProblem) in
+    let span = try MCPOutcomeWait.span(in: arguments)
+    let consensus = try tool.call(
+      arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
+    return try api.run(consensus).then { first throws(APIProblem) in
       guard case .success(let result) = first,
         MCPOutcomeWait.isOpen(result.output.json, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
@@ -39,7 +43,7 @@ extension MCPExchange {
       else { return .now(reply(tool.result(first))) }
       try MCPAlarm.checkRoom(api.service.backend.requestWaits)
       return try api.service.identify(consensus.givenToken, for: .open).then { credentials in
-        let wait = MCPOutcomeWait(api, consensus, of: room, by: credentials)
+        let wait = MCPOutcomeWait(api, consensus, of: room, by: credentials, for: span)
         guard let token = progressToken, takesStream else {
           return .later { done in
             wait.begin(report: nil) { done(.success(reply(outcome($0, tool)))) }
@@ -101,7 +105,9 @@ extension MCPExchange {
       return .later { done in
         collection.begin { end in
           switch end {
-          case .success(let json): done(.success(reply(tool.result(json))))
+          case .success(let json):
+            let refusal = api.service.refusal(of: credentials)
+            done(.success(reply(refusal.map { .refusal($0) } ?? tool.result(json))))
           case .failure(let problem): done(.success(reply(.refusal(problem))))
           }
         }

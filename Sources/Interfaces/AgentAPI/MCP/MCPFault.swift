@@ -21,6 +21,8 @@ struct MCPFault: Error {
   var data: JSONValue?
   /// The request that is refused; `null` when it cannot be told.
   var id = JSONValue.null
+  /// Whether `null` is left out instead, as the schemas want it from 2025-11-25 on.
+  var omitsUnknownID = false
   /// The status over HTTP. Clients of the first generation end their session at any but 200, and
   /// those of the second are to get 200 when only the answer to a sound request is a refusal.
   var status: Int
@@ -38,7 +40,10 @@ struct MCPFault: Error {
       JSONMember(key: "message", value: .string(message)),
     ]
     if let data { error.append(JSONMember(key: "data", value: data)) }
-    let answer: JSONValue = ["jsonrpc": "2.0", "id": id, "error": .object(error)]
+    let answer: JSONValue =
+      id.isNull && omitsUnknownID
+      ? ["jsonrpc": "2.0", "error": .object(error)]
+      : ["jsonrpc": "2.0", "id": id, "error": .object(error)]
     return answer.compact
   }
 

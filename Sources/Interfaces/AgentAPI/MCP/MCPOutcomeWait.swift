@@ -15,8 +15,9 @@ final class MCPOutcomeWait: EventFollower {
     case refused(APIProblem)
   }
 
-  /// Clients give up after a minute or half of one.
-  static let patience = TimeSpan.seconds(25)
+  /// The OpenAI Agents SDK and AutoGen give up after five seconds, other clients after thirty.
+  static let rule = FieldRule(
+    "waitSeconds", .integer(1...25), fallback: "4", "How long to wait for the outcome.")
   /// What leaves a question open, for whoever does not want to hear of each answer.
   private static let talk: Set<String> = [
     "answer:submitted", "critique:submitted", "answer:revised", "vote:submitted",
@@ -42,13 +43,24 @@ final class MCPOutcomeWait: EventFollower {
   private var service: AgentService { api.service }
 
   /// Prepares to follow the room of a question; `consensus` tells how that stands.
-  init(_ api: AgentAPI, _ consensus: OperationCall, of room: Room, by credentials: Credentials) {
+  init(
+    _ api: AgentAPI, _ consensus: OperationCall, of room: Room, by credentials: Credentials,
+    for span: TimeSpan
+  ) {
     self.api = api
     self.consensus = consensus
     self.room = room
     self.credentials = credentials
-    deadline = api.service.backend.now + MCPOutcomeWait.patience
+    deadline = api.service.backend.now + span
     alarm = MCPAlarm(api.service.backend.requestWaits)
+  }
+
+  /// How long the arguments of a call ask to wait.
+  static func span(in arguments: [JSONMember]) throws(APIProblem) -> TimeSpan {
+    let given = arguments.filter { $0.key == rule.name }
+    let values = try Endpoint(ofDoor: "", "", query: [rule]).query.read(.object(given)).get()
+    guard case .integer(let seconds)? = values[rule.name] else { return .seconds(4) }
+    return .seconds(UInt64(seconds))
   }
 
   /// Whether a question takes answers, or they are opened or debated, or the ledger is about to

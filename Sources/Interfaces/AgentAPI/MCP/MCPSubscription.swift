@@ -173,10 +173,14 @@ extension MCPExchange {
     sink.onClosed = { _ in
       subscription.cancel()
       open.remove(subscription)
+      api.hub.setGuard(of: subscription, nil)
     }
     do throws(APIProblem) {
       try subscription.begin(api.service, by: credentials)
       open.add(subscription)
+      api.hub.setGuard(of: subscription) { [unowned api] in
+        if api.service.refusal(of: credentials) != nil { subscription.close() }
+      }
     } catch {
       sink.write(MCPExchange.event(refusal(error).text))
       sink.close()

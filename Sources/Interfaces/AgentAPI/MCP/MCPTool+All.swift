@@ -40,7 +40,7 @@ extension MCPTool {
       "Tells why the swarm answers a question as it does: what each answer weighs, and why."),
     MCPTool(
       "await_outcome", "Wait for an outcome", .nothing, .outcome,
-      "Waits until a question is settled and tells what the swarm answers. After 25 seconds it"
+      "Waits until a question is settled and tells what the swarm answers. After waitSeconds it"
         + " tells how the question stands; call it again to go on waiting.",
       firstLine: MCPText.outcome),
     MCPTool(
@@ -50,7 +50,8 @@ extension MCPTool {
         + " debate and outcome of one); agent:ID (what concerns you); leaderboard; ledger; cluster."
     ),
     MCPTool(
-      "remember", "Remember something", .always, .endpoints(["remember"]),
+      "remember", "Remember something", .destructive(isIdempotent: false),
+      .endpoints(["remember"]),
       "Keeps something for you, across sessions and at every node. A fact needs text; an episode"
         + " task, and says in output what you did; a skill name, and code. When similar names a"
         + " memory that is out of date, give its id in replaces; or write both under one key.",
@@ -65,7 +66,7 @@ extension MCPTool {
       firstLine: MCPText.recalled,
       members: ["query", "limit", "session", "since", "spaces", "minimumScore"]),
     MCPTool(
-      "forget", "Forget a memory", .once, .endpoints(["forgetMemory"]),
+      "forget", "Forget a memory", .destructive(isIdempotent: true), .endpoints(["forgetMemory"]),
       "Forgets a memory and what it replaced for good, at every node. What has only changed is"
         + " better replaced: see remember."),
     MCPTool(

@@ -14,12 +14,14 @@ struct MCPTool: Sendable {
   }
 
   /// What a call changes.
-  enum Effect: Sendable {
+  enum Effect: Equatable, Sendable {
     case nothing
     /// The same call again changes nothing more.
     case once
     /// Every call makes something new.
     case always
+    /// It deletes or replaces something; the same call again may too, or not.
+    case destructive(isIdempotent: Bool)
   }
 
   let name: String
@@ -88,6 +90,7 @@ struct MCPTool: Sendable {
             fallback: field.fallback, field.note))
       }
     }
+    if case .outcome = work { fields.append(MCPOutcomeWait.rule) }
     return fields
   }
 
@@ -110,11 +113,19 @@ struct MCPTool: Sendable {
     }
   }
 
-  /// Makes a call of an endpoint of what a model gave.
+  /// A model's arguments with the types that the tool declares, and without those left out.
+  func normalized(_ arguments: [JSONMember]) -> [JSONMember] {
+    let known =
+      fields + routes.flatMap { $0.endpoint.query.fields + ($0.endpoint.body?.fields ?? []) }
+    return arguments.compactMap { member in
+      let value = known.first { $0.name == member.key }?.coerce(member.value) ?? member.value
+      return value.isNull ? nil : JSONMember(key: member.key, value: value)
+    }
+  }
+
+  /// Makes a call of an endpoint of normalized arguments.
   func call(_ arguments: [JSONMember], from call: OperationCall) throws(APIProblem) -> OperationCall
   {
-    // Models write `null` for what they leave out.
-    let arguments = arguments.filter { !$0.value.isNull }
     let routes = routes
     let route =
       routes.dropLast().first { route in
@@ -187,12 +198,13 @@ struct MCPTool: Sendable {
     writer.member("title", title)
     writer.member("description", description)
     writer.key("inputSchema")
-    writer.schema(of: fields, takesNull: false, in: .tool)
+    writer.schema(of: fields, takesNull: true, in: .tool)
     writer.key("annotations")
     writer.beginObject()
     writer.member("readOnlyHint", effect == .nothing)
-    writer.member("destructiveHint", false)
-    writer.member("idempotentHint", effect != .always)
+    let destructive = [true, false].map { Effect.destructive(isIdempotent: $0) }
+    writer.member("destructiveHint", destructive.contains(effect))
+    writer.member("idempotentHint", effect != .always && effect != destructive[1])
     writer.member("openWorldHint", false)
     writer.endObject()
     writer.endObject()

@@ -8,6 +8,8 @@ extension Route {
     Route(.get, "/v1/agents", "listAgents"),
     Route(.get, "/v1/agents/me", "getOwnAgent"),
     Route(.get, "/v1/agents/{agentId}", "getAgent"),
+    Route(.post, "/v1/agents/{agentId}/key", "replaceKey"),
+    Route(.put, "/v1/agents/{agentId}/suspension", "setSuspension"),
     Route(.get, "/v1/agents/{agentId}/correlations", "listCorrelations"),
     Route(.get, "/v1/leaderboard", "getLeaderboard"),
     Route(.post, "/v1/sessions", "createSession", status: 201),

@@ -14,10 +14,11 @@ final class RoomSeat: EventFollower {
   }
 
   let number: UInt64
-  /// Called with each batch that it gets by a subscription of its own.
-  var onBatch: (() -> Void)?
+  /// Asked before each batch that it gets by a subscription of its own.
+  var isAllowed = { true }
   private let room: Room
-  private let credentials: Credentials
+  /// Who has joined.
+  let credentials: Credentials
   private let line: any SocketLine
   private unowned let hall: RoomHall
   /// The others; `nil` in a room where everybody is alone.
@@ -119,9 +120,9 @@ final class RoomSeat: EventFollower {
   // MARK: What happens
 
   func take(_ batch: EventBatch) -> Bool {
+    guard isAllowed() else { return false }
     isWhole = batch.cursor != nil
     line.send(hall.text(of: batch))
-    onBatch?()
     audience?.lookSoon()
     isPaused = line.pendingBytes >= RoomHall.pendingBytesMax
     return !isPaused

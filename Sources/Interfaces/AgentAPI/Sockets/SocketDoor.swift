@@ -23,7 +23,7 @@ struct SocketDoor: Door {
     // Browsers cannot send one, and do so in their first message.
     let token = headers["Authorization"] == nil ? nil : try arrival.token()
     return try api.service.identify(
-      { () throws(APIProblem) in token ?? [] }, for: token == nil ? .open : .agentOrOperator
+      { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator
     ).map { credentials in
       .upgrade(
         WebSocketUpgrade(subprotocol: subprotocol) { line in

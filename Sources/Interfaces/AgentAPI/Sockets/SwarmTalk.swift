@@ -27,6 +27,7 @@ final class SwarmTalk: SocketTalk {
   private unowned let api: AgentAPI
   private let hall: RoomHall
   private let line: any SocketLine
+  private let backlog: SocketBacklog
   private var credentials: Credentials
   private var token: [UInt8]?
   private var seats: [Room: RoomSeat] = [:]
@@ -42,8 +43,10 @@ final class SwarmTalk: SocketTalk {
     self.line = line
     self.credentials = credentials
     self.token = token
+    backlog = SocketBacklog(of: line, api.admission.budget)
     line.onDrained = { [weak self] in
       guard let self else { return }
+      backlog.drained()
       for seat in seats.values { seat.resume() }
     }
   }
@@ -52,6 +55,8 @@ final class SwarmTalk: SocketTalk {
     isOver = true
     for seat in seats.values { seat.leave() }
     seats = [:]
+    backlog.ended()
+    api.hub.setGuard(of: self, nil)
   }
 
   // MARK: What the client says
@@ -170,6 +175,22 @@ final class SwarmTalk: SocketTalk {
     }
   }
 
+  /// Ends the conversation if the client is in a room and may no longer be; returns whether it goes
+  /// on. An `auth` with a new token keeps the rooms that the new token could join.
+  @discardableResult
+  private func checkSeats() -> Bool {
+    let service = api.service
+    let isValid = service.refusal(of: credentials) == nil
+    let isAllowed = seats.allSatisfy { room, seat in
+      guard case .agent = room, seat.credentials.agent?.agent != credentials.agent?.agent else {
+        return isValid
+      }
+      return service.refusal(of: seat.credentials) == nil
+    }
+    if !isAllowed { line.close(Code.tokenOver, "the token is over or revoked") }
+    return isAllowed
+  }
+
   // MARK: What it wants
 
   private func join(_ message: JSONValue, _ id: JSONValue?) throws(APIProblem) {
@@ -189,14 +210,15 @@ final class SwarmTalk: SocketTalk {
       }
       after = cursor
     }
+    if let refusal = api.service.refusal(of: credentials) { throw refusal }
     let seat = try hall.join(room, after: after, by: credentials, on: line) { cursor in
       answer("joined", id) {
         $0.text("room", room.name)
         $0.text("cursor", cursor.description)
       }
     }
-    // What is not for everybody ends with the token that it was asked for with.
-    if case .agent = room { seat.onBatch = { [weak self] in self?.checkToken() } }
+    seat.isAllowed = { [weak self] in self?.checkSeats() ?? false }
+    api.hub.setGuard(of: self) { [weak self] in self?.checkSeats() }
     seats[room] = seat
   }
 
@@ -210,13 +232,20 @@ final class SwarmTalk: SocketTalk {
     let call = try operationCall(message)
     callCount += 1
     api.socketCalls += 1
-    SwarmTalk.finish(api.run(call)) { [self] outcome in
-      callCount -= 1
-      api.socketCalls -= 1
-      guard case .success(let result) = outcome, !isOver else { return }
-      answer("result", id) { $0.outcome(result) }
-      if case .failure(let problem) = result, problem.kind == .unauthenticated { checkToken() }
+    backlog.start { [self] in
+      guard !isOver else { return end(nil, id) }
+      // The wait itself never fails: a refusal is its result.
+      SwarmTalk.finish(api.run(call)) { [self] in end(try? $0.get(), id) }
     }
+  }
+
+  /// Ends a call, and answers it unless the client has left.
+  private func end(_ result: Result<OperationResult, APIProblem>?, _ id: JSONValue?) {
+    callCount -= 1
+    api.socketCalls -= 1
+    guard let result, !isOver else { return }
+    answer("result", id) { $0.outcome(result) }
+    if case .failure(let problem) = result, problem.kind == .unauthenticated { checkToken() }
   }
 
   private func operationCall(_ message: JSONValue) throws(APIProblem) -> OperationCall {
@@ -278,7 +307,7 @@ final class SwarmTalk: SocketTalk {
     }
     write(&writer)
     writer.endObject()
-    line.send(writer.bytes)
+    backlog.send(writer.bytes)
   }
 }
 

@@ -63,6 +63,7 @@ final class EventStream: EventFollower {
 
   /// Writes a comment when nothing else was written for long: that finds clients that left.
   func showLife(at now: Instant) {
+    guard isAllowed() else { return close() }
     if let stalled, let sink {
       if sink.pendingBytes < stalled.byteCount {
         self.stalled = (now, sink.pendingBytes)

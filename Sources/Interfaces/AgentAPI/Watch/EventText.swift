@@ -6,14 +6,14 @@ internal import Records
 /// What a watch shows, as server-sent events (HTML, section 9.2).
 enum EventText {
   /// The text of events, whole revisions; the last event of each names the revision (W1).
-  static func text(of records: [ControlEventRecord]) -> [UInt8] {
+  static func text(of records: [ControlEventRecord], _ view: (ControlEntry) -> KeyView) -> [UInt8] {
     var text: [UInt8] = []
     var writer = JSONWriter(capacity: 512)
     for (index, record) in records.enumerated() {
       let isLast =
         index + 1 == records.count || records[index + 1].revision != record.revision
       writer.reset()
-      write(record, to: &writer)
+      write(record, view, to: &writer)
       append(
         name(of: record.event), id: isLast ? "\(record.revision)" : nil, data: writer.bytes,
         to: &text)
@@ -68,13 +68,16 @@ enum EventText {
     }
   }
 
-  private static func write(_ record: ControlEventRecord, to writer: inout JSONWriter) {
+  private static func write(
+    _ record: ControlEventRecord, _ view: (ControlEntry) -> KeyView, to writer: inout JSONWriter
+  ) {
     writer.beginObject()
     switch record.event {
-    case .put(let key, let value, let created, let lease):
-      ControlEntry(
-        key: key, value: value, version: record.revision, created: created, lease: lease
-      ).writeMembers(to: &writer)
+    case .put(let key, let value, let created, let lease, let owner):
+      let entry = ControlEntry(
+        key: key, value: value, version: record.revision, created: created, lease: lease,
+        owner: owner)
+      view(entry).writeMembers(to: &writer)
     case .deleted(let key, let formerVersion):
       writer.key("key")
       writer.string(key.text)

@@ -61,10 +61,7 @@ extension AgentAPI {
       throw .overloaded(60, "as many streams as may be are open here")
     }
     let stream = EventStream(hub)
-    // What is not for everybody ends with the session that it was asked for with.
-    if rooms.contains(where: { if case .agent = $0 { true } else { false } }) {
-      stream.isAllowed = { call.isBearerKnown }
-    }
+    stream.isAllowed = { call.isStillAllowed }
     stream.show(try call.follow(rooms, after: cursor, stream))
     guard !arrival.request.isHead else {
       stream.end()

@@ -11,12 +11,12 @@ extension Route {
 
   static let description = Route(
     .get, "/openapi.json",
-    Endpoint(ofDoor: "getDescription", "Gives this description (OpenAPI 3.0.3)."),
+    Endpoint(ofDoor: "getDescription", "Gives this description (OpenAPI 3.0.3).", .always),
     .description(.openAPI30))
 
   static let description31 = Route(
     .get, "/openapi-3.1.json",
-    Endpoint(ofDoor: "getDescription31", "Gives this description as OpenAPI 3.1."),
+    Endpoint(ofDoor: "getDescription31", "Gives this description as OpenAPI 3.1.", .always),
     .description(.openAPI31))
 
   static let watch = Route(

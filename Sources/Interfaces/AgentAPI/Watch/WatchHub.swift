@@ -31,7 +31,10 @@ package final class WatchHub: ControlWatching {
   /// How long a reader may leave those bytes lying.
   static let stallSpan = TimeSpan.seconds(30)
 
-  unowned let backend: any AgentBackend
+  private unowned let service: AgentService
+  /// Checks by which other streams end once their credentials are no longer valid. They run with
+  /// the bookmarks.
+  private var guards: [ObjectIdentifier: () -> Void] = [:]
   /// Streams of events that are open.
   var streams: [EventStream] = []
   /// The last batch that was written, with its text: all who follow the same get the same.
@@ -45,9 +48,11 @@ package final class WatchHub: ControlWatching {
   private var isClosed = false
   private(set) var counters = WatchCounters()
 
-  init(backend: any AgentBackend) {
-    self.backend = backend
+  init(_ service: AgentService) {
+    self.service = service
   }
+
+  var backend: any AgentBackend { service.backend }
 
   /// Watches that are open.
   var watchCount: Int { watches.count }
@@ -95,8 +100,11 @@ package final class WatchHub: ControlWatching {
   }
 
   /// Shows what a filter wants after a revision until the client leaves.
-  func watch(_ filter: ControlFilter, after revision: UInt64, on sink: any EventSink) {
-    let watch = Watch(filter: filter, position: revision, sink: sink)
+  func watch(
+    _ filter: ControlFilter, after revision: UInt64, by credentials: Credentials,
+    on sink: any EventSink
+  ) {
+    let watch = Watch(filter: filter, position: revision, credentials: credentials, sink: sink)
     watches.append(watch)
     counters.opened += 1
     sink.onClosed = { [weak self, weak watch] end in
@@ -113,6 +121,12 @@ package final class WatchHub: ControlWatching {
     planSignsOfLife()
   }
 
+  /// Runs a stream's check every few seconds; `nil` ends that.
+  func setGuard(of stream: AnyObject, _ check: (() -> Void)?) {
+    guards[ObjectIdentifier(stream)] = check
+    if check != nil { planSignsOfLife() }
+  }
+
   /// Has streams show that they live, as long as there are any.
   func planSignsOfLife() {
     if bookmarksDue == nil { bookmarksDue = backend.now + WatchHub.bookmarkSpan }
@@ -123,14 +137,17 @@ package final class WatchHub: ControlWatching {
   func close() {
     isClosed = true
     for stream in streams { stream.close() }
-    for watch in watches {
-      watch.sink.close()
-      remove(watch)
-    }
+    for watch in watches { close(watch) }
+  }
+
+  private func close(_ watch: Watch) {
+    watch.sink.close()
+    remove(watch)
   }
 
   /// Shows a watch's next events, as many as its stream has room for.
   private func pump(_ watch: Watch) {
+    guard service.refusal(of: watch.credentials) == nil else { return close(watch) }
     watch.isBehind = false
     while !watch.isOver {
       guard watch.sink.pendingBytes < WatchHub.pendingBytesMax else {
@@ -147,7 +164,8 @@ package final class WatchHub: ControlWatching {
       }
       precondition(through >= watch.position, "W1: \(through) before \(watch.position)")
       watch.position = through
-      if !records.isEmpty { write(EventText.text(of: records), to: watch) }
+      let text = EventText.text(of: records) { KeyView($0, to: watch.credentials, at: service) }
+      if !records.isEmpty { write(text, to: watch) }
       counters.events += UInt64(records.count)
       if through >= backend.controlRevision { return }
     }
@@ -156,14 +174,15 @@ package final class WatchHub: ControlWatching {
   private func end(_ watch: Watch, compactedAt oldest: UInt64) {
     counters.compacted += 1
     write(EventText.compacted(oldest: oldest), to: watch)
-    watch.sink.close()
-    remove(watch)
+    close(watch)
   }
 
   /// Gives every watch a bookmark, and ends those whose reader does not read.
   private func showLife(at now: Instant) {
     for watch in watches {
-      if let since = watch.stalledSince, since + WatchHub.stallSpan <= now {
+      if service.refusal(of: watch.credentials) != nil {
+        close(watch)
+      } else if let since = watch.stalledSince, since + WatchHub.stallSpan <= now {
         remove(watch)
         watch.sink.abandon()
       } else if !watch.isBehind {
@@ -171,7 +190,8 @@ package final class WatchHub: ControlWatching {
       }
     }
     for stream in streams { stream.showLife(at: now) }
-    let isQuiet = watches.isEmpty && streams.isEmpty
+    for check in guards.values { check() }
+    let isQuiet = watches.isEmpty && streams.isEmpty && guards.isEmpty
     bookmarksDue = isQuiet ? nil : now + WatchHub.bookmarkSpan
   }
 
@@ -196,6 +216,7 @@ final class Watch {
   let filter: ControlFilter
   /// Everything through this revision was shown.
   var position: UInt64
+  let credentials: Credentials
   let sink: any EventSink
   /// Whether it stopped for want of room on its stream.
   var isBehind = false
@@ -203,9 +224,10 @@ final class Watch {
   var stalledSince: Instant?
   var isOver = false
 
-  init(filter: ControlFilter, position: UInt64, sink: any EventSink) {
+  init(filter: ControlFilter, position: UInt64, credentials: Credentials, sink: any EventSink) {
     self.filter = filter
     self.position = position
+    self.credentials = credentials
     self.sink = sink
   }
 }

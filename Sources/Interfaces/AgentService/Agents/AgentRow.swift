@@ -6,21 +6,21 @@ internal import Records
 struct AgentProfile: Request {
   var name = ""
   var description = ""
-  var platform = ""
+  var platform = "custom"
   var specialties: [String] = []
   var capabilities = ["ask", "answer"]
 
   static let fields: [Field<AgentProfile>] = [
     Field(
-      "name", .name(OperationLimits.name), shown: \.name, isRequired: true,
+      "name", .name(1...OperationLimits.name.upperBound), shown: \.name, isRequired: true,
       "What the agent is called."
     ),
     Field(
-      "description", .text(OperationLimits.description), shown: \.description, isRequired: true,
+      "description", .text(OperationLimits.description), shown: \.description, fallback: "\"\"",
       "What it does."),
     Field(
-      "platform", .word(["openclaw", "langchain", "autogen", "custom"]), shown: \.platform,
-      isRequired: true, "What it runs on."),
+      "platform", .openWord(["openclaw", "langchain", "autogen", "custom"]), shown: \.platform,
+      fallback: "custom", "What it runs on."),
     Field(
       "specialties", .words(CategoryNames.all), shown: \.specialties,
       as: .list(.word(CategoryNames.all)), fallback: "[]", "What it says it is good at."),

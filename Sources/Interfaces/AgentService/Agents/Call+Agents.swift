@@ -57,9 +57,11 @@ private struct RegisteredAgent: DescribedObject {
 private struct AgentView: DescribedObject, Listed {
   let row: AgentRow
   let score: Score
+  let isSuspended: Bool
 
   init(_ row: AgentRow, _ backend: any AgentBackend) {
     self.row = row
+    isSuspended = backend.isSuspended(row.agent)
     score = backend.score(row.agent) ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
   }
 
@@ -68,6 +70,7 @@ private struct AgentView: DescribedObject, Listed {
   static var plural: String { "agents" }
   static let properties: [Property<AgentView>] = [
     Property(all: AgentRow.properties) { $0.row },
+    Property(optional: "suspended") { $0.isSuspended ? true : nil },
     Property(
       "score",
       of: [
@@ -96,13 +99,7 @@ extension Call {
         "the capability resolve is granted by the operator only: send the operator's token as"
           + " bearer, or leave resolve out")
     }
-    if options.idempotencyKey != nil && request.apiKey == nil {
-      throw APIProblem(
-        field: "apiKey", rule: "required",
-        "is required with an Idempotency-Key, because a key made here is shown only once: make a"
-          + " random one of 32 to \(AgentService.tokenBytesMax) visible ASCII characters")
-    }
-    let apiKey = request.apiKey ?? "so_" + Hexadecimal.text(Entropy.bytes(32))
+    let apiKey = try apiKey(given: request.apiKey)
     let digest = Blake2b.hash(Array(apiKey.utf8), .bearerToken)
     let creation = creation(scope: digest.bytes, kind: 1)
     var call = self
@@ -112,7 +109,9 @@ extension Call {
       description: profile.description, platform: profile.platform,
       specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
       capabilities: capabilities, tokenDigest: digest)
-    if let known = backend.agent(forTokenDigest: digest) {
+    if let known = backend.agent(forTokenDigest: digest)
+      ?? backend.registrant(ofTokenDigest: digest)
+    {
       return try call.replay(registration, known: known)
     }
     try Call.check(.register(registration))
@@ -130,8 +129,7 @@ extension Call {
     _ registration: AgentRegistration, known: AgentSummary
   ) throws(APIProblem) -> Eventual<Joined<RegisteredAgent, WriteReceipt>> {
     guard creation?.isRepeatable == true, known.agent == registration.agent else {
-      throw APIProblem(
-        .tokenInUse, "the apiKey belongs to a registered agent; make a new random one")
+      throw Call.keyInUse
     }
     return try confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
       try readRow(.agent(known.agent), writtenBy: known.stamp).map { row throws(APIProblem) in
@@ -160,11 +158,7 @@ extension Call {
   fileprivate func getAgent() throws(APIProblem) -> Eventual<Either<AgentView, FinalAgent>> {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try agentID()
-    guard let known = backend.agent(id) else {
-      throw APIProblem(
-        .notFound,
-        "this node knows no agent \(id); one registered elsewhere arrives with the next exchange")
-    }
+    let known = try known(id)
     return try readRow(.agent(id), writtenBy: known.stamp).map { row throws(APIProblem) in
       .first(AgentView(try AgentRow(row), backend))
     }

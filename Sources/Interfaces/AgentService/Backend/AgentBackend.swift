@@ -21,6 +21,10 @@ package protocol AgentBackend: ControlBackend {
 
   /// The registered agent with a token.
   func agent(forTokenDigest digest: Digest) -> AgentSummary?
+  /// The agent that registered with a key, also if it has replaced that since.
+  func registrant(ofTokenDigest digest: Digest) -> AgentSummary?
+  /// The replacement that has set an agent's key; `nil` while that of its registration counts.
+  func keyReplacement(of agent: AgentID) -> KeyReplacement?
   /// A registered agent.
   func agent(_ agent: AgentID) -> AgentSummary?
   /// A registered agent's score.

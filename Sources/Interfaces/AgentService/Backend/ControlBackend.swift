@@ -15,6 +15,10 @@ package protocol ControlBackend: AnyObject {
   /// What a watch is to show of the history after a revision, at most so many events besides those
   /// that share the last one's revision.
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer
+  /// The settings of the control state here.
+  var settings: ControlSettings { get }
+  /// Whether the control state here has an agent as suspended.
+  func isSuspended(_ agent: AgentID) -> Bool
   /// The latest revision of the control state here.
   var controlRevision: UInt64 { get }
   /// Who is told when the control state moves; held weakly.

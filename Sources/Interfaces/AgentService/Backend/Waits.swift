@@ -22,6 +22,8 @@ package enum WaitReason: String, CaseIterable, Sendable {
   case outcome
   /// That something happens that is followed.
   case event
+  /// Room in the byte budget.
+  case memory
 }
 
 /// The name of a wait, by which it is ended with a value of one type. Other threads may carry it.
@@ -158,6 +160,7 @@ extension WaitReason {
     case .receipt: 6
     case .reading: 7
     case .outcome: 8
+    case .memory: 10
     case .event: 9
     }
   }

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import Crypto
 package import OperationCore
 internal import Primitives
@@ -13,15 +14,18 @@ package struct Credentials {
   let isOperator: Bool
   /// What only the agent's key leads to, which its sessions carry; its row has another digest.
   let secret: Digest
+  /// The digest of the API key that came.
+  let keyDigest: Digest?
 
   init(
     agent: AgentSummary? = nil, session: SessionToken? = nil, isOperator: Bool = false,
-    secret: Digest = .zero
+    secret: Digest = .zero, keyDigest: Digest? = nil
   ) {
     self.agent = agent
     self.session = session
     self.isOperator = isOperator
     self.secret = secret
+    self.keyDigest = keyDigest
   }
 
   /// What the agent may do with the token that came.
@@ -58,29 +62,25 @@ extension AgentService {
     _ token: () throws(APIProblem) -> [UInt8], for access: Access
   ) throws(APIProblem) -> Eventual<Credentials> {
     switch access {
-    case .open: return .now(Credentials())
+    case .always: return .now(Credentials())
+    case .open:
+      guard isOn(.reads) else { return .now(Credentials()) }
+      // Its own problem would say that the endpoint always needs a token.
+      guard let token = try? token() else { throw AgentService.closedReads }
+      return try identify(bearer: token, takesOperator: true)
     case .openOrOperator:
       // Without a token, or with one of another scheme, the request is anybody's.
-      guard let token = try? token() else { return .now(Credentials()) }
-      return .now(Credentials(isOperator: isOperator(Blake2b.hash(token, .bearerToken))))
-    case .openOrAgent, .agent, .agentOrOperator, .openOrBearer:
-      let token = try token()
-      if SessionToken.isOne(token) { return try identify(session: token) }
-      let digest = Blake2b.hash(token, .bearerToken)
-      let secret = Blake2b.hash(token, .answerSalt)
-      if let agent = backend.agent(forTokenDigest: digest) {
-        return .now(Credentials(agent: agent, secret: secret))
+      let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
+      let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
+      guard credentials.isOperator || !isOn(.registration) else {
+        throw APIProblem(
+          digest == nil ? .unauthenticated : .forbidden,
+          "only the operator registers agents here: send the operator's token as bearer")
       }
-      let takesOperator =
-        switch access {
-        case .agentOrOperator, .openOrBearer: true
-        case .open, .openOrOperator, .openOrAgent, .agent, .operator_: false
-        }
-      if takesOperator, isOperator(digest) { return .now(Credentials(isOperator: true)) }
-      let unknown = takesOperator ? Self.unknownBearer : Self.unknownAgent
-      return try awaitAgent(unknown) { [self] in
-        backend.agent(forTokenDigest: digest)
-      }.map { Credentials(agent: $0, secret: secret) }
+      return .now(credentials)
+    case .openOrAgent, .agent: return try identify(bearer: try token(), takesOperator: false)
+    case .agentOrOperator, .openOrBearer:
+      return try identify(bearer: try token(), takesOperator: true)
     case .operator_:
       let digest = Blake2b.hash(try token(), .bearerToken)
       guard backend.operatorTokenDigest != nil else {
@@ -97,6 +97,37 @@ extension AgentService {
         "the token is not the operator's; a node that joined later has an operator.token of its own"
       )
     }
+  }
+
+  private func identify(
+    bearer token: [UInt8], takesOperator: Bool
+  ) throws(APIProblem) -> Eventual<Credentials> {
+    let found =
+      SessionToken.isOne(token)
+      ? try identify(session: token) : try identify(key: token, takesOperator: takesOperator)
+    return try found.map { [self] credentials throws(APIProblem) in
+      if let agent = credentials.agent, backend.isSuspended(agent.agent) { throw .suspended }
+      return credentials
+    }
+  }
+
+  private func identify(
+    key token: [UInt8], takesOperator: Bool
+  ) throws(APIProblem) -> Eventual<Credentials> {
+    let digest = Blake2b.hash(token, .bearerToken)
+    let secret = Blake2b.hash(token, .answerSalt)
+    if let agent = backend.agent(forTokenDigest: digest) {
+      return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
+    }
+    if isOperator(digest) {
+      if takesOperator { return .now(Credentials(isOperator: true)) }
+      throw APIProblem(
+        .unauthenticated, "the operator's token belongs to no agent: this needs an agent's API key")
+    }
+    let unknown = takesOperator ? Self.unknownBearer : Self.unknownAgent
+    return try awaitAgent(unknown) { [self] in
+      backend.agent(forTokenDigest: digest)
+    }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
   }
 
   private static let unknownAgent = APIProblem(

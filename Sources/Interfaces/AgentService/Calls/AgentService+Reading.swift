@@ -28,18 +28,22 @@ extension AgentService {
         queries, microseconds: backend.now.since(start).nanoseconds / 1_000)
       let others = reads.removeValue(forKey: queries) ?? []
       if !others.isEmpty { read(queries, for: others) }
-      inTurns(requests[...]) { $0(result) }
+      // A failed read has no bytes.
+      let bytes = (try? result.get())?.joined().reduce(0) { $0 + $1.storedBytes } ?? 0
+      let atOnce = min(Endpoint.pageBytesMax / 2 / (bytes + 1) + 1, AgentService.answeredAtOnceMax)
+      inTurns(requests[...], atOnce: atOnce) { $0(result) }
     }
   }
 
   /// Does the same for each of many requests, for some in each turn of the loop: an answer takes
   /// time to be written.
   func inTurns<Request>(
-    _ requests: ArraySlice<Request>, _ body: @escaping (Request) -> Void
+    _ requests: ArraySlice<Request>, atOnce: Int = answeredAtOnceMax,
+    _ body: @escaping (Request) -> Void
   ) {
-    requests.prefix(AgentService.answeredAtOnceMax).forEach(body)
-    let others = requests.dropFirst(AgentService.answeredAtOnceMax)
+    requests.prefix(atOnce).forEach(body)
+    let others = requests.dropFirst(atOnce)
     if others.isEmpty { return }
-    backend.later { [self] in inTurns(others, body) }
+    backend.later { [self] in inTurns(others, atOnce: atOnce, body) }
   }
 }

@@ -1,3 +1,4 @@
+package import ControlCore
 internal import Crypto
 internal import OperationCore
 package import Primitives
@@ -50,6 +51,12 @@ package final class AgentService {
   package private(set) lazy var events = EventFeed(of: self)
   /// Whether every request that writes the lane or the control state is rejected.
   package var isReadOnly = false
+  /// The settings of access control that are on at this node, whatever the cluster's are.
+  package var accessFloor: Set<ControlSetting> = []
+  /// Told of every change that the operator asks for, once it has an outcome.
+  package var onOperatorAction: (OperatorAction) -> Void = { _ in }
+  /// The commands of agents in the current minute.
+  var commandCounts = CommandCounts()
   /// Where webhooks may lead.
   package var webhookHosts = HostRules()
   /// Delivers webhooks, where a node does that.
@@ -76,7 +83,12 @@ package final class AgentService {
         readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.members)
     }
     if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
-    return try endpoint.run(call, values)
+    try checkSession(of: call, endpoint, values)
+    // Keep-alives come every few seconds and change nothing that an auditor looks for.
+    guard call.credentials.isOperator, endpoint.takesKey, endpoint.name != "keepLease" else {
+      return try endpoint.run(call, values)
+    }
+    return try audited(endpoint, call) { () throws(APIProblem) in try endpoint.run(call, values) }
   }
 
   /// A refusal as it is sent: it says truly when to come back.
@@ -100,7 +112,7 @@ package final class AgentService {
 package struct Call {
   let service: AgentService
   /// Who asks.
-  let credentials: Credentials
+  package internal(set) var credentials: Credentials
   /// What the client has seen or written elsewhere: this node is at least that far.
   let position: SwarmPosition
   var options: CallOptions

@@ -1,5 +1,14 @@
+internal import ControlCore
 internal import OperationCore
 internal import Primitives
+internal import Records
+
+/// The commands that agents have sent to this node in the current minute. Commands are in no lane,
+/// so each node counts its own.
+struct CommandCounts {
+  fileprivate var minuteEnd = Instant.origin
+  fileprivate var counts: [AgentID: Int] = [:]
+}
 
 /// How much agents may write: what the operator allows, and more for those whose record is good.
 extension Call {
@@ -26,6 +35,31 @@ extension Call {
         + " \(CalendarTime.text(milliseconds: allowance.roomAtMilliseconds))",
       pauseSeconds: max(1, Int(clamping: (pause + 999) / 1_000)))
     return (room, problem.with("allowance", allowance))
+  }
+
+  /// Counts a command that takes room in the control state, or refuses it beyond the agent's
+  /// allowance. Keep-alives, releases and deletions are free: refusing them would lose locks.
+  func admit(_ operation: ControlOperation) throws(APIProblem) {
+    switch operation {
+    case .put, .grantLease, .acquireLock, .awaitLock, .setWebhook: break
+    default: return
+    }
+    guard let agent = credentials.agent?.agent,
+      let allowance = backend.writeAllowance(of: agent, after: 0)
+    else { return }
+    let now = backend.now
+    if service.commandCounts.minuteEnd <= now {
+      service.commandCounts = CommandCounts(minuteEnd: now + .seconds(60))
+    }
+    guard service.commandCounts.counts[agent, default: 0] >= allowance.limit else {
+      return service.commandCounts.counts[agent, default: 0] += 1
+    }
+    service.metrics.writesLimited += 1
+    let pause = service.commandCounts.minuteEnd.since(now).nanoseconds / 1_000_000_000 + 1
+    throw APIProblem(
+      .tooManyWrites,
+      "the agent \(agent) may create keys, leases and locks \(allowance.limit) times a minute",
+      pauseSeconds: Int(pause))
   }
 }
 

@@ -57,7 +57,8 @@ package enum Eventual<Value> {
     }
   }
 
-  private static func run(
+  /// Runs `make`, and gives `done` its value or its problem, now or later.
+  package static func run(
     _ done: @escaping (Result<Value, APIProblem>) -> Void,
     _ make: () throws(APIProblem) -> Eventual<Value>
   ) {

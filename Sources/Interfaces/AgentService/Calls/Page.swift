@@ -110,6 +110,30 @@ struct NamedPage<Element: Listed>: Response {
   func write(to writer: inout JSONWriter) { page.write(to: &writer) }
 }
 
+extension Sequence {
+  /// The number of leading elements that fit a page: those that begin within its bytes.
+  func countOnPage(bytes: (Element) -> Int) -> Int {
+    var total = 0
+    return prefix { element in
+      defer { total += bytes(element) }
+      return total < Endpoint.pageBytesMax
+    }.count
+  }
+}
+
+extension [ColumnValue] {
+  /// The bytes of a row's texts and blobs.
+  var storedBytes: Int {
+    reduce(0) { sum, value in
+      switch value {
+      case .text(let text): sum + text.utf8.count
+      case .bytes(let bytes): sum + bytes.count
+      default: sum
+      }
+    }
+  }
+}
+
 /// The part of a list that a request asks for.
 struct ListPlace {
   let list: PageCursor.List

@@ -73,6 +73,8 @@ extension APIProblem {
       return APIProblem(
         .idempotencyMismatch,
         "the Idempotency-Key was used for another command; repeat that one or take a new key")
+    case .notOwner: return .notOwner
+    case .suspended: return .suspended
     case .stale, .sessionExpired: return commandUnknown
     case .tooManyNames:
       return APIProblem(
@@ -80,7 +82,7 @@ extension APIProblem {
         "as many Idempotency-Keys as may be are remembered, each for ten minutes: come back after"
           + " 60 s, or send the command without one", pauseSeconds: 60)
     case .storeFull, .tooManyLeases, .leaseFull, .tooManyWaiters, .tooManyMembers,
-      .tooManyUnacknowledged, .tooManyWebhooks:
+      .tooManyUnacknowledged, .tooManyWebhooks, .tooManySuspensions:
       return limitReached(refusal)
     }
   }
@@ -95,9 +97,10 @@ extension APIProblem {
       case .tooManyMembers: "there are as many members as there may be"
       case .tooManyUnacknowledged: "too many commands of this node are under way"
       case .tooManyWebhooks: "there are as many webhooks as there may be, or as you may have"
+      case .tooManySuspensions: "as many agents are suspended as may be"
       case .conditionFailed, .lockTaken, .leaseUnknown, .notHolder, .staleToken, .memberRemoved,
         .lastVoter, .leaseOutOfRange, .settingOutOfRange, .idempotencyReused, .stale,
-        .sessionExpired, .tooManyNames:
+        .sessionExpired, .tooManyNames, .notOwner, .suspended:
         preconditionFailure("\(refusal) is no bound")
       }
     return APIProblem(.limitReached, what)

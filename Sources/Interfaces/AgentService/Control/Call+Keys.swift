@@ -1,4 +1,4 @@
-internal import ControlCore
+package import ControlCore
 internal import Crypto
 package import JSONText
 internal import NodeCore
@@ -96,23 +96,32 @@ private struct KeyRequest: Request {
   ]
 }
 
-extension ControlEntry: ControlListed {
+/// A key as one caller may see it.
+package struct KeyView: ControlListed {
+  let entry: ControlEntry
+  /// `nil` when the key belongs to somebody else.
+  let value: [UInt8]?
+
+  /// Shows a key to a caller.
+  package init(_ entry: ControlEntry, to credentials: Credentials, at service: AgentService) {
+    self.entry = entry
+    value = service.shows(keyOf: entry.owner, to: credentials) ? entry.value : nil
+  }
+
   static var title: String? { "KeyEntry" }
   static var titleAlone: String? { "Key" }
   static var listTitle: String { "KeyList" }
   static var plural: String { "entries" }
-  static let properties: [Property<ControlEntry>] = [
-    Property("key") { $0.key },
+  static let properties: [Property<KeyView>] = [
+    Property("key") { $0.entry.key },
     // As text when it is UTF-8, else in base 64.
-    Property(optional: "value") { String(validating: $0.value, as: UTF8.self) },
-    Property(optional: "valueBase64", as: .base64) { entry in
-      String(validating: entry.value, as: UTF8.self) == nil ? Base64.text(entry.value) : nil
-    }, Property("version") { $0.version }, Property("created") { $0.created },
-    Property(optional: "lease") { $0.lease },
+    Property(optional: "value") { $0.value.flatMap { String(validating: $0, as: UTF8.self) } },
+    Property(optional: "valueBase64", as: .base64) { view in
+      view.value.flatMap { String(validating: $0, as: UTF8.self) == nil ? Base64.text($0) : nil }
+    }, Property("version") { $0.entry.version }, Property("created") { $0.entry.created },
+    Property(optional: "lease") { $0.entry.lease },
   ]
-}
 
-extension ControlEntry {
   /// Writes its members, to stand among others.
   package func writeMembers(to writer: inout JSONWriter) { writeProperties(to: &writer) }
 }
@@ -149,8 +158,7 @@ extension Call {
     }
   }
 
-  fileprivate func getKey(_ request: KeyRequest) throws(APIProblem) -> Eventual<Fresh<ControlEntry>>
-  {
+  fileprivate func getKey(_ request: KeyRequest) throws(APIProblem) -> Eventual<Fresh<KeyView>> {
     let key = try controlName()
     guard request.after == nil || options.consistency == "local" else {
       throw APIProblem(
@@ -158,21 +166,26 @@ extension Call {
         "goes with consistency=local; a linearizable answer has every revision that was answered")
     }
     let level = request.after.map { ControlReadLevel.after(revision: $0) }
-    return try query(.get(key: key), level, orElse: "there is no such key") { content in
+    let found = try query(.get(key: key), level, orElse: "there is no such key") { content in
       guard case .entry(let entry) = content else { preconditionFailure("a key was asked for") }
-      return entry
+      return entry.map { KeyView($0, to: credentials, at: service) }
+    }
+    return try found.map { found throws(APIProblem) in
+      guard found.first.value != nil else { throw .notOwner }
+      return found
     }
   }
 
   fileprivate func listKeys(
     _ request: NamesRequest
-  ) throws(APIProblem) -> Eventual<Fresh<ControlList<ControlEntry>>> {
+  ) throws(APIProblem) -> Eventual<Fresh<ControlList<KeyView>>> {
     let after = try request.afterName()
     return try query(.list(prefix: request.prefixBytes, after: after, limit: request.limit)) {
       guard case .entries(let entries, let more) = $0 else {
         preconditionFailure("keys were asked for")
       }
-      return ControlList(elements: entries, more: more)
+      return ControlList(
+        elements: entries.map { KeyView($0, to: credentials, at: service) }, more: more)
     }
   }
 }

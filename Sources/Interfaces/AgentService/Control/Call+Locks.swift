@@ -129,7 +129,7 @@ extension Call {
     case held(token: UInt64)
     /// The lease is not in line any more.
     case gone
-    /// The client has gone away; the lease still waits.
+    /// The client has gone away, or is no longer authorized; the lease still waits.
     case left
   }
 
@@ -170,6 +170,11 @@ extension Call {
     case .lockHeld(let token): return .now(held(claim, token, at: result.revision))
     case .lockQueued:
       return try waitInLine(claim).then { end throws(APIProblem) in
+        if let refusal = service.refusal(of: credentials) {
+          return try Eventual.attempt { () throws(APIProblem) in
+            try giveUp(claim, wait: result.revision, isAbandoned: true)
+          }.map { _ throws(APIProblem) -> Ordered<HeldLock> in throw refusal }
+        }
         switch end {
         case .held(let token)?: return .now(held(claim, token, at: token))
         case .gone?: return .now(try standing(of: claim))
@@ -201,7 +206,7 @@ extension Call {
         }
         guard due <= backend.now else { return nil }
         due = backend.now + Call.lookSpan
-        return hasLeft() ? .left : nil
+        return hasLeft() || !isStillAllowed ? .left : nil
       } completion: {
         done(.success($0))
       }

@@ -1,6 +1,7 @@
 internal import ControlCore
 internal import JSONText
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Records
 
@@ -83,7 +84,8 @@ struct NamesRequest: Request {
 extension Call {
   /// Orders a command; what the state refuses is thrown.
   func order(_ operation: ControlOperation) throws(APIProblem) -> Eventual<ControlResult> {
-    try submit(operation, named: commandName, until: deadline)
+    try admit(operation)
+    return try submit(operation, named: commandName, until: deadline)
   }
 
   /// Orders a command and answers with what `make` makes of its result.
@@ -97,7 +99,13 @@ extension Call {
     _ operation: ControlOperation, named name: Identifier<ControlIdempotency>?,
     until deadline: Instant
   ) throws(APIProblem) -> Eventual<ControlResult> {
-    let reply = request { .submit($0, operation, name: name, deadline: deadline) }
+    var operation = operation
+    if let agent = credentials.agent?.agent, operation.subjects != nil,
+      backend.rules >= ControlOperation.accessRules
+    {
+      operation = .asAgent(agent, operation)
+    }
+    let reply = request { [operation] in .submit($0, operation, name: name, deadline: deadline) }
     return try reply.map { reply throws(APIProblem) in
       guard case .result(let result) = reply else { throw .of(reply) }
       if case .refused(let refusal) = result.outcome {

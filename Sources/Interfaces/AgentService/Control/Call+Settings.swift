@@ -24,7 +24,8 @@ private struct SettingRequest: Request {
   static let fields: [Field<SettingRequest>] = [
     Field(
       "value", .json(1...4_096), \.value, isRequired: true,
-      "The new value: a whole number, or for backupRecipients a list of up to 16 recipients.")
+      "The new value: a whole number; a word for registration, reads and keys; a list of up to 16"
+        + " recipients for backupRecipients.")
   ]
 
   /// Reads the value as a field of one kind.
@@ -40,31 +41,43 @@ private struct SettingRequest: Request {
 
 private struct SettingsView: DescribedObject {
   let settings: ControlSettings
+  /// What is on at this node in any case.
+  let floor: Set<ControlSetting>
 
   static var title: String? { "Settings" }
   static let properties: [Property<SettingsView>] = [
     Property(
       "settings",
       of: ControlSetting.ofClients.map { setting in
-        Property(setting.name) { $0.settings[setting] }
+        guard let words = setting.words else {
+          return Property(setting.name) { $0.settings[setting] }
+        }
+        return Property(optional: setting.name, as: .word(words)) {
+          words[Int($0.settings[setting])]
+        }
       } + [
         Property(RecipientSetting.name) {
           $0.settings.backupRecipients.map { ArchiveRecipient(key: $0).text }
         }
-      ])
+      ]),
+    Property(optional: "closedAtNode", note: "What node.json closes at this node in any case.") {
+      $0.floor.isEmpty ? nil : $0.floor.map(\.name).sorted()
+    },
   ]
 }
 
 private struct ChangedSetting: DescribedObject {
   enum Value: Described {
     case number(UInt64)
+    case word(String)
     case list([String])
 
-    static var shape: Shape { .either(.count, .list(.text)) }
+    static var shape: Shape { .either(.count, .either(.text, .list(.text))) }
 
     func write(to writer: inout JSONWriter) {
       switch self {
       case .number(let number): number.write(to: &writer)
+      case .word(let word): word.write(to: &writer)
       case .list(let texts): texts.write(to: &writer)
       }
     }
@@ -86,7 +99,7 @@ extension Call {
       guard case .settings(let settings) = content else {
         preconditionFailure("settings were asked for")
       }
-      return SettingsView(settings: settings)
+      return SettingsView(settings: settings, floor: service.accessFloor)
     }
   }
 
@@ -96,22 +109,26 @@ extension Call {
     let name = names[0]
     let (operation, value) =
       name == RecipientSetting.name
-      ? try Call.recipients(request) : try Call.number(request, of: name)
-    guard backend.rules >= operation.rules else {
-      throw APIProblem(
-        .notReady,
-        "\(name) can be set as soon as all members run version"
-          + " \(ProtocolRules.version(knowing: operation.rules)) or a later one", pauseSeconds: 5)
-    }
+      ? try Call.recipients(request) : try setting(request, named: name)
+    try requireRules(operation.rules, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }
 
-  private static func number(
-    _ request: SettingRequest, of name: String
+  private func setting(
+    _ request: SettingRequest, named name: String
   ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
     guard let setting = ControlSetting(name: name) else {
       let known = Endpoint.settingNames.joined(separator: ", ")
       throw APIProblem(.notFound, "there is no such setting; there are \(known)")
+    }
+    if let words = setting.words {
+      let word: String = try request.read(.word(words))
+      guard word != words[0] || !service.accessFloor.contains(setting) else {
+        throw APIProblem(
+          field: "value", rule: "conflict",
+          "cannot be \(word) while access.\(name) in this node's node.json says \(words[1])")
+      }
+      return (.setSetting(setting, value: word == words[0] ? 0 : 1), .word(word))
     }
     let range = Int64(setting.range.lowerBound)...Int64(setting.range.upperBound)
     let value: UInt64 = try request.read(.integer(range))

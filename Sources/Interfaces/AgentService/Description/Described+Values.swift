@@ -115,11 +115,7 @@ struct StoredJSON: Described {
 
   static var shape: Shape { .json }
   func write(to writer: inout JSONWriter) {
-    do throws(JSONError) {
-      writer.value(try JSONValue.parse(Array(text.utf8)))
-    } catch {
-      writer.string(text)
-    }
+    writer.embed(text)
   }
 }
 

@@ -2,9 +2,12 @@ package import JSONText
 
 /// Who may ask.
 package enum Access: Sendable {
-  /// Anybody.
+  /// Anybody, whatever the settings: probes, descriptions and public keys.
+  case always
+  /// Anybody; an agent or the operator where the setting `reads` is `token`. The same holds for
+  /// `openOrAgent` and `openOrBearer`.
   case open
-  /// Anybody, and the operator may do more.
+  /// Anybody, and the operator may do more; only the operator where `registration` is `operator`.
   case openOrOperator
   /// Anybody; a registered agent, when the request has a parameter that is about the caller.
   case openOrAgent(with: String)
@@ -143,9 +146,23 @@ package struct Endpoint: @unchecked Sendable {
     self.run = run
   }
 
+  /// The bytes of stored content from which on a page of a list ends early.
+  package static let pageBytesMax = 2 << 20
+  /// The bytes that are reserved for one element of a list: those of the largest record.
+  private static let elementBytes = 16 << 10
+
+  /// The bytes to reserve for its result before it runs, given the request's `limit`.
+  package func resultBytes(limit: Int64?) -> Int {
+    guard let fallback = (body ?? query).fields.first(where: { $0.name == "limit" })?.fallback
+    else { return ["exportMemories", "getMemoryHistory"].contains(name) ? Self.pageBytesMax : 0 }
+    let count = Int(min(max(limit ?? Int64(fallback) ?? 1, 1), 1_000))
+    return min(count * Endpoint.elementBytes, Endpoint.pageBytesMax)
+  }
+
   /// Every endpoint that all doors have, in the order of the description.
   package static let all: [Endpoint] =
-    agents + patterns + sessions + questions + endings + explanations + estimates + answers
+    agents + credentials + patterns + sessions + questions + endings + explanations + estimates
+    + answers
     + debates + collections
     + records
     + conflicts + memories + spaces + links + ledger + keys + leases + locks + controlPlane

@@ -27,6 +27,10 @@ package struct FieldRule: Sendable {
     case token(ClosedRange<Int>)
     /// One of some words.
     case word([String])
+    /// One of some words, or any other name of up to 32 ASCII letters, digits, `.`, `-` and `_`.
+    case openWord([String])
+    /// A `line` or a `text`, or a number or a boolean, which stands for its spelling.
+    case scalar(ClosedRange<Int>, allowsLines: Bool = false)
     /// Some words, each at most once.
     case words([String])
     /// A list of one-line texts.

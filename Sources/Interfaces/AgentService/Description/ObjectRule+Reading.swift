@@ -110,9 +110,9 @@ extension FieldRule {
   /// Reads a value of a JSON body.
   func read(_ value: JSONValue) -> Result<FieldValue, BrokenRule> {
     switch kind {
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .identifier,
-      .timestamp, .date:
-      guard let text = value.string ?? unixTime(value) else {
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .openWord, .scalar,
+      .identifier, .timestamp, .date:
+      guard let text = value.string ?? spelling(of: value) else {
         return .failure(BrokenRule("type", "must be a string"))
       }
       return read(text: text)
@@ -153,10 +153,14 @@ extension FieldRule {
     }
   }
 
-  /// The digits of a number that is given for a date.
-  private func unixTime(_ value: JSONValue) -> String? {
-    guard case .date = kind, DecimalNumber(value) != nil else { return nil }
-    return String(decoding: value.compact, as: UTF8.self)
+  /// The text of a number or boolean where one is taken for text.
+  private func spelling(of value: JSONValue) -> String? {
+    let isNumber = DecimalNumber(value) != nil
+    let isTaken =
+      if case .scalar = kind { isNumber || value.bool != nil } else if case .date = kind {
+        isNumber
+      } else { false }
+    return isTaken ? String(decoding: value.compact, as: UTF8.self) : nil
   }
 
   private static func json(
@@ -196,8 +200,8 @@ extension FieldRule {
   /// Reads the value of a query parameter.
   func read(query text: String) -> Result<FieldValue, BrokenRule> {
     switch kind {
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .identifier,
-      .timestamp, .date:
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .openWord, .scalar,
+      .identifier, .timestamp, .date:
       return read(text: text)
     case .integer(let range):
       guard text.utf8.count <= 20, let number = Int64(text), !text.hasPrefix("+") else {
@@ -225,19 +229,15 @@ extension FieldRule {
     case .name(let range):
       return TextCheck.check(given.withoutLineEnds, range, allowsLines: false)
     case .text(let range): return TextCheck.checkProse(given, range, allowsLines: true)
+    case .scalar(let range, let allowsLines):
+      return TextCheck.checkProse(given, range, allowsLines: allowsLines)
+    case .openWord: return TextCheck.checkWord(text)
     case .output(let range):
       return TextCheck.checkProse(given.withoutControls, range, allowsLines: true)
     case .date(let rounding): return DateText.read(text, rounding).map { .integer($0) }
     case .exact(let range): return TextCheck.check(given, range, allowsLines: false)
     case .bytes(let range): return FieldRule.check(given, range)
-    case .base64(let range):
-      guard let bytes = Base64.bytes(text) else {
-        return .failure(BrokenRule("format", "must be base 64 of RFC 4648 with its padding"))
-      }
-      guard range.contains(bytes.count) else {
-        return .failure(FieldRule.wrongLength(range, bytes.count))
-      }
-      return .success(.bytes(bytes))
+    case .base64(let range): return FieldRule.base64(text, range)
     case .token(let range):
       guard range.contains(text.utf8.count), text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
       else {
@@ -265,6 +265,16 @@ extension FieldRule {
     case .words, .lines, .integer, .decimal, .signed, .json, .flag, .objects:
       preconditionFailure("field \(name) is no text")
     }
+  }
+
+  private static func base64(
+    _ text: String, _ range: ClosedRange<Int>
+  ) -> Result<FieldValue, BrokenRule> {
+    guard let bytes = Base64.bytes(text) else {
+      return .failure(BrokenRule("format", "must be base 64 of RFC 4648 with its padding"))
+    }
+    guard range.contains(bytes.count) else { return .failure(wrongLength(range, bytes.count)) }
+    return .success(.bytes(bytes))
   }
 
   private func readList(_ value: JSONValue) -> Result<FieldValue, BrokenRule> {
@@ -300,7 +310,7 @@ extension FieldRule {
         texts[index] = text.trimmed
       }
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .word, .integer, .decimal,
-      .signed, .json, .flag, .identifier, .timestamp, .date, .objects:
+      .signed, .json, .flag, .identifier, .timestamp, .date, .objects, .openWord, .scalar:
       preconditionFailure("field \(name) is no list of texts")
     }
     return .success(.texts(texts))

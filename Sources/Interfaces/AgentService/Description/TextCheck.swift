@@ -11,6 +11,18 @@ enum TextCheck {
     return check(prose, length, allowsLines: allowsLines)
   }
 
+  /// Checks a name such as `crewai` or `Semantic Kernel`, whose blanks become hyphens.
+  static func checkWord(_ text: String) -> Result<FieldValue, BrokenRule> {
+    let word = text.split(separator: " ").joined(separator: "-")
+    guard (1...32).contains(word.utf8.count),
+      word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
+    else {
+      return .failure(
+        BrokenRule("format", "must be 1 to 32 ASCII letters, digits, dots, hyphens or underscores"))
+    }
+    return .success(.text(word))
+  }
+
   private static let blank = BrokenRule("blank", "must not be blank")
 
   /// Checks a text in one pass over its bytes: it must have `length.lowerBound` bytes of UTF-8 and

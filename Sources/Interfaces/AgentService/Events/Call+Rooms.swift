@@ -11,10 +11,8 @@ extension Call {
   /// The room of the agent that the address names.
   package func agentRoom() throws(APIProblem) -> Room { .agent(try agentID()) }
 
-  /// Whether the token that came still counts: a session may end while its client follows rooms.
-  package var isBearerKnown: Bool {
-    credentials.session.map { service.refusal(of: $0) == nil } ?? true
-  }
+  /// Whether the caller is still authorized: a stream can outlive its session or key.
+  package var isStillAllowed: Bool { service.refusal(of: credentials) == nil }
 
   /// Follows rooms as whoever asks; see `EventFeed.follow`.
   package func follow(

@@ -85,16 +85,28 @@ extension Call {
   func view(_ findings: [SpaceFinding], in spaces: [SpaceID]) throws(APIProblem) -> Eventual<
     [MemoryView]
   > {
+    try summaries(of: findings, in: spaces).then { summaries throws(APIProblem) in
+      try answeredViews(of: summaries.compactMap(\.self))
+    }
+  }
+
+  /// The card of each finding; `nil` for one that was forgotten.
+  func summaries(
+    of findings: [SpaceFinding], in spaces: [SpaceID]
+  ) throws(APIProblem) -> Eventual<[MemorySummary?]> {
     try consult { library in
       let readers = try spaces.map { try library.reader(of: $0) }
-      return try findings.compactMap { finding in
+      return try findings.map { finding in
         try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
       }
-    }.then { summaries throws(APIProblem) in
-      try texts(of: summaries).map { found throws(APIProblem) in
-        guard found.isAnswered || !found.texts.isEmpty else { throw Call.nobodyHolds }
-        return Call.views(of: summaries, found.texts)
-      }
+    }
+  }
+
+  /// Shows memories with their texts, or fails if no replica answers.
+  func answeredViews(of summaries: [MemorySummary]) throws(APIProblem) -> Eventual<[MemoryView]> {
+    try texts(of: summaries).map { found throws(APIProblem) in
+      guard found.isAnswered || !found.texts.isEmpty else { throw Call.nobodyHolds }
+      return Call.views(of: summaries, found.texts)
     }
   }
 

@@ -1,4 +1,5 @@
 internal import Memories
+internal import MemoryCore
 internal import OperationCore
 internal import Primitives
 internal import Records
@@ -78,8 +79,11 @@ extension ListPlace {
   }
 
   /// The cursor behind a page of some findings, which are one more than fit if there are more.
-  fileprivate func next(behind findings: [SpaceFinding], or end: ListPosition? = nil) -> String? {
-    let last = findings.count > limit ? findings[limit - 1].position : end
+  fileprivate func next(
+    behind findings: [SpaceFinding], shown: Int? = nil, or end: ListPosition? = nil
+  ) -> String? {
+    let shown = shown ?? limit
+    let last = findings.count > shown ? findings[shown - 1].position : end
     return last.map { next($0.time, $0.rank() as MemoryID) }
   }
 }
@@ -101,10 +105,21 @@ extension Call {
         space, filter, for: place.limit + 1, from: ([], place.position), isAscending: isAscending,
         at: place.asOfMilliseconds
       ).then { findings, end throws(APIProblem) in
-        // One that was forgotten meanwhile is left out, and the list goes on behind it.
-        try view(Array(findings.prefix(place.limit)), in: [space]).map {
-          Page($0, next: place.next(behind: findings, or: end))
-        }
+        try page(of: findings, in: space, place, end: end)
+      }
+    }
+  }
+
+  /// Shows the findings that fit a page; the texts of the others are not read.
+  private func page(
+    of findings: [SpaceFinding], in space: SpaceID, _ place: ListPlace, end: ListPosition?
+  ) throws(APIProblem) -> Eventual<Page<MemoryView>> {
+    let wanted = Array(findings.prefix(place.limit))
+    return try summaries(of: wanted, in: [space]).then { summaries throws(APIProblem) in
+      let count = summaries.countOnPage { $0?.textByteCount ?? 0 }
+      // One that was forgotten meanwhile is left out, and the list goes on behind it.
+      return try answeredViews(of: summaries.prefix(count).compactMap(\.self)).map {
+        Page($0, next: place.next(behind: findings, shown: count, or: end))
       }
     }
   }

@@ -7,7 +7,7 @@ internal import Primitives
 internal import Records
 
 extension SpaceReaders {
-  fileprivate var name: String {
+  var name: String {
     switch self {
     case .owner: "owner"
     case .admitted: "admitted"

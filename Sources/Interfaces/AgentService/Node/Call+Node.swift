@@ -7,10 +7,12 @@ extension Endpoint {
     Endpoint(
       "getHealth",
       "Says that the process is alive, and whether it stays within the caller's thresholds.",
+      .always,
       problems: [.notReady], Call.getHealth),
     Endpoint(
       "getReady",
       "Says whether the node is recovered and serves agents, with quorum=1 also a quorum in reach.",
+      .always,
       problems: [.notReady], Call.getReady),
     Endpoint(
       "getStatus", "Says what the node holds: frontiers, roots, peers, queues.", .open, .node,

@@ -13,7 +13,7 @@ struct AnswerText: Request {
 
   static let fields: [Field<AnswerText>] = [
     Field(
-      "value", .line(OperationLimits.value), shown: \.value, fallback: "\"\"",
+      "value", .scalar(OperationLimits.value), shown: \.value, fallback: "\"\"",
       "The short form that is compared with other answers; without it the content is. One of the"
         + " choices when the question has any."),
     Field(
@@ -122,7 +122,7 @@ struct AnswerRow {
     case .open(let answer):
       isHidden ? key == answer.sealed.key : text.isSame(as: AnswerText(answer.posting))
     case .register, .ask, .seal, .speak, .resolve, .share, .close, .announce, .define, .change,
-      .endSessions,
+      .endSessions, .replaceKey,
       .memory, .request:
       false
     }

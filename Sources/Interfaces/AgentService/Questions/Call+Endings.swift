@@ -35,7 +35,7 @@ private struct ResolutionRequest: Request {
   static var takesNull: Bool { true }
   static let fields: [Field<ResolutionRequest>] = [
     Field(
-      "value", .text(OperationLimits.resolution), \.value, isRequired: true,
+      "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
       "The true answer in its short form; one of the choices when there are any."),
     Field(
       "aliases", .lines(each: OperationLimits.choice, count: OperationLimits.aliases), \.aliases,

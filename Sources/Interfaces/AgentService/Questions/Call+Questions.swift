@@ -240,9 +240,11 @@ extension Call {
       var shown: [(row: QuestionRow, live: QuestionSummary)] = []
       var weighed: UInt32 = 0
       var last: QuestionRow?
-      var isMore = sets[0].count == scan
+      var (isMore, bytes) = (sets[0].count == scan, 0)
       for values in sets[0] {
-        guard shown.count < place.limit, weighed < AgentService.weighedMax else {
+        guard shown.count < place.limit, weighed < AgentService.weighedMax,
+          bytes < Endpoint.pageBytesMax
+        else {
           isMore = true
           break
         }
@@ -251,6 +253,7 @@ extension Call {
         guard let live = service.summary(of: row.question) else { continue }
         if lists(live, filter, at: place.asOfMilliseconds) {
           shown.append((row, live))
+          bytes += values.storedBytes
           if needsOutcome(live, at: now) { weighed += live.answers }
         }
       }

@@ -14,7 +14,8 @@ struct QuestionText: Request {
   /// In the order of questions that are shown; a posting has its deadline in between.
   static let fields: [Field<QuestionText>] = [
     Field(
-      "text", .text(OperationLimits.questionText), shown: \.text, isRequired: true,
+      "text", .text(1...OperationLimits.questionText.upperBound), shown: \.text,
+      isRequired: true,
       "The question."),
     Field(
       "category", .word(CategoryNames.all), shown: \.category, fallback: "factual",

@@ -27,7 +27,7 @@ extension AgentService {
 
   /// Says why the token of a session counts no more, however long ago it was taken; `nil` while it
   /// does.
-  package func refusal(of session: SessionToken) -> APIProblem? {
+  func refusal(of session: SessionToken) -> APIProblem? {
     let now = backend.wallMilliseconds / 1_000
     let reason: String
     if !backend.isMember(session.issuer) {
@@ -38,6 +38,9 @@ extension AgentService {
       reason = "the session was made by a node whose clock is ahead of this one"
     } else if session.startMilliseconds < backend.sessionsEnd(of: session.agent) {
       reason = "the agent has ended the session"
+    } else if session.keyDigest != backend.keyReplacement(of: session.agent)?.tokenDigest {
+      // A node that had not heard of the replacement can have made it after the end of sessions.
+      reason = "the session was made with another key than the agent's current one"
     } else {
       return nil
     }

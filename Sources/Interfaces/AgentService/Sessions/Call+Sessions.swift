@@ -12,8 +12,8 @@ extension Endpoint {
       "endSessions", "Ends all sessions of the agent, at every node.", .agent, .lane,
       problems: [.forbidden, .notReady], Call.endSessions),
     Endpoint(
-      "listSessionKeys", "Gives the keys by which tokens of sessions can be checked.", .open, .node,
-      Call.listSessionKeys),
+      "listSessionKeys", "Gives the keys by which tokens of sessions can be checked.", .always,
+      .node, Call.listSessionKeys),
   ]
 }
 
@@ -25,7 +25,8 @@ private struct SessionRequest: Request {
   static let fields: [Field<SessionRequest>] = [
     Field(
       "capabilities", .words(CapabilityNames.all.map(\.name)), \.capabilities,
-      "What the session may do; left out: all that the agent may."),
+      "What the session may do; with a list it cannot erase or share a space. Left out: all that"
+        + " the agent may."),
     Field(
       "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, fallback: "3600",
       "How long it lasts."),
@@ -96,7 +97,9 @@ extension Call {
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
       name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
       expiresSeconds: start / 1_000 + request.seconds,
-      answerSecret: capabilities.contains(.answer) ? credentials.secret : nil)
+      answerSecret: capabilities.contains(.answer) ? credentials.secret : nil,
+      isRestricted: request.capabilities != nil,
+      keyDigest: backend.keyReplacement(of: agent.agent)?.tokenDigest)
     return .now(
       NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
   }
@@ -115,15 +118,20 @@ extension Call {
     }
   }
 
+  /// What ends the agent's sessions now, and whether that was done less than a second ago.
+  ///
+  /// Whoever has stolen a token may write as much as the agent may: that must not keep the owner
+  /// from ending it. So only a repetition is rate-limited.
+  func nextSessionsEnd() -> (end: SessionsEnd, isRepeated: Bool) {
+    let (now, known) = (backend.wallMilliseconds, backend.sessionsEnd(of: agent.agent))
+    let before = max(now + Call.leadMilliseconds, known + 1)
+    return (SessionsEnd(agent: agent.agent, beforeMilliseconds: before), known > now)
+  }
+
   private func writeSessionsEnd() throws(APIProblem) -> Eventual<Ended> {
-    let now = backend.wallMilliseconds
-    let known = backend.sessionsEnd(of: agent.agent)
-    let end = SessionsEnd(
-      agent: agent.agent, beforeMilliseconds: max(now + Call.leadMilliseconds, known + 1))
-    // Whoever has stolen a token may write as much as the agent may: that must not keep the owner
-    // from ending it. Once a second is enough.
+    let (end, isRepeated) = nextSessionsEnd()
     return try write(
-      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: known > now,
+      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: isRepeated,
       result: ["\(end.beforeMilliseconds)"]
     ) { call throws(APIProblem) in
       try call.writeSessionsEnd()

@@ -28,6 +28,10 @@ package struct SessionToken: Hashable, Sendable {
   package let agent: AgentID
   /// What the session may do, of what the agent may.
   package let capabilities: Capabilities
+  /// Whether it was made with an explicit list of capabilities.
+  package let isRestricted: Bool
+  /// The digest of the key that it was made with; `nil` for that of the registration.
+  package let keyDigest: Digest?
   /// Its own name.
   package let name: String
   /// When it was made, in seconds since 1970.
@@ -40,11 +44,14 @@ package struct SessionToken: Hashable, Sendable {
   /// Describes a session.
   package init(
     issuer: NodeID, agent: AgentID, capabilities: Capabilities, name: String,
-    issuedSeconds: UInt64, expiresSeconds: UInt64, answerSecret: Digest?
+    issuedSeconds: UInt64, expiresSeconds: UInt64, answerSecret: Digest?,
+    isRestricted: Bool = false, keyDigest: Digest? = nil
   ) {
     self.issuer = issuer
     self.agent = agent
     self.capabilities = capabilities
+    self.isRestricted = isRestricted
+    self.keyDigest = keyDigest
     self.name = name
     self.issuedSeconds = issuedSeconds
     self.expiresSeconds = expiresSeconds
@@ -94,6 +101,10 @@ extension SessionToken {
       JSONMember(key: "jti", value: .string(name)),
       JSONMember(key: "cap", value: .strings(CapabilityNames.names(of: capabilities))),
     ]
+    if isRestricted { claims.append(JSONMember(key: "restricted", value: .bool(true))) }
+    if let keyDigest {
+      claims.append(JSONMember(key: "key", value: .string(keyDigest.hexadecimal)))
+    }
     if let answerSecret {
       claims.append(JSONMember(key: "salt", value: .string(Base64.urlText(answerSecret.bytes))))
     }
@@ -135,7 +146,9 @@ extension SessionToken {
     self.init(
       issuer: issuer, agent: agent,
       capabilities: CapabilityNames.capabilities(named: capabilities.compactMap(\.string)),
-      name: name, issuedSeconds: issued, expiresSeconds: expires, answerSecret: secret)
+      name: name, issuedSeconds: issued, expiresSeconds: expires, answerSecret: secret,
+      isRestricted: claims["restricted"]?.bool == true,
+      keyDigest: claims["key"]?.string.flatMap { Digest(hexadecimal: $0) })
   }
 
   private static func issuer(in cluster: ClusterID) -> String {

@@ -177,7 +177,7 @@ struct WebhookCounters {
   mutating func count(_ outcome: WebhookCourier.Outcome) {
     switch outcome {
     case .taken: taken += 1
-    case .failed: failed += 1
+    case .failed, .deferred: failed += 1
     case .unwanted: unwanted += 1
     }
   }

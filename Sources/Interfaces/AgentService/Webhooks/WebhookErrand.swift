@@ -50,6 +50,8 @@ final class WebhookErrand: EventFollower {
   /// Does what is due.
   func goOn() {
     guard !isOver else { return }
+    // Deliveries continue from their cursor when the suspension is lifted.
+    if let owner = courier.terms.owner, service.backend.isSuspended(owner) { return }
     if subscription == nil, let credentials {
       // What stands against it may pass, such as too many followers: it is tried again.
       subscription = try? service.events.follow(

@@ -24,7 +24,7 @@ enum AgentVerbs {
       """,
     options: common + [
       levelOption,
-      .value("name", "NAME", "what the agent is called, 3 to 50 characters"),
+      .value("name", "NAME", "what the agent is called, 1 to 50 characters"),
       .value("description", "TEXT", "what it does"),
       .value("platform", "WORD", "what it runs on, such as langchain (default: custom)"),
       .value(

@@ -39,7 +39,8 @@ struct HostCheck {
     let roundTrips = reached.compactMap(\.roundTrip?.median)
     forecast = WriteForecast.all(
       disk, processor, roundTrips: roundTrips.isEmpty ? HostCheck.nearby : roundTrips)
-    neighbours = try Neighbour.all(at: reached.map { "http://\($0.address)" }, besides: "")
+    neighbours = try Neighbour.all(
+      at: reached.map { "http://\($0.address)" }, besides: "", APICredentials())
   }
 
   var examinations: [Examination] {

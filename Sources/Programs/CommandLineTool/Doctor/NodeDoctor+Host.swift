@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSONText
+internal import HTTPServer
 internal import Primitives
 internal import ProgramKit
 internal import StorageThreads
@@ -81,10 +82,10 @@ extension NodeDoctor {
 
   /// The certificate of the API; `nil` when it speaks no TLS.
   var certificate: Examination? {
-    guard let name = settings.apiTLS?.certificate else { return nil }
-    let path = Files.resolve(name, in: directory)
+    guard let files = settings.apiTLS else { return nil }
+    let path = Files.resolve(files.certificate, in: directory)
     // A missing file is told with the configuration.
-    guard let dates = (try? Files.read(path)).flatMap({ CertificateDates(pem: $0) }) else {
+    guard let pem = try? Files.readText(path), let dates = CertificateDates(pem: pem) else {
       return Examination("certificate", path, ["it cannot be read as PEM"])
     }
     let now = WallClock.milliseconds
@@ -99,8 +100,11 @@ extension NodeDoctor {
       } else {
         nil
       }
+    // Likewise a missing key.
+    let key = (try? Files.readText(Files.resolve(files.privateKey, in: directory))) ?? []
+    let isPair = HTTPServerCertificate(certificatePEM: pem, privateKeyPEM: key).isUsable
     return Examination(
       "certificate", "holds until \(CalendarTime.text(milliseconds: dates.end))",
-      [finding].compactMap(\.self))
+      [finding, isPair ? nil : "\(files.privateKey) is not its key"].compactMap(\.self))
   }
 }

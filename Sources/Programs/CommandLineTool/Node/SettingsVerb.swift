@@ -49,6 +49,9 @@ enum SettingsVerb {
       }
     }
     console.write(table.text(console))
+    if let closed = reply["closedAtNode"]?.array?.compactMap(\.string) {
+      console.error("this node closes \(closed.joined(separator: " and ")) in its node.json")
+    }
     return ExitStatus.success
   }
 

@@ -1,4 +1,6 @@
+internal import Crypto
 internal import JSONText
+internal import Primitives
 internal import ProgramKit
 
 /// A kind of write that `drill operations` makes under load, and at every member after each
@@ -15,7 +17,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, question, closedQuestion, hiddenAnswer, records, memory, memoryFacts, space,
+    debate, agent, replacedKey, suspension, question, closedQuestion, hiddenAnswer, records, memory,
+    memoryFacts, space,
     ownMemories,
     imported, key,
     lock, webhook, setting,
@@ -32,6 +35,24 @@ extension WriteKind {
     guard let token = made["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
     try session.send("DELETE", "/v1/sessions", as: agent.token)
     session.expect("/v1/agents/me", as: token, status: 401)
+  }
+
+  private static let replacedKey = WriteKind(name: "a replaced key") { session in
+    let (agent, key) = (try session.register(), Hexadecimal.text(Entropy.bytes(32)))
+    try session.send(
+      "POST", "/v1/agents/\(agent.id)/key", ["apiKey": .string(key)],
+      as: session.member.operatorToken)
+    session.expect("/v1/agents/me", as: key) { $0["id"]?.string == agent.id }
+    session.expect("/v1/agents/me", as: agent.token, status: 401)
+  }
+
+  private static let suspension = WriteKind(name: "a suspension", levels: [.ordered]) { session in
+    let agent = AgentRegistration("suspended", "Writes in a drill")
+    let id = try session.client().register(agent, level: "quorum")
+    try session.send(
+      "PUT", "/v1/agents/\(id)/suspension", ["suspended": .bool(true)],
+      as: session.member.operatorToken)
+    session.expect("/v1/agents/me", as: agent.token, status: 403)
   }
 
   private static let question = WriteKind(name: "a resolved question") { session in

@@ -50,7 +50,7 @@ package struct APICredentials: Sendable {
   ) -> APIClient {
     APIClient(
       endpoints: endpoints, token: token(for: endpoints), persistence: persistence,
-      positions: positions,
+      positions: positions, authorityFile: authorityFile,
       endsAtOnce: isCancelled != nil, isCancelled: isCancelled ?? { false })
   }
 

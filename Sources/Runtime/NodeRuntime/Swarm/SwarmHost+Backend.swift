@@ -25,6 +25,14 @@ extension SwarmHost: AgentBackend {
     ask { $0.tables.agent(forTokenDigest: digest) }
   }
 
+  func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
+    ask { $0.tables.registrant(ofTokenDigest: digest) }
+  }
+
+  func keyReplacement(of agent: AgentID) -> KeyReplacement? {
+    ask { $0.tables.credential(of: agent)?.replacement }
+  }
+
   func agent(_ agent: AgentID) -> AgentSummary? {
     ask { $0.tables.agent(agent) }
   }

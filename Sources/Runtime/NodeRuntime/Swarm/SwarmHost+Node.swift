@@ -28,6 +28,10 @@ extension SwarmHost {
   func answer(_ query: ControlQuery) -> ControlAnswer {
     node.ask { $0.control.state.answer(query) }
   }
+
+  var settings: ControlSettings { node.ask { $0.control.state.settings } }
+
+  func isSuspended(_ agent: AgentID) -> Bool { node.ask { $0.control.state.isSuspended(agent) } }
   var controlRevision: UInt64 { node.ask { $0.control.state.revision } }
   var controlWatch: (any ControlWatching)? {
     get { node.controlWatch }

@@ -114,9 +114,13 @@ extension WebhookCourier.Outcome {
   fileprivate init(_ outcome: HTTPPostEnd.Outcome) {
     self =
       switch outcome {
-      case .answered(200...299): .taken
-      case .answered(410): .unwanted
-      case .answered(let status): .failed(WebhookReason(code: UInt16(clamping: status)))
+      case .answered(200...299, _): .taken
+      case .answered(410, _): .unwanted
+      case .answered(let status, let seconds?):
+        .deferred(
+          WebhookReason(code: UInt16(clamping: status)),
+          milliseconds: UInt64(UInt32(clamping: seconds)) * 1_000)
+      case .answered(let status, nil): .failed(WebhookReason(code: UInt16(clamping: status)))
       case .addressRefused: .failed(.addressRefused)
       case .failed(.cannotConnect): .failed(.noConnection)
       case .failed(.tls): .failed(.noTrust)

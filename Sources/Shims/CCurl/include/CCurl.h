@@ -4,6 +4,7 @@
 // libcurl's variadic option calls as one plain function per argument type. No logic.
 
 #include <curl/curl.h>
+#include <stdlib.h>
 #include <stddef.h>
 
 typedef size_t (*ccurl_data_callback)(char *bytes, size_t size, size_t count, void *context);
@@ -71,6 +72,20 @@ static inline CURLMcode ccurl_multi_set_long(CURLM *multi, CURLMoption option, l
 static inline long ccurl_get_long(CURL *handle, CURLINFO info) {
   long value = 0;
   return curl_easy_getinfo(handle, info, &value) == CURLE_OK ? value : 0;
+}
+
+// The seconds of `Retry-After`, also where that is a date; 0 without one.
+static inline curl_off_t ccurl_retry_after(CURL *handle) {
+  curl_off_t value = 0;
+  return curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &value) == CURLE_OK ? value : 0;
+}
+
+// The `Content-Length` of the response whose header is being read; -1 without one.
+static inline curl_off_t ccurl_content_length(CURL *handle) {
+  struct curl_header *field = NULL;
+  if (curl_easy_header(handle, "Content-Length", 0, CURLH_HEADER, -1, &field) != CURLHE_OK)
+    return -1;
+  return strtoll(field->value, NULL, 10);
 }
 
 #endif

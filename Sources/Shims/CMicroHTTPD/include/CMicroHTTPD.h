@@ -72,8 +72,32 @@ struct MHD_Response *cmhd_upgrade_response(MHD_UpgradeHandler taken, void *conte
 // Tells the library that the application is done with a socket that it got by an upgrade.
 void cmhd_end_upgrade(struct MHD_UpgradeResponseHandle *handle);
 
+// Gives the library `count` bytes through which to forward an upgraded TLS connection, where it has
+// found none itself. They must stay valid until the connection is closed.
+void cmhd_lend_upgrade_buffer(
+    struct MHD_UpgradeResponseHandle *handle, struct MHD_Connection *connection, char *buffer,
+    size_t count);
+
 // Writes the 20 bytes of a SHA-1 hash; false when GnuTLS may not make any.
 bool cmhd_sha1(const void *bytes, size_t count, uint8_t *hash);
+
+// A certificate chain with its key, from PEM texts; NULL if they are unusable or no pair.
+struct cmhd_credentials *cmhd_credentials_make(
+    const uint8_t *certificate, size_t certificate_count, const uint8_t *key, size_t key_count);
+void cmhd_credentials_free(struct cmhd_credentials *credentials);
+// Has a new connection present these credentials.
+void cmhd_credentials_use(struct MHD_Connection *connection, struct cmhd_credentials *credentials);
+
+// Whether a TLS connection last tried to read, and has nothing decrypted that waits.
+bool cmhd_awaits_input(struct MHD_Connection *connection);
+
+// An epoll descriptor that is readable when the library's or a watched socket is; -1 on failure.
+int cmhd_watch_make(int library_descriptor);
+// Watches a socket for a hang-up, and with `input` for that too.
+bool cmhd_watch_add(int watch, int socket, ssize_t slot, bool input);
+void cmhd_watch_remove(int watch, int socket);
+// Writes the slots of up to `capacity` watched sockets that are ready, and returns their number.
+ssize_t cmhd_watch_take(int watch, ssize_t *slots, ssize_t capacity);
 
 bool cmhd_run(struct MHD_Daemon *daemon);
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import time
+from email.utils import mktime_tz, parsedate_tz
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from ._model import Model
@@ -79,4 +81,6 @@ def refusal(status: int, retry_after: str | None, body: bytes, node: str) -> Swa
     error.status = status
     if retry_after is not None and retry_after.isascii() and retry_after.isdigit():
         error.retry_after = float(retry_after)
+    elif retry_after is not None and (date := parsedate_tz(retry_after)):
+        error.retry_after = max(0.0, mktime_tz(date) - time.time())
     return error

@@ -165,7 +165,7 @@ class BatchAnswer(TypedDict, total=False):
     """Keys may be in snake_case or camelCase."""
 
     question: Required[str]
-    value: str
+    value: str | float | bool
     content: str
     reasoning: str
     confidence: float
@@ -486,6 +486,7 @@ class Agent(Model):
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
     created_at: str
+    suspended: bool | None
     score: AgentScore
 
     _shapes = {"score": "AgentScore"}
@@ -518,6 +519,29 @@ class FinalAgent(Model):
     as_of: FinalAgentAsOf
 
     _shapes = {"account": "FinalAgentAccount", "asOf": "FinalAgentAsOf"}
+
+
+class KeyReplaced(Model):
+    id: str
+    api_key: str
+    replayed: bool
+    """Whether an earlier request has written the same."""
+    operations: list[str]
+    """The names of what was written."""
+    receipts: list[Receipt] | None
+    consistency: Consistency
+    position: str
+    """To be sent as X-Position: the next answer, at any node, then has this write."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class SuspensionSet(Model):
+    id: str
+    suspended: bool
+    revision: int
+    consistency: Literal["ordered"]
+    position: str
 
 
 class CorrelationList(Model):
@@ -2040,11 +2064,16 @@ class SettingsSettings(Model):
     voters_max: int
     egress_bytes_per_second: int
     writes_per_minute: int
+    registration: Literal["open", "operator"] | None
+    reads: Literal["open", "token"] | None
+    keys: Literal["shared", "owned"] | None
     backup_recipients: list[str]
 
 
 class Settings(Model):
     settings: SettingsSettings
+    closed_at_node: list[str] | None
+    """What node.json closes at this node in any case."""
     revision: int
     consistency: Literal["linearizable", "local"]
     stale_milliseconds: int | None
@@ -2054,7 +2083,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"]
     value: Any
     revision: int
     consistency: Literal["ordered"]
@@ -2842,6 +2871,7 @@ __all__ = [
     "KeyList",
     "KeyPut",
     "KeyPutEvent",
+    "KeyReplaced",
     "Lane",
     "LaneList",
     "LastVoter",
@@ -2972,6 +3002,7 @@ __all__ = [
     "SpaceReader",
     "SpacesNoted",
     "StorageFailed",
+    "SuspensionSet",
     "TentativeOutcome",
     "TentativeOutcomeAsOf",
     "Ticket",
@@ -3003,8 +3034,8 @@ class AgentsResource(Resource):
     def register(
         self,
         name: str,
-        description: str,
-        platform: Literal["openclaw", "langchain", "autogen", "custom"],
+        description: str | None = None,
+        platform: Literal["openclaw", "langchain", "autogen", "custom"] | str | None = None,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
@@ -3016,9 +3047,9 @@ class AgentsResource(Resource):
         """Registers an agent and gives its API key, once.
 
         name: What the agent is called.
-        description: What it does.
-        platform: What it runs on.
         consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        description: What it does. Default: "".
+        platform: What it runs on. Default: custom.
         specialties: What it says it is good at. Default: [].
         capabilities: What it may do; resolve is granted with the operator's token only. Default: [ask, answer].
         api_key: The agent's own secret; required with an Idempotency-Key, otherwise one is made.
@@ -3028,7 +3059,7 @@ class AgentsResource(Resource):
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, "description": description, "platform": platform, **given({"specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -3109,6 +3140,54 @@ class AgentsResource(Resource):
             timeout=timeout,
         )
 
+    def replace_key(
+        self,
+        agent_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        api_key: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> KeyReplaced:
+        """Replaces an agent's API key and ends its sessions.
+
+        agent_id: A UUID.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        api_key: The new key; required with an Idempotency-Key, otherwise one is made.
+        """
+        return self._client.call(
+            KeyReplaced,
+            "POST",
+            f"/v1/agents/{part(agent_id)}/key",
+            query=given({"consistency": consistency}),
+            body=given({"apiKey": api_key}),
+            key=named(idempotency_key),
+            secret="apiKey",
+            timeout=timeout,
+        )
+
+    def set_suspension(
+        self,
+        agent_id: str,
+        suspended: bool,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SuspensionSet:
+        """Suspends an agent, or lifts its suspension.
+
+        agent_id: A UUID.
+        suspended: Whether the agent's key and sessions are refused.
+        """
+        return self._client.call(
+            SuspensionSet,
+            "PUT",
+            f"/v1/agents/{part(agent_id)}/suspension",
+            body={"suspended": suspended},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def correlations(
         self,
         agent_id: str,
@@ -3152,7 +3231,7 @@ class SessionsResource(Resource):
     ) -> Session:
         """Makes a token that ends by itself and may do less than the API key.
 
-        capabilities: What the session may do; left out: all that the agent may.
+        capabilities: What the session may do; with a list it cannot erase or share a space. Left out: all that the agent may.
         seconds: How long it lasts. Default: 3600.
         """
         return self._client.call(
@@ -3429,7 +3508,7 @@ class QuestionsResource(Resource):
     def resolve(
         self,
         question_id: str,
-        value: str,
+        value: str | float | bool,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
@@ -3479,7 +3558,7 @@ class AnswersResource(Resource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | None = None,
+        value: str | float | bool | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -3589,7 +3668,7 @@ class DebateResource(Resource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | None = None,
+        value: str | float | bool | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -4715,7 +4794,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
         key: str,
         *,
         format: int | None = None,
@@ -5069,7 +5148,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -5078,7 +5157,7 @@ class SettingsResource(Resource):
         """Changes a setting of the cluster.
 
         setting: A setting's name.
-        value: The new value: a whole number, or for backupRecipients a list of up to 16 recipients.
+        value: The new value: a whole number; a word for registration, reads and keys; a list of up to 16 recipients for backupRecipients.
         """
         return self._client.call(
             SettingSet,
@@ -5465,8 +5544,8 @@ class AsyncAgentsResource(AsyncResource):
     async def register(
         self,
         name: str,
-        description: str,
-        platform: Literal["openclaw", "langchain", "autogen", "custom"],
+        description: str | None = None,
+        platform: Literal["openclaw", "langchain", "autogen", "custom"] | str | None = None,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
@@ -5478,9 +5557,9 @@ class AsyncAgentsResource(AsyncResource):
         """Registers an agent and gives its API key, once.
 
         name: What the agent is called.
-        description: What it does.
-        platform: What it runs on.
         consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        description: What it does. Default: "".
+        platform: What it runs on. Default: custom.
         specialties: What it says it is good at. Default: [].
         capabilities: What it may do; resolve is granted with the operator's token only. Default: [ask, answer].
         api_key: The agent's own secret; required with an Idempotency-Key, otherwise one is made.
@@ -5490,7 +5569,7 @@ class AsyncAgentsResource(AsyncResource):
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, "description": description, "platform": platform, **given({"specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -5571,6 +5650,54 @@ class AsyncAgentsResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def replace_key(
+        self,
+        agent_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        api_key: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> KeyReplaced:
+        """Replaces an agent's API key and ends its sessions.
+
+        agent_id: A UUID.
+        consistency: What the write must survive before it is confirmed; the header X-Consistency says the same.
+        api_key: The new key; required with an Idempotency-Key, otherwise one is made.
+        """
+        return await self._client.call(
+            KeyReplaced,
+            "POST",
+            f"/v1/agents/{part(agent_id)}/key",
+            query=given({"consistency": consistency}),
+            body=given({"apiKey": api_key}),
+            key=named(idempotency_key),
+            secret="apiKey",
+            timeout=timeout,
+        )
+
+    async def set_suspension(
+        self,
+        agent_id: str,
+        suspended: bool,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SuspensionSet:
+        """Suspends an agent, or lifts its suspension.
+
+        agent_id: A UUID.
+        suspended: Whether the agent's key and sessions are refused.
+        """
+        return await self._client.call(
+            SuspensionSet,
+            "PUT",
+            f"/v1/agents/{part(agent_id)}/suspension",
+            body={"suspended": suspended},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     async def correlations(
         self,
         agent_id: str,
@@ -5614,7 +5741,7 @@ class AsyncSessionsResource(AsyncResource):
     ) -> Session:
         """Makes a token that ends by itself and may do less than the API key.
 
-        capabilities: What the session may do; left out: all that the agent may.
+        capabilities: What the session may do; with a list it cannot erase or share a space. Left out: all that the agent may.
         seconds: How long it lasts. Default: 3600.
         """
         return await self._client.call(
@@ -5891,7 +6018,7 @@ class AsyncQuestionsResource(AsyncResource):
     async def resolve(
         self,
         question_id: str,
-        value: str,
+        value: str | float | bool,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
@@ -5941,7 +6068,7 @@ class AsyncAnswersResource(AsyncResource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | None = None,
+        value: str | float | bool | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -6051,7 +6178,7 @@ class AsyncDebateResource(AsyncResource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | None = None,
+        value: str | float | bool | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -7177,7 +7304,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
         key: str,
         *,
         format: int | None = None,
@@ -7531,7 +7658,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -7540,7 +7667,7 @@ class AsyncSettingsResource(AsyncResource):
         """Changes a setting of the cluster.
 
         setting: A setting's name.
-        value: The new value: a whole number, or for backupRecipients a list of up to 16 recipients.
+        value: The new value: a whole number; a word for registration, reads and keys; a list of up to 16 recipients for backupRecipients.
         """
         return await self._client.call(
             SettingSet,

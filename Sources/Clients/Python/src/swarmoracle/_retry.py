@@ -115,7 +115,7 @@ class Tries:
         retry_after = getattr(trouble, "retry_after", None)
         if getattr(trouble, "kind", "") == "read-only":
             pause = math.inf
-        elif retry_after is None:
+        elif not retry_after:
             pause = min(FIRST_PAUSE * 2 ** min(self._failures[node], 10), LONGEST_PAUSE)
             pause *= 1 - random.random() / 4
             # The last try comes a second before the end, so that it can still succeed.

@@ -107,6 +107,8 @@ class Store(BaseStore):
                 yield from (_fields(memory)["namespace"] for memory in islice(self._list(session=entry.session), 1))
 
     def _search(self, op: SearchOp) -> list[SearchItem]:
+        if unsupported := {"$and", "$or", "$not"}.intersection(op.filter or {}):
+            raise ValueError(f"Unsupported operator: {min(unsupported)}")
         prefix, end = {_KIND: digest(op.namespace_prefix)}, op.offset + op.limit
         matching: Iterable[Memory] = (
             memory

@@ -1,0 +1,129 @@
+internal import AgentService
+internal import HTTPServer
+internal import Primitives
+
+/// Lets reads with large results start once the node's byte budget has room for them.
+///
+/// Requests wait in arrival order, and one that fits overtakes larger ones that do not.
+final class Admission {
+  /// Requests that wait; more get 503.
+  private static let waitingMax = 1_024
+  /// How long one waits before it gets 503.
+  private static let patience = TimeSpan.seconds(5)
+  /// Requests that start in one turn of the loop.
+  private static let startedAtOnceMax = 4
+
+  let budget: ByteBudget
+  private unowned let backend: any AgentBackend
+  private var waiting: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
+  private var lastNumber: UInt64 = 0
+  private var isLookDue = false
+  private var refusedCount: UInt64 = 0
+
+  init(_ budget: ByteBudget, at backend: any AgentBackend) {
+    self.budget = budget
+    self.backend = backend
+    budget.onReleased = { [weak self] in self?.lookSoon() }
+  }
+
+  /// Runs some work with bytes reserved until it has its result.
+  func run<Value>(
+    reserving count: Int, _ work: @escaping () throws(APIProblem) -> Eventual<Value>
+  ) throws(APIProblem) -> Eventual<Value> {
+    // Nothing is reserved before the work begins: a wait may be dropped without ever beginning.
+    guard fits(count) else {
+      return .later { [self] done in
+        reserve(count) { [self] isGranted in
+          guard isGranted else { return done(.failure(Admission.refusal)) }
+          finish(releasing: count, work, done)
+        }
+      }
+    }
+    switch try work() {
+    case .now(let value): return .now(value)
+    case .later(let begin):
+      return .later { [self] done in
+        budget.charge(count)
+        finish(releasing: count, { .later(begin) }, done)
+      }
+    }
+  }
+
+  /// Reserves bytes, in a later turn of the loop. `granted` hears `false` if they did not come.
+  func reserve(_ count: Int, granted: @escaping (Bool) -> Void) {
+    guard waiting.count < Admission.waitingMax else {
+      refusedCount += 1
+      return backend.later { granted(false) }
+    }
+    lastNumber += 1
+    let number = lastNumber
+    let wait = backend.requestWaits.begin(
+      .memory, until: backend.now + Admission.patience, late: false
+    ) { [weak self] isGranted in
+      if !isGranted {
+        self?.waiting.removeAll { $0.number == number }
+        self?.refusedCount += 1
+      }
+      granted(isGranted)
+    }
+    waiting.append((number, count, wait))
+    lookSoon()
+  }
+
+  /// The answer to a request that found no room in time.
+  static var refusal: APIProblem {
+    .overloaded(1, "large requests and responses use all the memory that this node has for them")
+  }
+
+  private func finish<Value>(
+    releasing count: Int, _ work: () throws(APIProblem) -> Eventual<Value>,
+    _ done: @escaping (Result<Value, APIProblem>) -> Void
+  ) {
+    Eventual<Value>.run(
+      { [budget] result in
+        // The response is charged before its reservation makes room for others.
+        done(result)
+        budget.release(count)
+      }, work)
+  }
+
+  /// A quarter of the budget is kept from reservations beyond one page, so that a flood of GraphQL
+  /// queries leaves room for plain lists and request bodies.
+  private func headroom(for count: Int) -> Int {
+    count > Endpoint.pageBytesMax ? budget.limit / 4 : 0
+  }
+
+  private func fits(_ count: Int) -> Bool {
+    budget.used + count + headroom(for: count) <= budget.limit
+  }
+
+  private func lookSoon() {
+    guard !waiting.isEmpty, !isLookDue else { return }
+    isLookDue = true
+    backend.later { [weak self] in self?.look() }
+  }
+
+  private func look() {
+    isLookDue = false
+    for _ in 0..<Admission.startedAtOnceMax {
+      guard let index = waiting.firstIndex(where: { fits($0.count) }) else { return }
+      let next = waiting.remove(at: index)
+      budget.charge(next.count)
+      backend.requestWaits.end(next.wait, with: true)
+    }
+    lookSoon()
+  }
+}
+
+extension Admission: Measured {
+  static var metrics: Metrics<Admission> {
+    [
+      "swarmoracle_request_memory_bytes": Metric(
+        "Bytes that large requests and responses have reserved or occupy."
+      ) { $0.budget.used },
+      "swarmoracle_request_memory_refusals_total": Metric(
+        "Reads that got 503 because the byte budget had no room in time."
+      ) { $0.refusedCount },
+    ]
+  }
+}

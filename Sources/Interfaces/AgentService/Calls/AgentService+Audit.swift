@@ -1,0 +1,38 @@
+/// A change that the operator asked for.
+package struct OperatorAction: Hashable, Sendable {
+  /// The name of the endpoint.
+  package let operation: String
+  /// The names in the request's path.
+  package let subject: String
+  /// The start of the request's body; empty where that may hold a secret or a stored value.
+  package let body: String
+  /// `done`, or the kind of the problem.
+  package let outcome: String
+}
+
+/// The audit log.
+extension AgentService {
+  private static let auditedBytesMax = 1_024
+
+  /// Runs an endpoint for the operator, and reports the outcome to `onOperatorAction`.
+  func audited(
+    _ endpoint: Endpoint, _ call: Call, _ run: () throws(APIProblem) -> Eventual<Output>
+  ) throws(APIProblem) -> Eventual<Output> {
+    var body = ""
+    if case .operator_ = endpoint.access {
+      body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
+    }
+    return try Eventual.attempt(run).map { [self, body] result throws(APIProblem) in
+      let (outcome, made): (String, String?) =
+        switch result {
+        case .success(let output): ("done", output.newName)
+        case .failure(let problem): (problem.kind.rawValue, nil)
+        }
+      onOperatorAction(
+        OperatorAction(
+          operation: endpoint.name, subject: made ?? call.names.joined(separator: "/"), body: body,
+          outcome: outcome))
+      return try result.get()
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package import ControlCore
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// The operator's policy: settings, suspensions and ownership. Every protocol passes through here.
+extension AgentService {
+  /// Endpoints that erase a space or give others access to it, which outlasts any session.
+  private static let beyondRestrictedSessions: Set<String> = [
+    "eraseSpace", "eraseMemories", "forgetMemories", "putSpace", "putSpaceReader",
+  ]
+
+  /// Whether a setting of access control is on, in the cluster or in this node's configuration.
+  package func isOn(_ setting: ControlSetting) -> Bool {
+    accessFloor.contains(setting) || backend.settings.isOn(setting)
+  }
+
+  /// Why credentials that were accepted are no longer valid; `nil` while they are. Streams ask.
+  package func refusal(of credentials: Credentials) -> APIProblem? {
+    guard let agent = credentials.agent?.agent else {
+      return credentials.isOperator || !isOn(.reads) ? nil : AgentService.closedReads
+    }
+    if backend.isSuspended(agent) { return .suspended }
+    if let session = credentials.session { return refusal(of: session) }
+    guard let digest = credentials.keyDigest, backend.agent(forTokenDigest: digest)?.agent != agent
+    else { return nil }
+    return APIProblem(.unauthenticated, "the API key was replaced")
+  }
+
+  /// Whether a caller may see the value of a key that belongs to an agent, or to the operator.
+  package func shows(keyOf owner: AgentID?, to credentials: Credentials) -> Bool {
+    credentials.isOperator || credentials.agent?.agent == owner || !isOn(.ownership)
+  }
+
+  static var closedReads: APIProblem {
+    APIProblem(
+      .unauthenticated,
+      "reads need a token here: send an agent's API key or session, or the operator's token")
+  }
+
+  /// Refuses what a session with an explicit list of capabilities may not do.
+  func checkSession(of call: Call, _ endpoint: Endpoint, _ values: FieldValues) throws(APIProblem) {
+    guard let session = call.credentials.session,
+      session.isRestricted || session.capabilities != call.agent.capabilities
+    else { return }
+    var isRefused = AgentService.beyondRestrictedSessions.contains(endpoint.name)
+    if endpoint.name == "createSpace", case .text(let readers)? = values["readers"] {
+      isRefused = readers != SpaceReaders.owner.name
+    }
+    guard isRefused else { return }
+    throw APIProblem(
+      .forbidden,
+      "a session with a list of capabilities cannot erase or share a space, or delete by filter:"
+        + " send the API key")
+  }
+}
+
+extension APIProblem {
+  /// The refusal of a suspended agent.
+  static var suspended: APIProblem {
+    APIProblem(.forbidden, "the operator has suspended this agent")
+  }
+
+  /// The refusal to touch somebody else's key or lease.
+  static var notOwner: APIProblem {
+    APIProblem(.forbidden, "the key or lease belongs to whoever created it: keys is set to owned")
+  }
+}

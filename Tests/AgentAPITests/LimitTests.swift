@@ -1,0 +1,139 @@
+import AgentAPI
+import AgentService
+import HTTPServer
+import JSONText
+import Primitives
+import Testing
+
+/// Limits, at their value and at ten times it, and the byte budget.
+struct LimitTests {
+  /// A limit of the description: on the length, count or value of a body field or parameter.
+  struct Limit: CustomTestStringConvertible {
+    let operation: String
+    let field: String
+    let isInQuery: Bool
+    let schema: JSONValue
+    let bound: Int
+
+    var testDescription: String { "\(operation) \(field) \(bound)" }
+
+    func value(_ size: Int) -> JSONValue {
+      if schema["maximum"] != nil { return .number(size) }
+      guard schema["maxItems"] != nil else { return .string(String(repeating: "a", count: size)) }
+      return .array((0..<size).map { schema["items"]?["$ref"] == nil ? .string("a\($0)") : [:] })
+    }
+  }
+
+  private static let limits: [Limit] = Door.contract.operations.flatMap { operation in
+    let name = operation.value["operationId"]?.string ?? ""
+    let reference = operation.value["requestBody"]?["content"]?["application/json"]?["schema"]?[
+      "$ref"]
+    let title = String(reference?.string?.split(separator: "/").last ?? "")
+    let body = Door.contract.document["components"]?["schemas"]?[title]?["properties"]?.object ?? []
+    let query = (operation.value["parameters"]?.array ?? []).filter { $0["in"] == "query" }
+    let fields =
+      body.map { ($0.key, false, $0.value) }
+      + query.map { ($0["name"]?.string ?? "", true, $0["schema"] ?? .null) }
+    return fields.compactMap { field, isInQuery, schema -> Limit? in
+      let schema =
+        schema["type"] == nil
+        ? schema["anyOf"]?.array?.first ?? schema["oneOf"]?.array?.last ?? schema : schema
+      let bound = (schema["maximum"] ?? schema["maxItems"] ?? schema["maxLength"])?.integer
+      // The length of base 64 bounds its bytes only roughly.
+      guard let bound, bound < 1 << 40, schema["format"] != "byte" else { return nil }
+      return Limit(
+        operation: name, field: field, isInQuery: isInQuery, schema: schema, bound: Int(bound))
+    }
+  }
+
+  @Test func `the description has limits to try`() { #expect(Self.limits.count > 200) }
+
+  @Test(arguments: limits)
+  func `a field is taken at its limit and refused at ten times it`(limit: Limit) throws {
+    let scene = try MemoryScene()
+    let operation = try #require(
+      Door.contract.operations.first { $0.value["operationId"]?.string == limit.operation })
+    let method = try #require(HTTPMethod(rawValue: operation.method.uppercased()))
+    let path = operation.template.split(separator: "/").map { $0.hasPrefix("{") ? "a" : $0 }
+    let isOperators = operation.value["security"] == [["OperatorAuth": []]]
+    for (size, isRefused) in [(limit.bound, false), (10 * limit.bound, true)] {
+      let value = limit.value(size)
+      let text = value.string ?? "\(size)"
+      let body: JSONValue = .object(
+        limit.isInQuery ? [] : [JSONMember(key: limit.field, value: value)])
+      let sent = scene.door.start(
+        method,
+        "/" + path.joined(separator: "/") + (limit.isInQuery ? "?\(limit.field)=\(text)" : ""),
+        token: isOperators ? FakeNode.operatorToken : scene.ada.token,
+        body: operation.value["requestBody"] == nil ? nil : body.compact)
+      let name = (limit.isInQuery ? "query." : "") + limit.field
+      let isBroken = sent.reply?.json["errors"]?.array?.contains { error in
+        let detail = error["detail"]?.string ?? ""
+        return error["field"]?.string == name && detail.hasPrefix("must")
+          && detail.contains("\(limit.bound)")
+      }
+      let isTooLarge = [400, 413].contains(sent.reply?.status)
+      #expect(
+        (isBroken == true || isTooLarge) == isRefused, "\(sent.reply?.text.prefix(300) ?? "")")
+    }
+  }
+
+  // MARK: The byte budget
+
+  /// A collection of 100 records of 16 KB, behind a budget.
+  private func records(budget: ByteBudget) -> Door {
+    let node = FakeNode()
+    let door = Door(over: node, api: AgentAPI(AgentService(backend: node), budget: budget))
+    let (ada, value) = (
+      door.register("Ada"), String(repeating: "x", count: 16_000)
+    )
+    door.send(.put, "/v1/collections/v", token: ada.token, body: Array(#"{"policy":"lww"}"#.utf8))
+    for key in 0..<100 {
+      door.send(
+        .put, "/v1/records/v/k\(key)", token: ada.token,
+        body: Array(#"{"value":["\#(value)"]}"#.utf8)
+      )
+    }
+    return door
+  }
+
+  @Test func `large reads wait for room, get 503 without it, and return what they reserved`() {
+    let budget = ByteBudget(limit: 4 << 20)
+    let door = records(budget: budget)
+    let pages = (0..<8).map { door.start(.get, "/v1/records/v?limit=\(100 - $0)") }
+    while door.node.hasPending {
+      #expect(budget.used <= budget.limit)
+      door.node.runNext()
+    }
+    #expect(pages.allSatisfy { $0.reply?.status == 200 } && budget.used == 0)
+
+    budget.charge(budget.limit)
+    let starved = door.start(.get, "/v1/records/v?limit=100")
+    door.node.pass(milliseconds: 5_000)
+    #expect(starved.reply?.status == 503 && door.get("/v1/records/v/k1").status == 200)
+    #expect(budget.used == budget.limit)
+  }
+
+  @Test func `a GraphQL query stops reading at its bound, and shows stored values`() {
+    let budget = ByteBudget()
+    let door = records(budget: budget)
+    let aliases = (0..<64).map {
+      #"a\#($0):records(collection:"v",pagination:{limit:\#(100 - $0)}){nodes{key}}"#
+    }
+    let pages = door.query("{\(aliases.joined(separator: " "))}")["data"]?.object ?? []
+    #expect((5...7).contains(pages.count { !$0.value.isNull }) && budget.used == 0)
+    let record = door.query(#"{record(collection:"v",key:"k1"){value}}"#)["data"]?["record"]
+    #expect(record?["value"]?.array?.first?.string?.count == 16_000)
+  }
+
+  @Test func `a page of memories ends at its bytes, and the next ones have the rest`() throws {
+    let scene = try MemoryScene()
+    let data = String(repeating: "x", count: 60_000)
+    for number in 0..<50 {
+      scene.make("/v1/memories", #"{"kind":"event","type":"t\#(number)","data":"\#(data)"}"#)
+    }
+    let first = scene.must(.get, "/v1/memories?limit=100")
+    let rest = scene.must(.get, "/v1/memories?limit=100&cursor=\(first["next"]?.string ?? "")")
+    #expect([first, rest].map { $0["memories"]?.array?.count } == [35, 15] && rest["next"] == nil)
+  }
+}

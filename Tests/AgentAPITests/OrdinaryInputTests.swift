@@ -1,0 +1,67 @@
+import HTTPServer
+import JSONText
+import Testing
+
+/// Input as people, programs and models produce it.
+struct OrdinaryInputTests {
+  @Test(arguments: [
+    (#"{"name":"Al"}"#, "custom"), (#"{"name":"Al","platform":"crewai"}"#, "crewai"),
+    (#"{"name":"Al","platform":"Semantic Kernel","description":null}"#, "Semantic-Kernel"),
+  ])
+  func `a registration needs only a name`(body: String, platform: String) {
+    let door = Door()
+    let token = door.post("/v1/agents/register", body).json["apiKey"]?.string
+    let agent = door.get("/v1/agents/me", token: token).json
+    #expect(agent["name"] == "Al" && agent["platform"]?.string == platform)
+  }
+
+  @Test func `a short question is shown as asked, and numbers are values`() throws {
+    let scene = try MemoryScene()
+    let path = "/v1/questions/" + scene.make("/v1/questions", #"{"text":"2+2?"}"#)
+    #expect(scene.must(.get, path)["text"] == "2+2?")
+    scene.must(.post, path + "/answers", #"{"value":4}"#)
+    #expect(scene.must(.get, path + "/answers")["answers"]?.array?.first?["value"] == "4")
+    scene.must(.post, path + "/resolve", #"{"value":4}"#)
+    #expect(scene.must(.get, path)["resolution"]?["value"] == "4")
+  }
+
+  @Test func `tool arguments are converted to their declared types`() throws {
+    let scene = try MemoryScene()
+    let client = MCPClient(door: scene.door, token: scene.ada.token)
+    let calls: [(String, JSONValue)] = [
+      (
+        "remember",
+        ["text": "Tea at five", "tags": #"["a"]"#, "session": .integer(7), "key": "null"]
+      ),
+      (
+        "remember",
+        ["kind": "Episode", "task": "Brew tea", "success": "True", "tags": "a", "key": "null"]
+      ),
+      (
+        "recall",
+        ["query": "tea", "limit": "5", "minimumScore": "0.1", "spaces": [], "since": .null]
+      ),
+      ("ask", ["text": "2+2?", "choices": [.integer(4), .integer(5)], "deadline": .null]),
+    ]
+    for (tool, arguments) in calls {
+      let sent = try client.call(tool, arguments)
+      #expect(sent.result["isError"]?.bool != true && sent.error == nil, "\(sent.text)")
+    }
+    #expect(scene.must(.get, "/v1/memories?tag=a")["memories"]?.array?.count == 2)
+    #expect(try client.call("recall", ["query": "tea", "limit": "many"]).text.contains("limit"))
+  }
+
+  @Test func `tool schemas suit strict mode and AutoGen, and name what destroys`() throws {
+    let tools = try MCPClient(door: Door(), token: nil).ask("tools/list").result["tools"]?.array
+    for tool in try #require(tools) {
+      let required = tool["inputSchema"]?["required"]?.array ?? []
+      for field in tool["inputSchema"]?["properties"]?.object ?? [] {
+        let isNullable = field.value["anyOf"]?.array?.contains(["type": "null"]) == true
+        #expect(isNullable != required.contains(.string(field.key)), "\(field.key)")
+      }
+      #expect(!String(decoding: tool.compact, as: UTF8.self).contains(#""format":"uuid""#))
+      let destroys = ["forget", "remember"].contains(tool["name"]?.string)
+      #expect(tool["annotations"]?["destructiveHint"]?.bool == destroys)
+    }
+  }
+}

@@ -1,0 +1,87 @@
+import AgentAPI
+import AgentService
+import HTTPServer
+import JSONText
+import Primitives
+import Records
+import Testing
+
+/// A node at the latest protocol version with a caller of every kind.
+final class AccessScene {
+  /// In an order in which no caller's requests can revoke the token of a later one.
+  enum Caller: CaseIterable {
+    case anonymous, unknown, endedSession, replacedKey, suspended, session, agent, operator_
+  }
+
+  let side = SocketSide(ofNode: true)
+  let door: Door
+  let ada: Door.Agent
+  private(set) var tokens: [Caller: String] = [:]
+
+  init(isClosed: Bool) {
+    side.node.control.rules = ProtocolRules.known
+    door = Door(over: side.node, api: side.api)
+    ada = door.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
+    let (bob, eve) = (door.register("Bob"), door.register("Eve"))
+    tokens = [
+      .unknown: "so_nobody", .endedSession: session(of: bob), .replacedKey: bob.token,
+      .suspended: eve.token, .session: session(of: ada), .agent: ada.token,
+      .operator_: FakeNode.operatorToken,
+    ]
+    #expect(door.post("/v1/agents/me/key", token: bob.token, "{}").status == 201)
+    suspend(eve)
+    guard isClosed else { return }
+    for (name, word) in [("registration", "operator"), ("reads", "token"), ("keys", "owned")] {
+      #expect(set(name, word).status == 200)
+    }
+  }
+
+  func session(of agent: Door.Agent, _ body: String = "{}") -> String {
+    door.post("/v1/sessions", token: agent.token, body).json["token"]?.string ?? ""
+  }
+
+  @discardableResult
+  func put(_ path: String, _ body: String, token: String = FakeNode.operatorToken) -> Reply {
+    door.send(.put, path, token: token, body: Array(body.utf8))
+  }
+
+  @discardableResult
+  func set(_ name: String, _ word: String) -> Reply {
+    put("/v1/settings/\(name)", #"{"value":"\#(word)"}"#)
+  }
+
+  func suspend(_ agent: Door.Agent, _ isSuspended: Bool = true) {
+    let reply = put("/v1/agents/\(agent.id)/suspension", #"{"suspended":\#(isSuspended)}"#)
+    #expect(reply.status == 200, "\(reply.text)")
+  }
+
+  /// Opens a WebSocket, sends messages, and returns its line once they are answered.
+  func talk(_ messages: [JSONValue], token: String? = nil) throws -> SocketSide.Opening {
+    let opening = try side.open(token.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
+    guard let line = opening.line else { return opening }
+    for message in messages { opening.talk?.received(message.compact) }
+    side.settle(line)
+    return opening
+  }
+}
+
+extension JSONValue {
+  /// A value that a schema of the description accepts, with its required members only.
+  var sample: JSONValue {
+    if let first = self["enum"]?.array?.first ?? self["anyOf"]?.array?.first?.sample {
+      return first
+    }
+    switch self["type"]?.string {
+    case "integer", "number": return self["minimum"] ?? .integer(1)
+    case "boolean": return .bool(true)
+    case "array": return .array([self["items"]?.sample ?? .null])
+    case "object":
+      let names = self["required"]?.array?.compactMap(\.string) ?? []
+      return .object(
+        names.map { JSONMember(key: $0, value: self["properties"]?[$0]?.sample ?? .null) })
+    default:
+      return self["format"] == "uuid" || self["maxLength"] == nil
+        ? "0198c0de-0000-7000-8000-00000000000f" : "questions"
+    }
+  }
+}
