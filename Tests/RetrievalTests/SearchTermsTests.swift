@@ -27,6 +27,17 @@ struct SearchTermsTests {
     #expect(all("京都").count == 3)
   }
 
+  @Test(arguments: ["кот", "клиентам", "القهوة", "בירושלים"])
+  func `a word in another alphabet has two terms, however long it is`(word: String) {
+    #expect(question(word).count == 2)
+  }
+
+  @Test func `Vietnamese words count with their accents, also those that look like stop words`() {
+    #expect(all("Thể") == all("THỂ") && all("thể") != all("thế"))
+    #expect(question("thể thao").contains { !all("the thao").contains($0) })
+    #expect(Set(all("viet")).isSubset(of: all("Việt")))
+  }
+
   @Test func `a question has a limit`() {
     let words = (0..<1_000).map { "w\($0)" }.joined(separator: " ")
     #expect(question(words) == Array(all(words).prefix(SearchTerms.questionLimit)))

@@ -141,7 +141,8 @@ struct TextIndexTests {
   @Test(arguments: [
     ("parseHTTPDate", "http date"), ("getUserName", "user name"), ("YouTube", "youtube"),
     ("get_user_name", "getUserName"), ("Письма от клиентов", "клиентам"),
-    ("أحب القهوة", "قهوة"), ("אני גר בירושלים", "ירושלים"),
+    ("أحب القهوة", "قهوة"), ("אני גר בירושלים", "ירושלים"), ("책을 읽었다", "책"),
+    ("서울에서 살아요", "서울은"), ("ฉันชอบกาแฟมาก", "กาแฟ"), ("Я видел слово", "словом"),
   ])
   func `words are found by their parts and beginnings`(text: String, question: String) {
     let matches = index([text, "something else"]).search(TextQuestion(question))

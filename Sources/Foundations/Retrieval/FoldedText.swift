@@ -13,6 +13,8 @@ package struct FoldedText: Sendable {
     package let isRun: Bool
     /// Its places in `parts`, if it is written in camelCase.
     package var parts = 0..<0
+    /// A hash of its Vietnamese vowels, whose accents tell words apart; 0 without any.
+    var tones: UInt32 = 0
   }
 
   /// The folded letters and digits in UTF-8; words follow each other without a gap.
@@ -28,6 +30,7 @@ package struct FoldedText: Sendable {
   private var start = 0
   private var partStart = 0
   private var isRun = false
+  private var tones: UInt32 = 0
 
   /// Folds a text and cuts it. O(n).
   package init(_ text: String) {
@@ -43,7 +46,10 @@ package struct FoldedText: Sendable {
         let letter = LetterTable.ascii[Int(byte)]
         if letter == 0 { endWord() } else { append(letter) }
       } else {
-        take(LetterTable.letter(Self.scalar(source, &place)))
+        let scalar = Self.scalar(source, &place)
+        take(LetterTable.letter(scalar))
+        // In this block each capital precedes its small letter.
+        if (0x1ea0...0x1ef9).contains(scalar) { tones = tones &* 31 &+ (scalar | 1) }
       }
     }
     endWord()
@@ -72,10 +78,10 @@ package struct FoldedText: Sendable {
     if partStart > start { endPart() }
     if bytes.count > start {
       let own = (words.last?.parts.upperBound ?? 0)..<parts.count
-      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: own))
+      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: own, tones: tones))
     }
     (start, partStart) = (bytes.count, bytes.count)
-    isRun = false
+    (isRun, tones) = (false, 0)
   }
 
   private mutating func endPart() {

@@ -1,9 +1,11 @@
 /// What a text is found by: numbers that stand for the stems of its words.
 ///
 /// English words count by their stems, and words in camelCase also by their parts. Words with other
-/// letters count as they are and by their beginning, which stands in for a stem. Runs of characters
-/// count by each character and each pair of neighbours. Two terms have the same number once in
-/// 2^64: then a text is found that does not have the word.
+/// letters count as they are and by their beginning, which stands in for a stem: always two terms,
+/// so that a long word does not outweigh a short one. Vietnamese words also count with their
+/// accents. Runs of characters count by unigrams and bigrams, in alphabets such as Thai by bigrams
+/// and trigrams, and in Korean by the word, its first syllable and bigrams. Two terms have the same
+/// number once in 2^64: then a text is found that does not have the word.
 package enum SearchTerms {
   /// How many different terms of a question count: the first ones.
   package static let questionLimit = 256
@@ -12,8 +14,8 @@ package enum SearchTerms {
   /// morphological variation in alphabetic languages", 2009).
   private static let prefixLength = 5
 
-  /// Articles, conjunctions and prepositions that Arabic and Hebrew attach to a word, which also
-  /// counts without them if three letters remain.
+  /// Articles, conjunctions and prepositions that Arabic and Hebrew attach to a word, whose stem
+  /// is taken without them if three letters remain.
   private static let particles = ["وال", "بال", "كال", "فال", "لل", "ال", "וה", "ב", "ה", "ו", "ל"]
     .map { Array($0.utf8) }
 
@@ -30,7 +32,7 @@ package enum SearchTerms {
   /// consists of them.
   package static func question(_ text: FoldedText) -> [UInt64] {
     let words = text.words + text.parts
-    let telling = words.filter { !stopWords.contains(hash(text.bytes[$0.bytes])) }
+    let telling = words.filter { $0.tones != 0 || !stopWords.contains(hash(text.bytes[$0.bytes])) }
     var terms: [UInt64] = []
     var seen: Set<UInt64> = []
     var stemmer = PorterStemmer()
@@ -47,6 +49,7 @@ package enum SearchTerms {
     to terms: inout [UInt64]
   ) {
     let bytes = text.bytes[word.bytes]
+    if word.tones != 0 { terms.append(hash(bytes) ^ UInt64(word.tones) << 32) }
     if word.isRun {
       appendCharacters(bytes, to: &terms)
     } else if bytes.allSatisfy({ $0 >= UInt8(ascii: "a") && $0 <= UInt8(ascii: "z") }) {
@@ -57,22 +60,26 @@ package enum SearchTerms {
       guard bytes.contains(where: { $0 >= 0x80 }) else { return }
       let particle = particles.first { bytes.count >= $0.count + 6 && bytes.starts(with: $0) }
       let bytes = bytes.dropFirst(particle?.count ?? 0)
-      if particle != nil { terms.append(hash(bytes)) }
       let end = bytes.indices.lazy.filter { bytes[$0] & 0xc0 != 0x80 }.dropFirst(prefixLength).first
-      if let end { terms.append(hash(bytes[..<end])) }
+      terms.append(~hash(bytes[..<(end ?? bytes.endIndex)]))
     }
   }
 
   private static func appendCharacters(_ bytes: ArraySlice<UInt8>, to terms: inout [UInt64]) {
-    var last: Range<Int>?
+    // Thai, Lao, Burmese and Khmer are below U+2000, where one character says little.
+    let isAlphabet = bytes.count > 3 && bytes[bytes.startIndex] <= 0xe1
+    // Korean has spaces: its run is a word, which begins with its stem.
+    let isKorean = (0xea...0xed).contains(bytes[bytes.startIndex])
+    if isKorean { terms.append(~hash(bytes)) }
+    var (last, beforeLast): (Int?, Int?)
     var start = bytes.startIndex
     while start < bytes.endIndex {
       var end = start + 1
       while end < bytes.endIndex, bytes[end] & 0xc0 == 0x80 { end += 1 }
-      terms.append(hash(bytes[start..<end]))
-      if let last { terms.append(hash(bytes[last.lowerBound..<end])) }
-      last = start..<end
-      start = end
+      let other = isAlphabet ? beforeLast : isKorean && last != nil ? nil : start
+      if let other { terms.append(hash(bytes[other..<end])) }
+      if let last { terms.append(hash(bytes[last..<end])) }
+      (beforeLast, last, start) = (last, start, end)
     }
   }
 
