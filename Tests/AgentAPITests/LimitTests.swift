@@ -126,6 +126,24 @@ struct LimitTests {
     #expect(record?["value"]?.array?.first?.string?.count == 16_000)
   }
 
+  @Test func `a burst of large GraphQL requests is spread over turns of the loop`() throws {
+    let door = Door()
+    let body = #"{"query":"{__typename}\#(String(repeating: " ", count: 4_000))"}"#
+    let request = try #require(
+      HTTPRequest(
+        .post, "/graphql", headers: [HTTPField("Content-Type", "application/json")],
+        body: Array(body.utf8)))
+    var statuses: [Int] = []
+    let ways = AnswerWays(
+      park: { true }, respond: { statuses.append($0.status) }, stream: { _, _ in FakeSink() })
+    for _ in 0..<10 { door.api.handle(request, ways) }
+    #expect(statuses.count == 2)
+    door.node.runNext()
+    #expect(statuses.count == 4)
+    while door.node.hasPending { door.node.runNext() }
+    #expect(statuses == Array(repeating: 200, count: 10))
+  }
+
   @Test func `a page of memories ends at its bytes, and the next ones have the rest`() throws {
     let scene = try MemoryScene()
     let data = String(repeating: "x", count: 60_000)

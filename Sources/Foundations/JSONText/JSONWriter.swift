@@ -167,8 +167,10 @@ package struct JSONWriter: Sendable {
   /// Writes the value that a stored text is, or the text as a string if it is no JSON.
   package mutating func embed(_ text: String) {
     if defersEmbedded { return value(JSONValue(embedding: text)) }
+    let bytes = Array(text.utf8)
+    if CompactJSON.matches(bytes.span) { return raw(bytes) }
     // A text that cannot be parsed is shown as it is.
-    value((try? JSONValue.parse(Array(text.utf8))) ?? .string(text))
+    value((try? JSONValue.parse(bytes)) ?? .string(text))
   }
 
   /// Writes a value read earlier, numbers as they were written.

@@ -22,6 +22,13 @@ struct GraphQLDoor: Door {
   private static let mediaType = "application/graphql-response+json"
 
   func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+    let cost = Pacer.cost(ofRequestBytes: arrival.request.body.count)
+    return try api.admission.pacer.permit(cost: cost).then { () throws(APIProblem) in
+      try serve(arrival, at: api)
+    }
+  }
+
+  private func serve(_ arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
     let headers = arrival.request.headers
     let isNamed = MediaTypes.names(GraphQLDoor.mediaType, in: headers)
     if !isNamed { try MediaTypes.checkAccept(headers, offered: "application/json") }

@@ -155,11 +155,14 @@ final class GraphQLRun {
   ) {
     if waits.isEmpty { return api.service.backend.later { self.goOn(done) } }
     var missing = waits.count
+    let cost = Pacer.cost(ofResultBytes: expectedBytes / waits.count)
     for wait in waits {
       wait.begin { [self] answer in
-        results[wait.key] = read(answer.flatMap { $0 }, wait.load)
-        missing -= 1
-        if missing == 0 { goOn(done) }
+        api.admission.pacer.run(cost: cost) { [self] in
+          results[wait.key] = read(answer.flatMap { $0 }, wait.load)
+          missing -= 1
+          if missing == 0 { goOn(done) }
+        }
       }
     }
   }

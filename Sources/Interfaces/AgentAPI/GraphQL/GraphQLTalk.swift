@@ -164,6 +164,11 @@ package final class GraphQLTalk: SocketTalk {
         throw .overloaded(1, "\(GraphQLTalk.operationsMax) operations are under way here")
       }
       let request = try GraphQLRequest(payload)
+      // Messages cannot wait without a queue that their sender could fill.
+      let cost = Pacer.cost(ofRequestBytes: payload["query"]?.string?.utf8.count ?? 0)
+      guard api.admission.pacer.take(cost, slices: 6) else {
+        throw .overloaded(1, "too many GraphQL requests have come at once")
+      }
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
         plan = try GraphQLPlan(request, for: GraphQLCatalogue.shared.schema)

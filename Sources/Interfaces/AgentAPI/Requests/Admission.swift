@@ -14,6 +14,8 @@ final class Admission {
   private static let startedAtOnceMax = 4
 
   let budget: ByteBudget
+  /// Paces the serialization of what it has admitted.
+  let pacer: Pacer
   private unowned let backend: any AgentBackend
   private var waiting: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
   private var lastNumber: UInt64 = 0
@@ -23,6 +25,7 @@ final class Admission {
   init(_ budget: ByteBudget, at backend: any AgentBackend) {
     self.budget = budget
     self.backend = backend
+    pacer = Pacer(backend)
     budget.onReleased = { [weak self] in self?.lookSoon() }
   }
 
@@ -80,10 +83,14 @@ final class Admission {
     _ done: @escaping (Result<Value, APIProblem>) -> Void
   ) {
     Eventual<Value>.run(
-      { [budget] result in
-        // The response is charged before its reservation makes room for others.
-        done(result)
-        budget.release(count)
+      { [budget, pacer] result in
+        // A page of the default size is usually far smaller than its reservation.
+        let isLarge = count > Endpoint.pageBytesMax / 2
+        pacer.run(cost: isLarge ? Pacer.cost(ofResultBytes: count) : 100) {
+          // The response is charged before its reservation makes room for others.
+          done(result)
+          budget.release(count)
+        }
       }, work)
   }
 

@@ -104,24 +104,31 @@ extension Call {
 
   /// Shows memories with their texts, or fails if no replica answers.
   func answeredViews(of summaries: [MemorySummary]) throws(APIProblem) -> Eventual<[MemoryView]> {
-    try texts(of: summaries).map { found throws(APIProblem) in
+    try texts(of: summaries).then { found throws(APIProblem) in
       guard found.isAnswered || !found.texts.isEmpty else { throw Call.nobodyHolds }
-      return Call.views(of: summaries, found.texts)
+      return try views(of: summaries, found.texts)
     }
   }
 
   /// Shows memories with their texts, in the order given; those whose texts nobody has at present
   /// are left out.
   func view(_ summaries: [MemorySummary]) throws(APIProblem) -> Eventual<[MemoryView]> {
-    try texts(of: summaries).map { Call.views(of: summaries, $0.texts) }
+    try texts(of: summaries).then { found throws(APIProblem) in
+      try views(of: summaries, found.texts)
+    }
   }
 
-  private static func views(of summaries: [MemorySummary], _ texts: [MemoryID: [UInt8]])
-    -> [MemoryView]
-  {
-    summaries.compactMap { summary in
-      texts[summary.textID].map { MemoryView(summary: summary, words: MemoryWords(stored: $0)) }
+  /// Parses texts; beyond 128 KiB, which can take 10 ms, on the library's thread.
+  private func views(
+    of summaries: [MemorySummary], _ texts: [MemoryID: [UInt8]]
+  ) throws(APIProblem) -> Eventual<[MemoryView]> {
+    let parse = { @Sendable in
+      summaries.compactMap { summary in
+        texts[summary.textID].map { MemoryView(summary: summary, words: MemoryWords(stored: $0)) }
+      }
     }
+    guard texts.values.reduce(0, { $0 + $1.count }) > 128 << 10 else { return .now(parse()) }
+    return try consult { _ in parse() }
   }
 
   /// Returns the texts of memories by their `textID`, and whether a replica of each space answered.
