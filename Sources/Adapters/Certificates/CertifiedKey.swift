@@ -4,16 +4,16 @@ internal import CCertificates
 ///
 /// Keys are ECDSA P-256, since browsers accept no Ed25519 certificates.
 package struct CertifiedKey: Sendable {
-  /// How long a CA is valid, in days.
+  /// The validity period of a CA, in days.
   package static let authorityDays = 3_650
-  /// How long a server's certificate is valid, in days: Apple's systems refuse more than 825.
+  /// The validity period of a server certificate, in days: Apple's systems reject more than 825.
   package static let serverDays = 820
   /// Certificates are backdated, so that a host whose clock is behind accepts them.
   private static let backdatingSeconds: Int64 = 86_400
 
   /// A certificate could not be issued.
   package struct IssueError: Error, CustomStringConvertible {
-    /// What GnuTLS said.
+    /// The GnuTLS error message.
     package let description: String
   }
 

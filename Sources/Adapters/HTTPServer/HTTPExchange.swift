@@ -33,7 +33,7 @@ final class HTTPExchange {
   var body: [UInt8] = []
   /// Body bytes received, also those that a refused request sends for nothing.
   var bodyBytes = 0
-  /// What its body and its response hold of the byte budget.
+  /// The bytes of the budget reserved for its body and its response.
   var budgetBytes = 0
   var stream: HTTPStream?
   /// Whether the request's version of HTTP knows other protocols (RFC 9110 section 7.8).
