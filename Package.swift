@@ -65,7 +65,7 @@ let shims: [Target] = [
   .target(
     name: "CCertificates", path: "Sources/Shims/CCertificates", cSettings: cSettings,
     linkerSettings: [.linkedLibrary("gnutls")]),
-  .target(name: "CPage", path: "Sources/Shims/CPage", exclude: ["page"], cSettings: cSettings),
+  .target(name: "CWebUI", path: "Sources/Shims/CWebUI", exclude: ["files"], cSettings: cSettings),
   .target(
     name: "CScenarios", path: "Sources/Shims/CScenarios", exclude: ["scenarios"],
     cSettings: cSettings),
@@ -132,11 +132,11 @@ let cores: [Target] = [
 
 let adapters: [Target] = [
   module("Reactor", in: "Adapters", ["Primitives", "Telemetry", "CPlatform"]),
-  module("StorageThreads", in: "Adapters", ["CPlatform"]),
+  module("Platform", in: "Adapters", ["CPlatform"]),
   module(
-    "SQLiteStorage", in: "Adapters",
+    "LaneStorage", in: "Adapters",
     [
-      "StorageThreads", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "CSQLite",
+      "Platform", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "CSQLite",
       "CPlatform",
     ]),
   module(
@@ -144,21 +144,21 @@ let adapters: [Target] = [
     ["Primitives", "Crypto", "Telemetry", "Reactor", "CPlatform", "CQUIC"]),
   module(
     "ControlStorage", in: "Adapters",
-    ["StorageThreads", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "CPlatform"]),
+    ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "CPlatform"]),
   module(
     "FinalityStorage", in: "Adapters",
     [
-      "StorageThreads", "ControlStorage", "SQLiteStorage", "Primitives", "Wire", "Crypto", "Merkle",
+      "Platform", "ControlStorage", "LaneStorage", "Primitives", "Wire", "Crypto", "Merkle",
       "Records", "Telemetry", "CPlatform",
     ]),
   module(
     "MemoryStorage", in: "Adapters",
-    ["StorageThreads", "SQLiteStorage", "Primitives", "Crypto", "Records"]),
+    ["Platform", "LaneStorage", "Primitives", "Crypto", "Records"]),
   module("AdminSocket", in: "Adapters", ["Primitives", "Telemetry", "Reactor", "CPlatform"]),
   module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform"]),
   module("HTTPServer", in: "Adapters", ["Primitives", "Telemetry", "JSONText", "CMicroHTTPD"]),
-  module("HTTPClient", in: "Adapters", ["Primitives", "StorageThreads", "CCurl"]),
-  module("Assets", in: "Adapters", ["CPage", "CScenarios"]),
+  module("HTTPClient", in: "Adapters", ["Primitives", "Platform", "CCurl"]),
+  module("Assets", in: "Adapters", ["CWebUI", "CScenarios"]),
   module("Certificates", in: "Adapters", ["CCertificates"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
@@ -177,13 +177,13 @@ let interfaces: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
       "SnapshotCore", "Compression", "FinalityStorage", "Configuration", "OperationCore",
-      "MemoryCore", "SQLiteStorage", "MemoryStorage",
+      "MemoryCore", "LaneStorage", "MemoryStorage",
     ]),
   module(
     "Memories", in: "Interfaces",
     [
       "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit",
-      "OperationCore", "MemoryCore", "SQLiteStorage", "MemoryStorage", "TextSearch",
+      "OperationCore", "MemoryCore", "LaneStorage", "MemoryStorage", "TextSearch",
     ]),
   module(
     "AgentService", in: "Interfaces",
@@ -211,8 +211,8 @@ let runtime: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "CoreKit",
       "CausalClocks", "OperationCore", "GossipCore", "NodeCore", "AnswerCore", "Reactor",
-      "SQLiteStorage", "QUICTransport", "HTTPServer", "WebSockets", "Configuration", "AgentService",
-      "AgentAPI", "ControlCore", "MembershipCore", "RaftCore", "CoordinatorCore", "StorageThreads",
+      "LaneStorage", "QUICTransport", "HTTPServer", "WebSockets", "Configuration", "AgentService",
+      "AgentAPI", "ControlCore", "MembershipCore", "RaftCore", "CoordinatorCore", "Platform",
       "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore", "FinalityStorage",
       "SnapshotCore", "HTTPClient", "WebhookCore", "Archives", "ServiceNotices", "MemoryCore",
       "Memories", "MemoryStorage", "TextSearch",
@@ -243,39 +243,39 @@ let programs: [Target] = [
     "ProgramKit", in: "Programs",
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "OperationCore", "StorageThreads", "ControlStorage", "SQLiteStorage", "AdminSocket",
+      "OperationCore", "Platform", "ControlStorage", "LaneStorage", "AdminSocket",
       "Reactor", "HTTPClient", "Configuration",
     ]),
   module(
     "LoadKit", in: "Programs",
-    ["ProgramKit", "JSONText", "StorageThreads", "HTTPClient", "Configuration"]),
+    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration"]),
   module(
     "ScenarioKit", in: "Programs",
     ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets"]),
   module(
     "Benchmarks", in: "Programs",
     [
-      "ProgramKit", "Primitives", "Telemetry", "JSONText", "StorageThreads", "SQLiteStorage",
+      "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage",
       "Reactor", "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit",
     ]),
   module(
     "Drills", in: "Programs",
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "StorageThreads", "SQLiteStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
+      "Platform", "LaneStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
       "HTTPClient",
     ]),
   module(
     "Demo", in: "Programs",
     [
       "ProgramKit", "Primitives", "Telemetry", "JSONText", "AnswerCore", "DecisionCore",
-      "StorageThreads", "Configuration",
+      "Platform", "Configuration",
     ]),
   module(
     "ModelAgents", in: "Programs",
     [
       "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "OperationCore", "HTTPClient",
-      "StorageThreads", "Configuration",
+      "Platform", "Configuration",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
@@ -285,8 +285,8 @@ let programs: [Target] = [
       "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives", "Crypto", "Records", "Telemetry",
       "HTTPServer",
       "JSONText", "AnswerCore", "DecisionCore", "OperationCore", "ExecutionCore", "NodeCore",
-      "ControlStorage", "SQLiteStorage", "MemoryStorage", "FinalityStorage", "Reactor",
-      "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "StorageThreads", "Archives",
+      "ControlStorage", "LaneStorage", "MemoryStorage", "FinalityStorage", "Reactor",
+      "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives",
       "NodeRuntime", "Certificates", "ControlCore",
     ]),
   .executableTarget(
@@ -330,8 +330,8 @@ let testTargets: [Target] = [
   tests(
     "FinalityStorageTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "StorageThreads",
-      "ControlStorage", "SQLiteStorage", "FinalityStorage",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform",
+      "ControlStorage", "LaneStorage", "FinalityStorage",
     ]),
   tests(
     "FinalitySimulatorTests",
@@ -348,19 +348,19 @@ let testTargets: [Target] = [
     ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore", "MemoryCore"]),
   tests(
     "ControlStorageTests",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "StorageThreads", "ControlStorage"]),
+    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "Platform", "ControlStorage"]),
   tests(
     "MemoryStorageTests",
-    ["StorageThreads", "SQLiteStorage", "Primitives", "Crypto", "Records", "MemoryStorage"]),
+    ["Platform", "LaneStorage", "Primitives", "Crypto", "Records", "MemoryStorage"]),
   tests("AdminSocketTests", ["Primitives", "Telemetry", "Reactor", "AdminSocket"]),
   tests("ServiceNoticesTests", ["Telemetry", "Reactor", "ServiceNotices", "ServerTestKit"]),
   tests("HistoriesTests", ["Primitives", "JSONText", "Histories"]),
   tests("ReactorTests", ["Primitives", "Reactor"]),
   tests(
-    "SQLiteStorageTests",
+    "LaneStorageTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "StorageThreads",
-      "SQLiteStorage", "CSQLite",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform",
+      "LaneStorage", "CSQLite",
     ]),
   tests("QUICTransportTests", ["Primitives", "Crypto", "Telemetry", "Reactor", "QUICTransport"]),
   tests("HTTPServerTests", ["Primitives", "Telemetry", "JSONText", "HTTPServer", "HTTPClient"]),
@@ -389,7 +389,7 @@ let testTargets: [Target] = [
   tests(
     "MemoriesTests",
     [
-      "Primitives", "Wire", "Crypto", "Records", "OperationCore", "MemoryCore", "SQLiteStorage",
+      "Primitives", "Wire", "Crypto", "Records", "OperationCore", "MemoryCore", "LaneStorage",
       "MemoryStorage", "Memories", "CoreKit",
     ]),
   tests(
@@ -397,7 +397,7 @@ let testTargets: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "OperationCore",
       "ControlCore", "ExecutionCore", "SnapshotCore", "FinalityStorage", "Configuration",
-      "Archives", "MemoryCore", "MemoryStorage", "SQLiteStorage", "StorageThreads",
+      "Archives", "MemoryCore", "MemoryStorage", "LaneStorage", "Platform",
     ], exclude: ["Golden"]),
   tests(
     "SimulatorTests",
@@ -418,7 +418,7 @@ let testTargets: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "GossipCore",
       "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer", "QUICTransport", "Reactor",
       "AdminSocket", "AgentService", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
-      "ExecutionCore", "SQLiteStorage", "ServerTestKit",
+      "ExecutionCore", "LaneStorage", "ServerTestKit",
     ], exclude: ["Golden"]),
   .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
@@ -448,7 +448,7 @@ let testTargets: [Target] = [
     "ModelAgentsTests",
     [
       "ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient", "JSONText", "Primitives",
-      "StorageThreads",
+      "Platform",
     ]),
   tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),
   tests("ClientCodeTests", ["ClientCode", "JSONText"]),
@@ -456,7 +456,7 @@ let testTargets: [Target] = [
     "CommandLineToolTests",
     [
       "CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit", "Primitives", "Crypto",
-      "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient", "StorageThreads",
+      "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient", "Platform",
       "Archives",
     ], exclude: ["Golden"]),
 ]

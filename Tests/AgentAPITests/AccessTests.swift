@@ -50,7 +50,7 @@ struct AccessTests {
 
     // The operator's side has only the registration, and its end of sessions is the earlier one.
     let other = Door()
-    other.node.control.rules = ProtocolRules.known
+    other.node.control.rules = ProtocolVersion.known
     other.node.wallMilliseconds = door.node.wallMilliseconds - 5_000
     let stamp = { (number: UInt64) in
       OperationStamp(

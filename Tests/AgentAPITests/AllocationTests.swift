@@ -25,7 +25,7 @@ struct AllocationTests {
 
   private func reading(_ target: String) throws -> UInt64 {
     let request = try #require(HTTPRequest(.get, target))
-    let ways = AnswerWays(park: { true }, respond: { _ in }, stream: { _, _ in FakeSink() })
+    let ways = Responder(park: { true }, respond: { _ in }, stream: { _, _ in FakeSink() })
     return allocations { door.api.handle(request, ways) }
   }
 

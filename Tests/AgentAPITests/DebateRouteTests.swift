@@ -37,7 +37,7 @@ struct DebateRouteTests {
     let id = try #require(QuestionID(text: name ?? question))
     let now = door.node.wallMilliseconds
     door.node.finalSummary.advance(to: now)
-    let life = QuestionLife(
+    let life = QuestionLifecycle(
       phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
       marginMillionths: 0)
     door.node.finalSummary.update { $0.note(life, of: id) }
@@ -113,7 +113,7 @@ struct DebateRouteTests {
 
   @Test func `a vote is for what the agent says by then`() throws {
     try debate()
-    let key = { (text: String) in AnswerForm(.short).key(of: text) }
+    let key = { (text: String) in AnswerFormat(.short).key(of: text) }
     for (round, said) in [(1, "feathers"), (2, "neither")] as [(UInt8, String)] {
       try decide(.debating, round: round)
       if round == 2 { #expect(say("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }
@@ -152,7 +152,7 @@ struct DebateRouteTests {
 
   @Test func `only delegates debate what they were asked`() throws {
     let id = QuestionID(high: 5, low: 5)
-    var terms = QuestionTerms(AnswerForm(.short))
+    var terms = QuestionTerms(AnswerFormat(.short))
     (terms.mode, terms.rounds) = (.dpor, 1)
     let asker = try #require(AgentID(text: ada.id))
     let delegates = (1...6).map { AgentID(high: 0, low: $0) } + [asker]
@@ -221,7 +221,7 @@ struct QuestionPhaseTests {
   }
 
   private func note(_ phase: QuestionPhase, of question: String) throws {
-    let life = QuestionLife(
+    let life = QuestionLifecycle(
       phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
       winner: nil, marginMillionths: 0)
     let id = try #require(QuestionID(text: question))

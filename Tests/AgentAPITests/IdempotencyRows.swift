@@ -268,7 +268,7 @@ extension MemoryScene {
     func begin(round: UInt8) {
       guard let id = QuestionID(text: question) else { return }
       node.finalSummary.advance(to: node.wallMilliseconds)
-      let life = QuestionLife(
+      let life = QuestionLifecycle(
         phase: .debating, round: round, ends: node.wallMilliseconds + 60_000, window: 60_000,
         winner: nil, marginMillionths: 0)
       node.finalSummary.update { $0.note(life, of: id) }

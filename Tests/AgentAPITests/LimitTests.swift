@@ -134,7 +134,7 @@ struct LimitTests {
         .post, "/graphql", headers: [HTTPField("Content-Type", "application/json")],
         body: Array(body.utf8)))
     var statuses: [Int] = []
-    let ways = AnswerWays(
+    let ways = Responder(
       park: { true }, respond: { statuses.append($0.status) }, stream: { _, _ in FakeSink() })
     for _ in 0..<10 { door.api.handle(request, ways) }
     #expect(statuses.count == 2)

@@ -17,7 +17,7 @@ struct OriginTests {
     guard let request = HTTPRequest(method, target, headers: headers) else { return nil }
     api.handle(
       request,
-      AnswerWays(park: { true }, respond: { response = $0 }, stream: { _, _ in FakeSink() }))
+      Responder(park: { true }, respond: { response = $0 }, stream: { _, _ in FakeSink() }))
     return response
   }
 

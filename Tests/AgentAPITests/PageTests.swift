@@ -12,7 +12,7 @@ struct PageTests {
     var responses: [HTTPResponse] = []
     api.handle(
       request,
-      AnswerWays(
+      Responder(
         park: { true }, respond: { responses.append($0) }, stream: { _, _ in FakeSink() }))
     try #require(responses.count == 1)
     return withExtendedLifetime(node) { responses[0] }

@@ -9,7 +9,7 @@ struct RoomTests {
   /// A client that remembers what it got, and from where.
   private final class Client {
     let line: FakeLine
-    let talk: any SocketTalk
+    let talk: any WebSocketSession
     private(set) var events: [Int64] = []
     /// The first event that it is to get.
     private(set) var start = 0

@@ -45,13 +45,13 @@ struct SocketTests {
 
   private func connect(
     _ headers: [HTTPField] = []
-  ) throws -> (line: FakeLine, talk: any SocketTalk) {
+  ) throws -> (line: FakeLine, talk: any WebSocketSession) {
     let opening = try side.open(headers)
     return (try #require(opening.line), try #require(opening.talk))
   }
 
   /// Says something and gives the answer.
-  private func ask(_ text: String, _ line: FakeLine, _ talk: any SocketTalk) -> JSONValue {
+  private func ask(_ text: String, _ line: FakeLine, _ talk: any WebSocketSession) -> JSONValue {
     let count = line.texts.count
     talk.say(text)
     side.settle(line)
@@ -151,7 +151,7 @@ struct SocketTests {
     var status = 0
     door.api.handle(
       request,
-      AnswerWays(park: { true }, respond: { status = $0.status }, stream: { _, _ in FakeSink() }))
+      Responder(park: { true }, respond: { status = $0.status }, stream: { _, _ in FakeSink() }))
     #expect(status == 503)
   }
 

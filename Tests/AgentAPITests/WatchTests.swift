@@ -268,7 +268,7 @@ struct WatchTests {
     var status = 0
     door.api.handle(
       request,
-      AnswerWays(
+      Responder(
         park: { true }, respond: { status = $0.status },
         stream: { _, _ in
           Issue.record("a stream was opened")

@@ -32,7 +32,8 @@ struct WebhookDeliveryTests {
     let text = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
     #expect(WebhookMessage.text(ofSecret: secret) == text)
     let headers = WebhookMessage.headers(
-      of: WebhookCourier.Parcel(event: "h81234-0", body: Array(body.utf8)), signedWith: secret,
+      of: WebhookDeliveryQueue.ReplicaBatch(event: "h81234-0", body: Array(body.utf8)),
+      signedWith: secret,
       at: 1_767_225_600)
     #expect(
       headers.map { "\($0.name): \($0.value)" } == [
@@ -88,7 +89,7 @@ struct WebhookDeliveryTests {
     side.answer = { _ in .failed(.noAnswer) }
     let lost = door.ask(ada, "What is lost?")
     side.pass(seconds: 7)
-    for _ in WebhookCourier.pauses {
+    for _ in WebhookDeliveryQueue.pauses {
       door.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }
@@ -113,7 +114,7 @@ struct WebhookDeliveryTests {
     side.answer = { _ in .failed(.noAnswer) }
     _ = door.ask(ada, "What is lost?")
     side.pass(seconds: 7)
-    for _ in WebhookCourier.pauses {
+    for _ in WebhookDeliveryQueue.pauses {
       door.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }

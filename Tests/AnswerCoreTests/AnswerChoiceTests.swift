@@ -13,9 +13,9 @@ import Testing
       (["one", "two"], .choice), (["20 km", "30 km"], .choice),
       (["2026-12-20", "21 Dec 2026"], .date),
       (["03/04/2026", "04/04/2026"], .choice), (["yes", "Yes"], .choice), (["1", "1.0"], .choice),
-    ] as [([String], AnswerForm.Kind)])
-  func `choices suggest a type`(choices: [String], kind: AnswerForm.Kind) {
-    #expect(AnswerForm.guessed(from: choices) == AnswerForm(kind))
+    ] as [([String], AnswerFormat.Kind)])
+  func `choices suggest a type`(choices: [String], kind: AnswerFormat.Kind) {
+    #expect(AnswerFormat.guessed(from: choices) == AnswerFormat(kind))
   }
 
   @Test(
@@ -48,7 +48,7 @@ import Testing
   func `an answer names a choice, and never one of two that it fits`(
     choices: [String], answers: [String], place: Int?
   ) {
-    let form = AnswerForm.guessed(from: choices)
+    let form = AnswerFormat.guessed(from: choices)
     for answer in answers {
       #expect(form.choice(named: answer, among: choices) == place, "\(answer)")
     }
@@ -78,8 +78,8 @@ import Testing
       let text = (0..<generator.next(below: 8)).map { _ in
         AnswerChoiceTests.parts[generator.next(below: AnswerChoiceTests.parts.count)]
       }.joined()
-      for kind in AnswerForm.Kind.allCases {
-        let form = AnswerForm(kind, toleranceMillionths: kind.isNumber ? 250_000 : 0)
+      for kind in AnswerFormat.Kind.allCases {
+        let form = AnswerFormat(kind, toleranceMillionths: kind.isNumber ? 250_000 : 0)
         guard form.fault(in: text) == nil else { continue }
         let once = form.text(of: text)
         #expect(form.fault(in: once) == nil, "\(kind): \(text) is \(once)")
@@ -97,7 +97,7 @@ import Testing
           AnswerChoiceTests.parts[generator.next(below: AnswerChoiceTests.parts.count)]
         }.joined()
       }
-      let form = AnswerForm.guessed(from: choices)
+      let form = AnswerFormat.guessed(from: choices)
       for choice in choices {
         let place = form.choice(named: choice, among: choices)
         #expect(place.map { choices[$0].utf8.elementsEqual(choice.utf8) } == true)

@@ -3,7 +3,7 @@ import Primitives
 import Testing
 
 /// The groups that answers to a lenient question fall into, each sorted.
-func groups(of answers: [String], to question: String, in form: AnswerForm) -> Set<[String]> {
+func groups(of answers: [String], to question: String, in form: AnswerFormat) -> Set<[String]> {
   let keys = answers.map(form.key)
   var features: [AnswerKey: TextFeatures] = [:]
   for (answer, key) in zip(answers, keys) { features[key] = TextFeatures(of: answer, key: key) }
@@ -22,11 +22,11 @@ func groups(of answers: [String], to question: String, in form: AnswerForm) -> S
 @Suite struct AnswerMatchingTests {
   /// A question and its answers: `|` separates answers of one group, and `||` groups.
   struct Example: CustomTestStringConvertible {
-    let kind: AnswerForm.Kind
+    let kind: AnswerFormat.Kind
     let question: String
     let testDescription: String
 
-    init(_ question: String, _ answers: String, as kind: AnswerForm.Kind = .short) {
+    init(_ question: String, _ answers: String, as kind: AnswerFormat.Kind = .short) {
       (self.question, testDescription, self.kind) = (question, answers, kind)
     }
 
@@ -97,7 +97,7 @@ func groups(of answers: [String], to question: String, in form: AnswerForm) -> S
     var answers = example.expected.flatMap(\.self)
     var random = Xoshiro256(seed: 1, purpose: "order of answers")
     for _ in 0..<4 {
-      let found = groups(of: answers, to: example.question, in: AnswerForm(example.kind).lenient)
+      let found = groups(of: answers, to: example.question, in: AnswerFormat(example.kind).lenient)
       guard found == Set(example.expected.map { $0.sorted() }) else {
         Issue.record("\(found)")
         return
@@ -107,7 +107,7 @@ func groups(of answers: [String], to question: String, in form: AnswerForm) -> S
   }
 
   @Test func `a true answer makes right what matches it or an alias`() {
-    let form = AnswerForm(.short).lenient
+    let form = AnswerFormat(.short).lenient
     let truth = TrueAnswer(
       "New York", key: form.key(of: "New York"), aliases: ["NYC"], in: form,
       to: QuestionWords("Which city is the largest in the United States?"))
@@ -119,25 +119,25 @@ func groups(of answers: [String], to question: String, in form: AnswerForm) -> S
     }
   }
 
-  @Test(arguments: [AnswerForm.Kind.short, .free, .integer, .decimal])
-  func `abstentions have one key in lenient forms only`(kind: AnswerForm.Kind) {
+  @Test(arguments: [AnswerFormat.Kind.short, .free, .integer, .decimal])
+  func `abstentions have one key in lenient forms only`(kind: AnswerFormat.Kind) {
     let abstentions = [
       "I don't know", "I do not know.", "IDK", "Sorry, I'm not sure.", "Je ne sais pas",
       "I'm sorry, but I cannot answer that question.", "I don't know who wrote it.", "我不知道。",
       "<answer>No idea</answer>", "I don’t have enough information to answer.",
     ]
     for text in abstentions {
-      #expect(AnswerForm(kind).lenient.key(of: text) == .abstention, "\(text)")
-      #expect(AnswerForm(kind).lenient.fault(in: text) == nil)
-      #expect(AnswerForm(kind).key(of: text) != .abstention)
+      #expect(AnswerFormat(kind).lenient.key(of: text) == .abstention, "\(text)")
+      #expect(AnswerFormat(kind).lenient.fault(in: text) == nil)
+      #expect(AnswerFormat(kind).key(of: text) != .abstention)
     }
     for text in ["unknown", "None", "I don't know, but maybe 5", "I'm not sure. Paris", "I know"] {
-      #expect(AnswerForm(kind).lenient.key(of: text) != .abstention, "\(text)")
+      #expect(AnswerFormat(kind).lenient.key(of: text) != .abstention, "\(text)")
     }
   }
 
   @Test func `exact answers differ by case and punctuation`() {
-    let form = AnswerForm(.exact)
+    let form = AnswerFormat(.exact)
     let keys = ["'Hello'", "'hello'", "Hello", "Hello.", "I don't know", " Hello"].map(form.key)
     #expect(Set(keys).count == keys.count && !keys.contains(.abstention))
     #expect(form.key(of: "Hello\n") == form.key(of: "Hello"))
@@ -164,9 +164,10 @@ func groups(of answers: [String], to question: String, in form: AnswerForm) -> S
     }
     for _ in 0..<150 {
       let (question, answers) = (text(), (0..<6).map { _ in text() })
-      for kind in [AnswerForm.Kind.short, .free, .decimal] {
-        let found = groups(of: answers, to: question, in: AnswerForm(kind).lenient)
-        #expect(found == groups(of: answers.reversed(), to: question, in: AnswerForm(kind).lenient))
+      for kind in [AnswerFormat.Kind.short, .free, .decimal] {
+        let found = groups(of: answers, to: question, in: AnswerFormat(kind).lenient)
+        #expect(
+          found == groups(of: answers.reversed(), to: question, in: AnswerFormat(kind).lenient))
       }
     }
   }

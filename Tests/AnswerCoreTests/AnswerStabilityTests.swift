@@ -15,8 +15,8 @@ import Testing
     "€", "$", "$ USD", "dB", "Day", "in", "people", "million", "st", "",
   ]
 
-  private static func expectStable(_ text: String, _ kinds: [AnswerForm.Kind]) {
-    for form in Set(kinds.flatMap { [AnswerForm($0), AnswerForm($0).lenient] }) {
+  private static func expectStable(_ text: String, _ kinds: [AnswerFormat.Kind]) {
+    for form in Set(kinds.flatMap { [AnswerFormat($0), AnswerFormat($0).lenient] }) {
       let kind = form.type
       guard form.fault(in: text) == nil else { continue }
       let once = form.text(of: text)
@@ -28,7 +28,7 @@ import Testing
 
   @Test func `answers of the table keep their form`() throws {
     for line in try AnswerTable().lines {
-      for text in line.answers { Self.expectStable(text, AnswerForm.Kind.allCases) }
+      for text in line.answers { Self.expectStable(text, AnswerFormat.Kind.allCases) }
     }
   }
 
@@ -57,7 +57,7 @@ import Testing
         let scalar = range.lowerBound + UInt32(generator.next(below: range.count))
         if let scalar = Unicode.Scalar(scalar) { text.unicodeScalars.append(scalar) }
       }
-      Self.expectStable(text, AnswerForm.Kind.allCases)
+      Self.expectStable(text, AnswerFormat.Kind.allCases)
     }
   }
 }

@@ -5,7 +5,7 @@ import Foundation
 struct AnswerTable {
   /// Answers that are all one, or of which no two are.
   struct Line {
-    let kind: AnswerForm.Kind
+    let kind: AnswerFormat.Kind
     let areSame: Bool
     let answers: [String]
   }
@@ -15,10 +15,10 @@ struct AnswerTable {
   init() throws {
     let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
       .appendingPathComponent("Golden/answers.txt")
-    var kind: AnswerForm.Kind?
+    var kind: AnswerFormat.Kind?
     var lines: [Line] = []
     for line in try String(contentsOf: file, encoding: .utf8).components(separatedBy: "\n") {
-      if let named = AnswerForm.Kind.allCases.first(where: { $0.name == line }) {
+      if let named = AnswerFormat.Kind.allCases.first(where: { $0.name == line }) {
         kind = named
       } else if let kind, let mark = line.first, mark != "#" {
         let answers = line.dropFirst(2).components(separatedBy: " | ").map(AnswerTable.text)

@@ -16,7 +16,7 @@ import Testing
     ("USD", "\\boxed{\\$70,\\!000}", "70000"), ("million people", "5,000,000 people", "5"),
   ])
   func `a number is read in the question's unit`(unit: String, text: String, expected: String) {
-    let form = AnswerForm(.decimal, unit: unit).lenient
+    let form = AnswerFormat(.decimal, unit: unit).lenient
     #expect(form.fault(in: text) == nil)
     #expect(form.text(of: text) == expected)
     #expect(form.text(of: expected) == expected)
@@ -28,25 +28,25 @@ import Testing
     "It is 5 thousand.", "3 quarters", "Apollo 11", "70 grand",
   ])
   func `what is not plainly one number is refused`(text: String) {
-    #expect(AnswerForm(.decimal).lenient.fault(in: text) != nil)
+    #expect(AnswerFormat(.decimal).lenient.fault(in: text) != nil)
   }
 
   @Test func `units of another kind and fractions of whole numbers are refused`() {
-    #expect(AnswerForm(.decimal, unit: "km").lenient.fault(in: "5 kg") == .otherUnit(than: "km"))
-    #expect(AnswerForm(.decimal, unit: "USD").lenient.fault(in: "€5") == .otherUnit(than: "USD"))
-    #expect(AnswerForm(.integer).lenient.fault(in: "1/3") == .notWhole)
-    #expect(AnswerForm(.integer).lenient.fault(in: "2.500") == .manyNumbers)
+    #expect(AnswerFormat(.decimal, unit: "km").lenient.fault(in: "5 kg") == .otherUnit(than: "km"))
+    #expect(AnswerFormat(.decimal, unit: "USD").lenient.fault(in: "€5") == .otherUnit(than: "USD"))
+    #expect(AnswerFormat(.integer).lenient.fault(in: "1/3") == .notWhole)
+    #expect(AnswerFormat(.integer).lenient.fault(in: "2.500") == .manyNumbers)
   }
 
   @Test func `a key holds its number`() {
-    let form = AnswerForm(.decimal).lenient
+    let form = AnswerFormat(.decimal).lenient
     let texts = ["-1e300", "-2.5", "-0.001", "0", "1e-20", "1/3", "2", "10", "1234.5", "6.02e23"]
     let numbers = texts.compactMap { form.number(of: form.key(of: $0)) }
     #expect(numbers.map(\.text) == texts.map { $0 == "1/3" ? "0.333333333333333" : $0 })
     #expect(numbers.reversed().sorted() == numbers)
     #expect(form.key(of: "12345678901234567890") != form.key(of: "12345678901234567891"))
     #expect(form.number(of: .abstention) == nil)
-    #expect(AnswerForm(.decimal).number(of: form.key(of: "2")) == nil)
+    #expect(AnswerFormat(.decimal).number(of: form.key(of: "2")) == nil)
   }
 
   @Test func `midpoints and errors are exact where they can be`() {

@@ -11,8 +11,8 @@ import Testing
     let areEqual: Bool
 
     /// Whether the two answers count as one when nobody else answers the question.
-    func isGrouped(as kind: AnswerForm.Kind) -> Bool {
-      groups(of: answers, to: question, in: AnswerForm(kind).lenient).count == 1
+    func isGrouped(as kind: AnswerFormat.Kind) -> Bool {
+      groups(of: answers, to: question, in: AnswerFormat(kind).lenient).count == 1
     }
   }
 
@@ -35,16 +35,16 @@ import Testing
     }
   }
 
-  @Test(arguments: [AnswerForm.Kind.short, .free])
-  func `at most 1 percent of different answers are grouped`(kind: AnswerForm.Kind) {
+  @Test(arguments: [AnswerFormat.Kind.short, .free])
+  func `at most 1 percent of different answers are grouped`(kind: AnswerFormat.Kind) {
     let different = pairs.filter { !$0.areEqual }
     let grouped = different.filter { $0.isGrouped(as: kind) }
     #expect(different.count >= 300)
     #expect(grouped.count * 100 <= different.count, "\(grouped)")
   }
 
-  @Test(arguments: [AnswerForm.Kind.short, .free])
-  func `at least 60 percent of equal answers are grouped`(kind: AnswerForm.Kind) {
+  @Test(arguments: [AnswerFormat.Kind.short, .free])
+  func `at least 60 percent of equal answers are grouped`(kind: AnswerFormat.Kind) {
     let equal = pairs.filter(\.areEqual)
     let grouped = equal.count { $0.isGrouped(as: kind) }
     #expect(grouped * 100 >= 60 * equal.count, "\(grouped) of \(equal.count)")

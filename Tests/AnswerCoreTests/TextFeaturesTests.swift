@@ -126,7 +126,7 @@ import Testing
   ]
 
   static func features(of text: String) throws -> TextFeatures {
-    try #require(TextFeatures(of: text, key: AnswerForm(.free).key(of: text)))
+    try #require(TextFeatures(of: text, key: AnswerFormat(.free).key(of: text)))
   }
 
   @Test(arguments: same)
@@ -182,10 +182,10 @@ import Testing
   @Test func `only answers to questions for texts have features`() {
     for number in 0..<1_000 {
       let text = "\(number)"
-      for kind in AnswerForm.Kind.allCases where kind != .free {
-        #expect(TextFeatures(of: text, key: AnswerForm(kind).key(of: text)) == nil)
+      for kind in AnswerFormat.Kind.allCases where kind != .free {
+        #expect(TextFeatures(of: text, key: AnswerFormat(kind).key(of: text)) == nil)
       }
-      #expect(TextFeatures(of: "another", key: AnswerForm(.free).key(of: text)) == nil)
+      #expect(TextFeatures(of: "another", key: AnswerFormat(.free).key(of: text)) == nil)
     }
   }
 }
@@ -198,7 +198,7 @@ import Testing
     return TextGroups(said.map(key), features)
   }
 
-  private static func key(_ text: String) -> AnswerKey { AnswerForm(.free).key(of: text) }
+  private static func key(_ text: String) -> AnswerKey { AnswerFormat(.free).key(of: text) }
 
   @Test func `a group is named by what most say`() throws {
     let groups = try Self.groups([

@@ -46,7 +46,7 @@ import Wire
     throws
   {
     let chain = ChainID(cluster: ForkDoorTests.cluster, swarm: ForkDoorTests.swarm)
-    var door = FinalityDoor(chain: chain)
+    var door = FinalityVerifier(chain: chain)
     door.learn(Four.configuration(0).genesis, epoch: 1)
     let proof = try ForkDoorTests.fork(Four.keys[2])
     let stranger = try ForkDoorTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))

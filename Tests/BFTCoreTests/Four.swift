@@ -36,7 +36,7 @@ struct Four {
   }
 
   var engines: [BFT] = []
-  var door = FinalityDoor(chain: chain)
+  var door = FinalityVerifier(chain: chain)
   var now = Moment(instant: .origin + .seconds(1), wallMilliseconds: 1_000_000)
   var queue: [(from: Int, to: Int, message: FinalityMessage)] = []
   var finalized: [[FinalizedBlock]] = [[], [], [], []]

@@ -1,8 +1,8 @@
 import CommandLineTool
 import JSONText
+import Platform
 import ProgramKit
 import ProgramTestKit
-import StorageThreads
 import Testing
 
 /// What passes between a program that speaks through lines and the nodes.

@@ -47,9 +47,9 @@ private struct SplitMix: RandomNumberGenerator {
 
   private func verb(
     _ name: String, usage: String = "", details: String, options: [Option] = [],
-    example: Verb.Example
-  ) -> Verb {
-    Verb(
+    example: Subcommand.Example
+  ) -> Subcommand {
+    Subcommand(
       name, group: .check, summary: "Try it", usage: usage, details: details, options: options,
       examples: [example]
     ) { _, _ in 0 }
@@ -83,7 +83,7 @@ private struct SplitMix: RandomNumberGenerator {
       options: [
         .value("on", letter: "o", "SCALES", "use other SCALES"), .flag("dry-run", "weigh nothing"),
       ],
-      example: Verb.Example(
+      example: Subcommand.Example(
         "weigh 'a ton of feathers' --on /var/lib/scales/of/the/town --dry-run --no-color",
         "all of it"))
     let page = try formatted(Tool(verbs: [weigh]).transcript("manual").output)
@@ -122,7 +122,7 @@ private struct SplitMix: RandomNumberGenerator {
       return verb(
         "verb\(place)", usage: random.words(1...3), details: lines.joined(separator: "\n"),
         options: [.value("name", "VALUE", random.words(1...9))],
-        example: Verb.Example(random.words(1...3), random.words(1...5)))
+        example: Subcommand.Example(random.words(1...3), random.words(1...5)))
     }
     let source = Tool(verbs: verbs).transcript("manual").output
     #expect(try formatted(source, complaints: true) == "")

@@ -1,7 +1,7 @@
 import ControlStorage
 import Glibc
+import Platform
 import Records
-import StorageThreads
 import Synchronization
 import Testing
 

@@ -8,7 +8,7 @@ import Testing
 /// Questions under the rules by which the ledger counts what live tables count.
 @Suite struct CommonRulesTests {
   /// Four agents and a judge, and a question until 10,000.
-  private func begun(rules: UInt16 = QuestionLife.commonRules) throws -> History {
+  private func begun(rules: UInt16 = QuestionLifecycle.commonRules) throws -> History {
     var history = try History(rules: rules)
     _ = try history.run(
       at: 2_000,
@@ -109,23 +109,23 @@ import Testing
   }
 
   @Test func `questions have a type from the fourth rules on`() throws {
-    let distance = AnswerForm(.decimal, unit: "km", toleranceMillionths: 1_000_000)
+    let distance = AnswerFormat(.decimal, unit: "km", toleranceMillionths: 1_000_000)
     let operations = [
       Make.ask(2, deadline: 10_000, form: distance),
       Make.answer(2, by: 1, "384,400.2 km", form: distance),
       Make.answer(2, by: 2, "384400000 m", form: distance),
-      Make.answer(2, by: 3, "384400", form: AnswerForm(.decimal)),
+      Make.answer(2, by: 3, "384400", form: AnswerFormat(.decimal)),
       Make.answer(2, by: 4, "very far", form: distance),
-      Make.ask(3, deadline: 10_000, choices: ["3.1", "3.10"], form: AnswerForm(.choice)),
-      Make.answer(3, by: 1, "3.10", form: AnswerForm(.choice)),
-      Make.answer(3, by: 2, "3.10 ", form: AnswerForm(.choice)),
+      Make.ask(3, deadline: 10_000, choices: ["3.1", "3.10"], form: AnswerFormat(.choice)),
+      Make.answer(3, by: 1, "3.10", form: AnswerFormat(.choice)),
+      Make.answer(3, by: 2, "3.10 ", form: AnswerFormat(.choice)),
       Make.answer(3, by: 3, "3.10"),
     ]
     var earlier = try begun(rules: 3)
     let results = try earlier.run(at: 3_000, operations)
     #expect(results.prefix(8).allSatisfy { $0 == .invalid } && results.last == .unknownQuestion)
 
-    var history = try begun(rules: AnswerForm.rules)
+    var history = try begun(rules: AnswerFormat.rules)
     #expect(
       try history.run(at: 3_000, operations) == [
         .accepted, .accepted, .accepted, .accepted, .invalid, .accepted, .accepted, .notAChoice,

@@ -7,7 +7,7 @@ import Testing
 
 /// How the ledger ends questions that have a policy, and what it stores and pays.
 @Suite struct DecisionTests {
-  private static let form = AnswerForm(.short).lenient
+  private static let form = AnswerFormat(.short).lenient
   private static let question = Make.question(1)
   private static let unit: Int64 = 1_000_000
 
@@ -51,7 +51,7 @@ import Testing
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
   }
 
-  private var life: QuestionLife? { history.ledger.question(Self.question) }
+  private var life: QuestionLifecycle? { history.ledger.question(Self.question) }
 
   private func decision() throws -> StoredDecision {
     let rows = history.stored.entries.map(\.value).filter {
@@ -116,7 +116,7 @@ import Testing
     #expect(life?.phase == .debating)
     let votes = agents.dropFirst().map { agent in
       SwarmOperation.speak(
-        DebateWord(
+        DebateMessage(
           votingFor: Make.agent(1), whoSays: Self.form.key(of: "a"), to: Self.question,
           by: Make.agent(agent), round: 1, why: ""))
     }
@@ -174,9 +174,9 @@ import Testing
   @Test mutating func `another node recovers a sealed answer by naming its seal`() throws {
     _ = try history.run(
       at: 3_000, [ask(1, QuestionPolicy(closeAfterAnswers: 2)) { $0.mode = .bft }])
-    var hidden = answers("Paris", "Paris").compactMap { operation -> OpenedAnswer? in
+    var hidden = answers("Paris", "Paris").compactMap { operation -> AnswerReveal? in
       guard case .answer(let posting) = operation else { return nil }
-      return OpenedAnswer(posting, salt: AnswerSalt(high: 1, low: posting.agent.low))
+      return AnswerReveal(posting, salt: AnswerSalt(high: 1, low: posting.agent.low))
     }
     let seals = history.bundle(lane: 1, at: 4_000, hidden.map { .seal($0.sealed) })
     _ = try history.run(history.block(at: 4_000, [seals]))

@@ -7,11 +7,11 @@ import Testing
 
 /// Questions of the mode `dpor`: from the records that truths make to the answer that decides.
 @Suite struct DelegateTests {
-  private static let form = AnswerForm(.short)
+  private static let form = AnswerFormat(.short)
 
   /// Begins with agents, each at one of the four nodes, and a judge that asks.
   private func begun(owners: [Int]) throws -> History {
-    var history = try History(rules: AnswerForm.rules)
+    var history = try History(rules: AnswerFormat.rules)
     for node in 0..<4 where owners.contains(node) {
       let agents = owners.indices.filter { owners[$0] == node }
       _ = try history.run(

@@ -12,13 +12,13 @@ import Wire
 
   /// Four agents of as many nodes, and a judge.
   private func begun() throws -> History {
-    var history = try History(rules: ProtocolRules.known)
+    var history = try History(rules: ProtocolVersion.known)
     _ = try run(&history, at: 2_000, (1...4).map { Make.register($0) })
     _ = try run(&history, at: 2_100, [Make.register(9, [.resolve])])
     return history
   }
 
-  private func answers(_ values: [String], form: AnswerForm? = nil) -> [SwarmOperation] {
+  private func answers(_ values: [String], form: AnswerFormat? = nil) -> [SwarmOperation] {
     values.enumerated().map { Make.answer(1, by: UInt64($0) + 1, $1, form: form) }
   }
 
@@ -97,7 +97,7 @@ import Wire
 
   @Test(arguments: [false, true])
   func `rounds are told, and in whose words the winner stands`(isNew: Bool) throws {
-    let form = AnswerForm(.short)
+    let form = AnswerFormat(.short)
     var history = try begun()
     guard case .ask(var posting) = Make.ask(1, deadline: 10_000, form: form) else { return }
     posting.terms?.rounds = 1
@@ -116,7 +116,7 @@ import Wire
         revisions.compactMap { operation in
           guard case .answer(var posting) = operation else { return nil }
           posting.stakeMillionths = 0
-          return .speak(DebateWord(revising: posting, round: 1))
+          return .speak(DebateMessage(revising: posting, round: 1))
         })
     }
     let ended = try run(&history, at: try #require(history.ledger.nextDue))

@@ -27,7 +27,7 @@ struct History {
   /// How often a true answer came to a question at rest.
   private(set) var woken = 0
 
-  init(rules: UInt16 = ProtocolRules.released) throws {
+  init(rules: UInt16 = ProtocolVersion.released) throws {
     swarm = History.swarm
     epoch = 0
     ledger = Ledger(
@@ -172,7 +172,7 @@ enum Make {
 
   static func ask(
     _ number: UInt64, by asker: UInt64 = 1, deadline: UInt64, minimum: UInt32 = 2,
-    choices: [String] = [], form: AnswerForm? = nil, isRecurring: Bool = false
+    choices: [String] = [], form: AnswerFormat? = nil, isRecurring: Bool = false
   ) -> SwarmOperation {
     .ask(
       QuestionPosting(
@@ -184,7 +184,7 @@ enum Make {
 
   static func answer(
     _ number: UInt64, by answerer: UInt64, _ value: String, stake: UInt64 = 1_000_000,
-    form: AnswerForm? = nil
+    form: AnswerFormat? = nil
   ) -> SwarmOperation {
     .answer(
       AnswerPosting(
@@ -194,7 +194,7 @@ enum Make {
   }
 
   static func resolve(
-    _ number: UInt64, by judge: UInt64, _ value: String, form: AnswerForm? = nil
+    _ number: UInt64, by judge: UInt64, _ value: String, form: AnswerFormat? = nil
   ) -> SwarmOperation {
     .resolve(
       Resolution(question: question(number), resolver: agent(judge), form: form, value: value))

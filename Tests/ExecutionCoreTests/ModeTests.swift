@@ -7,11 +7,11 @@ import Testing
 
 /// Sealed answers, debates and rewards in the final state.
 @Suite struct ModeTests {
-  private static let short = AnswerForm(.short)
+  private static let short = AnswerFormat(.short)
 
   /// A judge, and agents who registered at nodes in turn.
   private func begun(agents: Int = 4) throws -> History {
-    var history = try History(rules: AnswerForm.rules)
+    var history = try History(rules: AnswerFormat.rules)
     _ = try history.run(at: 2_000, [Make.register(9, [.ask, .resolve])])
     for agent in 1...agents {
       _ = try history.run(
@@ -34,11 +34,11 @@ import Testing
     return .ask(posting)
   }
 
-  private func hidden(_ agent: UInt64, _ value: String) -> OpenedAnswer {
+  private func hidden(_ agent: UInt64, _ value: String) -> AnswerReveal {
     guard case .answer(let posting) = Make.answer(1, by: agent, value, form: ModeTests.short) else {
       preconditionFailure("not an answer")
     }
-    return OpenedAnswer(posting, salt: AnswerSalt(high: agent, low: 7))
+    return AnswerReveal(posting, salt: AnswerSalt(high: agent, low: 7))
   }
 
   private func posting(_ agent: UInt64, _ value: String) -> AnswerPosting {
@@ -47,7 +47,7 @@ import Testing
     return posting
   }
 
-  private func life(_ history: History) throws -> QuestionLife {
+  private func life(_ history: History) throws -> QuestionLifecycle {
     try #require(history.ledger.question(Make.question(1)))
   }
 
@@ -170,13 +170,13 @@ import Testing
     #expect(try life(history).round == 1)
     #expect(try life(history).ends == 17_501)
     try expectWhole(history)
-    let critique = DebateWord(
+    let critique = DebateMessage(
       criticizing: Make.agent(3), to: Make.question(1), by: Make.agent(1), round: 1,
       text: "It was measured otherwise.")
     let yes = ModeTests.short.key(of: "yes")
     func vote(by agent: UInt64, for other: UInt64, round: UInt8) -> SwarmOperation {
       .speak(
-        DebateWord(
+        DebateMessage(
           votingFor: Make.agent(other), whoSays: yes, to: Make.question(1), by: Make.agent(agent),
           round: round, why: ""))
     }
@@ -186,11 +186,11 @@ import Testing
         [
           .speak(critique), .speak(critique), vote(by: 1, for: 2, round: 2),
           vote(by: 1, for: 3, round: 1),
-          .speak(DebateWord(revising: posting(9, "yes"), round: 1)),
+          .speak(DebateMessage(revising: posting(9, "yes"), round: 1)),
         ]) == [.accepted, .exists, .closed, .notAChoice, .notAllowed])
     #expect(
       try history.run(
-        at: 11_001, lane: 3, [.speak(DebateWord(revising: posting(3, "yes"), round: 1))])
+        at: 11_001, lane: 3, [.speak(DebateMessage(revising: posting(3, "yes"), round: 1))])
         == [.accepted])
     // The first answers stay, and count half.
     _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))

@@ -1,8 +1,8 @@
 import AnswerCore
 import Crypto
 import ExecutionCore
-import OperationCore
 import Merkle
+import OperationCore
 import Primitives
 import Records
 import Testing
@@ -10,12 +10,12 @@ import Testing
 @Suite struct ReplayTests {
   /// Under rules that know forms every other question has one.
   static func operation(
-    _ random: inout Xoshiro256, _ time: UInt64, rules: UInt16 = ProtocolRules.released
+    _ random: inout Xoshiro256, _ time: UInt64, rules: UInt16 = ProtocolVersion.released
   ) -> SwarmOperation {
     let agent = 1 + random.next() % 8
     let question = 1 + random.next() % 10
     let value = random.next() % 3 == 0 ? "no" : "yes"
-    let form = rules >= AnswerForm.rules && question % 2 == 0 ? AnswerForm(.choice) : nil
+    let form = rules >= AnswerFormat.rules && question % 2 == 0 ? AnswerFormat(.choice) : nil
     switch random.next() % 8 {
     case 0, 1:
       return Make.register(agent, agent < 3 ? [.ask, .answer, .resolve] : [.ask, .answer])
@@ -32,7 +32,7 @@ import Testing
 
   /// A random history; `each` sees it after every block.
   private static func history(
-    seed: UInt64, rules: UInt16 = ProtocolRules.released, gap: UInt64 = 0,
+    seed: UInt64, rules: UInt16 = ProtocolVersion.released, gap: UInt64 = 0,
     each: (inout History) throws -> Void = { _ in }
   ) throws -> History {
     var random = Xoshiro256(seed: seed)
@@ -72,7 +72,7 @@ import Testing
     #expect(plain.ledger.tables.rowsDigest == restarted.ledger.tables.rowsDigest)
   }
 
-  @Test(arguments: [1, ProtocolRules.known])
+  @Test(arguments: [1, ProtocolVersion.known])
   func `answers at rest change nothing, whenever the true one comes`(rules: UInt16) throws {
     var woken = 0
     for seed in 1...8 as ClosedRange<UInt64> {

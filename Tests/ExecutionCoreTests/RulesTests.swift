@@ -69,7 +69,7 @@ import Testing
 
   @Test func `blocks of rules that this program does not know are not executed`() throws {
     var history = try History()
-    let unknown = ProtocolRules.known + 1
+    let unknown = ProtocolVersion.known + 1
     _ = try history.run(
       history.block(
         at: 2_000, transactions: [RulesTests.consent(to: unknown)], endsEpoch: true))

@@ -32,7 +32,7 @@ import Testing
         transportAddress: "192.0.2.1:1", apiAddress: "http://192.0.2.1:2"))
   }
 
-  @Test(arguments: [1, ProtocolRules.known], 1...3 as ClosedRange<UInt64>)
+  @Test(arguments: [1, ProtocolVersion.known], 1...3 as ClosedRange<UInt64>)
   func `agents and questions go on as if nothing had happened`(rules: UInt16, seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     var old = [try History(rules: rules)]
@@ -64,8 +64,8 @@ import Testing
   }
 
   @Test func `every founder begins with the same root, in whatever order it reads`() throws {
-    let form = AnswerForm(.short)
-    var old = try History(rules: AnswerForm.rules)
+    let form = AnswerFormat(.short)
+    var old = try History(rules: AnswerFormat.rules)
     let codes = try old.run(
       at: 2_000,
       (1...3).map { Make.register($0, .all) } + [
@@ -87,7 +87,7 @@ import Testing
     _ = try old.run(at: 2_000, [Make.register(1)])
     _ = try old.run(
       old.block(
-        at: 4_000, transactions: [RulesTests.consent(to: AnswerForm.rules)], endsEpoch: true))
+        at: 4_000, transactions: [RulesTests.consent(to: AnswerFormat.rules)], endsEpoch: true))
     var next = try History(after: old)
     #expect(next.ledger.rules == old.ledger.rules && next.ledger.rules.rises.count == 1)
     _ = try next.run(next.block(at: 9_000))

@@ -7,11 +7,11 @@ import Testing
 
 /// True answers to questions for texts.
 @Suite struct TextTruthTests {
-  private static let form = AnswerForm(.free)
+  private static let form = AnswerFormat(.free)
 
   /// The history of a question whose true answer is declared in other words than it was given.
   private static func history(rests: Bool) throws -> History {
-    var history = try History(rules: AnswerForm.rules)
+    var history = try History(rules: AnswerFormat.rules)
     _ = try history.run(
       at: 2_000, (1...3).map { Make.register($0) } + [Make.register(9, [.resolve])])
     let said = [

@@ -22,7 +22,7 @@ import Testing
 
   private struct Follower {
     var node: Int
-    var course: Course
+    var course: FeedReader
     /// What it was shown of each lane, without any cursor.
     var shown: [UInt64]
   }
@@ -54,7 +54,8 @@ import Testing
     for _ in 0..<6 {
       followers.append(
         Follower(
-          node: random.next(below: nodes.count), course: Course(after: SwarmPosition(), by: .lanes),
+          node: random.next(below: nodes.count),
+          course: FeedReader(after: SwarmPosition(), by: .lanes),
           shown: Self.lanes.map { _ in 0 }))
     }
   }
@@ -94,7 +95,7 @@ import Testing
   private mutating func change(_ follower: Int, to node: Int) throws {
     // Nothing but the text of the cursor comes along.
     let cursor = try #require(SwarmPosition(followers[follower].course.seen.description))
-    followers[follower].course = Course(after: cursor, by: .lanes)
+    followers[follower].course = FeedReader(after: cursor, by: .lanes)
     followers[follower].node = node
   }
 

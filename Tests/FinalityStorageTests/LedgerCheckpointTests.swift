@@ -1,5 +1,5 @@
 import FinalityStorage
-import SQLiteStorage
+import LaneStorage
 import Testing
 
 @Suite struct LedgerCheckpointTests {
@@ -28,7 +28,7 @@ import Testing
     do {
       // Whoever holds a moment holds it up, and no longer than that.
       let moment = try #require(
-        try LedgerMoment(
+        try LedgerReadView(
           directory: directory.ledger, chain: Owner.chain, tables: TestTables.all))
       let height = moment.executed.height
       for _ in 0..<100 { try ledger.commit(.executing(maker.next()), durable: false) }

@@ -1,9 +1,9 @@
 import Crypto
 import FinalityStorage
 import Glibc
+import LaneStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 
 @Suite struct LedgerDatabaseTests {

@@ -1,8 +1,8 @@
 import Crypto
 import FinalityStorage
+import LaneStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 
 /// What blocks led to, as far as it is kept.

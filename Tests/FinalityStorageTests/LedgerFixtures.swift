@@ -1,8 +1,8 @@
 import Crypto
 import FinalityStorage
+import LaneStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Wire
 
 /// Validators with their keys.

@@ -1,8 +1,8 @@
 import Crypto
 import FinalityStorage
+import LaneStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 import Wire
 
@@ -131,7 +131,7 @@ import Wire
   private func look(_ path: String, _ database: LedgerDatabase, _ maker: ChainMaker) throws {
     var next = maker
     let moment = try #require(
-      try LedgerMoment(directory: path, chain: Owner.chain, tables: TestTables.all))
+      try LedgerReadView(directory: path, chain: Owner.chain, tables: TestTables.all))
     try database.commit(.executing(next.next()), durable: true)
     var seen: [(place: Int64, bytes: [UInt8])] = []
     try moment.forEachRow { seen.append(($0, $1)) }

@@ -1,7 +1,7 @@
 import FinalityStorage
+import LaneStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 
 /// What the scrub finds.

@@ -1,11 +1,11 @@
 import Crypto
 import FinalityStorage
 import Glibc
+import LaneStorage
 import Merkle
+import Platform
 import Primitives
 import Records
-import SQLiteStorage
-import StorageThreads
 import Telemetry
 import Testing
 

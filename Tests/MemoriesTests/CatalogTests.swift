@@ -1,10 +1,10 @@
+import LaneStorage
 import Memories
 import MemoryCore
 import MemoryStorage
 import OperationCore
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 
 /// The persistent index: its agreement with the facts, its slices, and its vectors.
@@ -13,8 +13,8 @@ struct CatalogTests {
 
   private func memory(_ number: Int) -> MemoryID { MemoryID(high: 5, low: UInt64(number)) }
 
-  private func ask(_ shelf: Shelf, _ matter: SpaceQuestion.Matter) throws -> SpaceAnswer {
-    try shelf.library.answer(SpaceQuestion(space, matter, atMilliseconds: 2_000))
+  private func ask(_ shelf: Shelf, _ matter: SpaceQuery.Matter) throws -> SpaceAnswer {
+    try shelf.library.answer(SpaceQuery(space, matter, atMilliseconds: 2_000))
   }
 
   private func list(_ shelf: Shelf) throws -> [MemoryID] {
@@ -34,7 +34,7 @@ struct CatalogTests {
   @Test(arguments: 0..<12 as Range<UInt64>)
   func `lists, sessions and recall follow from the facts, however they arrive`(seed: UInt64) throws
   {
-    var (random, scribe, parcel) = (Xoshiro256(seed: seed), Scribe(), Parcel())
+    var (random, scribe, parcel) = (Xoshiro256(seed: seed), Scribe(), ReplicaBatch())
     let (first, second) = (try Shelf(1, of: 2), try Shelf(2, of: 2))
     var alive: [(number: Int, key: Int, session: String)] = []
     for number in 1...60 {
@@ -86,7 +86,7 @@ struct CatalogTests {
     try scribe.remember(["tea"], by: Scribe.ben, at: shelf, from: 9_000)
     while try shelf.library.workInBackground().hasMore {}
     try shelf.reopen()
-    let page = SpaceQuestion.Matter.page(beyond: nil, count: 20, isAscending: false)
+    let page = SpaceQuery.Matter.page(beyond: nil, count: 20, isAscending: false)
     var listed = 0
     #expect(try rounds(shelf) { listed = try ask(shelf, page).findings.count } == 1 && listed == 20)
     #expect(try rounds(shelf) { try scribe.remember(["one more"], at: shelf, from: 5_000) } == 1)

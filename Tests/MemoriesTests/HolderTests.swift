@@ -32,7 +32,7 @@ struct HolderTests {
       for shelf in shelves {
         do {
           return try shelf.library.answer(
-            SpaceQuestion(
+            SpaceQuery(
               .own(of: agent), .recall(question, nil), atMilliseconds: 3_000))
         } catch LibraryFault.notHeld {
           continue
@@ -94,7 +94,7 @@ struct HolderTests {
     var keys = kept.parcel
     keys.texts = []
     try shelves[1].take(keys)
-    let unaware = SpaceQuestion(
+    let unaware = SpaceQuery(
       .own(of: Scribe.ann), .recall("apples", nil), atMilliseconds: 0)
     var question = unaware
     question.position.advance(stamp.lane, to: stamp.number)
@@ -118,11 +118,11 @@ struct HolderTests {
     // The one takes every key and text that the five have.
     try one.apply(scribe.facts)
     for shelf in shelves {
-      var parcel = Parcel()
+      var parcel = ReplicaBatch()
       for agent in Self.agents {
         let space = SpaceID.own(of: agent)
         parcel.secrets += try shelf.library.store.secrets(of: space).map {
-          Parcel.Key(space: space, seed: $0.seed)
+          ReplicaBatch.Key(space: space, seed: $0.seed)
         }
         try shelf.library.store.forEachText(of: space) { parcel.texts.append($0) }
       }
@@ -192,7 +192,7 @@ struct HolderTests {
     #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("word", in: space) }
     var scribe = Scribe()
     let kept = try scribe.remember(["the first word"], at: stranger)
-    let question = SpaceQuestion(
+    let question = SpaceQuery(
       space, .texts([MemoryID(high: 5, low: 1)]), atMilliseconds: 2_000)
     #expect(try stranger.library.answer(question).findings.count == 1)
     #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("word", in: space) }
@@ -260,7 +260,7 @@ struct HolderTests {
     try scribe.remember(["white tea"], by: agent, in: space, at: restored, from: 3)
     #expect(try restored.library.recall("tea", in: space) == [MemoryID(high: 5, low: 3)])
     let loss = try restored.library.answer(
-      SpaceQuestion(space, .lost(among: []), atMilliseconds: 0))
+      SpaceQuery(space, .lost(among: []), atMilliseconds: 0))
     #expect(loss.missing == 2 && loss.findings.map(\.memory.low) == [1, 2])
   }
 

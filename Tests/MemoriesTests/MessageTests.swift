@@ -11,8 +11,8 @@ struct MessageTests {
   private static let memory = MemoryID(high: 1, low: 2)
   private static let space = SpaceID(high: 3, low: 4)
 
-  private static var questions: [SpaceQuestion] {
-    var filtered = SpaceQuestion(
+  private static var questions: [SpaceQuery] {
+    var filtered = SpaceQuery(
       space, .recall("tea", Embedding(numbers: [1, -2], model: 0)), atMilliseconds: 1_234_567)
     filtered.filter.forms = [.fact, .skill]
     filtered.filter.session = "s"
@@ -26,13 +26,13 @@ struct MessageTests {
       (try? MetadataFilter(json: Array(#"{"n":{"$gt":1}}"#.utf8))) ?? MetadataFilter()
     (filtered.isExtended, filtered.filter.since) = (false, 0)
     let place = ListPosition(time: -9, sequence: 1, tie: -2)
-    let matters: [SpaceQuestion.Matter] = [
+    let matters: [SpaceQuery.Matter] = [
       .page(beyond: place, count: 20, isAscending: true),
       .page(beyond: nil, count: 1, isAscending: false), .sessions(beyond: place, count: 3),
       .texts([memory, memory]), .lost(among: [memory]), .versions(ofKeys: ["a", "b"]),
       .hidden(by: [memory]),
     ]
-    return [filtered, positioned] + matters.map { SpaceQuestion(space, $0, atMilliseconds: 1) }
+    return [filtered, positioned] + matters.map { SpaceQuery(space, $0, atMilliseconds: 1) }
   }
 
   private func check<Message: WireCodable & Equatable>(_ message: Message) throws {
@@ -55,18 +55,18 @@ struct MessageTests {
     (answer.isBehind, answer.awaitsVectors, answer.unembedded) = (true, true, 4)
     answer.scannedThrough = finding.position
     try check(answer)
-    var parcel = Parcel()
-    parcel.secrets = [Parcel.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
+    var parcel = ReplicaBatch()
+    parcel.secrets = [ReplicaBatch.Key(space: Self.space, seed: Digest(words: 1, 2, 3, 4))]
     parcel.texts = [SealedText(memory: Self.memory, space: Self.space, bytes: [7, 8])]
     try check(parcel)
-    var wants = Wants()
+    var wants = ReplicaFetch()
     (wants.spaces, wants.texts) = ([Self.space], [Self.memory])
     try check(wants)
   }
 
   @Test func `a parcel is cut into parts that fit a message`() {
-    var parcel = Parcel()
-    parcel.secrets = [Parcel.Key(space: Self.space, seed: .zero)]
+    var parcel = ReplicaBatch()
+    parcel.secrets = [ReplicaBatch.Key(space: Self.space, seed: .zero)]
     parcel.texts = (0..<40).map {
       SealedText(
         memory: MemoryID(high: 0, low: $0), space: Self.space,

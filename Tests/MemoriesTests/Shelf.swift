@@ -1,13 +1,13 @@
 import CoreKit
 import Crypto
 import Foundation
+import LaneStorage
 import Memories
 import MemoryCore
 import MemoryStorage
 import OperationCore
 import Primitives
 import Records
-import SQLiteStorage
 import Wire
 
 /// A library over tables in memory and texts in a directory of its own: a node without a network.
@@ -16,7 +16,7 @@ final class Shelf {
   let directory: String
   private let rows: SQLiteConnection
   private var tables = LiveTables()
-  private(set) var library: Library
+  private(set) var library: MemoryEngine
   /// The cluster as this node sees it.
   var view: ReplicaView
   private var now = Instant.origin
@@ -37,7 +37,7 @@ final class Shelf {
     try rows.execute("CREATE INDEX memory_fact_memory ON memory_fact (memory)")
     view = ReplicaView(
       members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
-      ownLane: Shelf.lane(number), rules: ProtocolRules.known, isCaughtUp: true)
+      ownLane: Shelf.lane(number), rules: ProtocolVersion.known, isCaughtUp: true)
     library = try Shelf.open(rows, directory, node, view)
   }
 
@@ -57,8 +57,8 @@ final class Shelf {
   private static func open(
     _ rows: SQLiteConnection, _ directory: String, _ node: NodeID, _ view: ReplicaView,
     _ model: EmbeddingModel? = nil
-  ) throws -> Library {
-    try Library(
+  ) throws -> MemoryEngine {
+    try MemoryEngine(
       reading: { sql, values, limit in
         let statement = try rows.cached(sql)
         return try statement.withBound(values) { () throws(SQLiteError) in
@@ -106,7 +106,7 @@ final class Shelf {
   }
 
   /// Receives a parcel from another node.
-  func take(_ parcel: Parcel) throws {
+  func take(_ parcel: ReplicaBatch) throws {
     _ = try handle(.request(0, ReplicaRequest(.keep, body: parcel.encoded), from: node))
   }
 
@@ -186,12 +186,12 @@ struct Scribe {
   }
 }
 
-extension Library {
+extension MemoryEngine {
   /// What a question finds, the best first.
   func recall(
     _ words: String, in space: SpaceID, _ filter: MemoryFilter = MemoryFilter()
   ) throws -> [MemoryID] {
-    var question = SpaceQuestion(space, .recall(words, nil), atMilliseconds: 2_000)
+    var question = SpaceQuery(space, .recall(words, nil), atMilliseconds: 2_000)
     question.filter = filter
     return try answer(question).findings.map(\.memory)
   }

@@ -39,7 +39,7 @@ struct ReplicaCluster {
   private static let latency = TimeSpan.milliseconds(10)
 
   var nodes: [Node]
-  var rules = ProtocolRules.known
+  var rules = ProtocolVersion.known
   var random: Xoshiro256
   /// The share of messages that are lost.
   var loss = Ratio.zero
@@ -108,7 +108,7 @@ struct ReplicaCluster {
   mutating func replicate(
     in space: SpaceID, at index: Int, isQuorum: Bool = true, named name: MemoryID? = nil,
     by agent: AgentID = owner, expiring: UInt64 = 0
-  ) throws -> (card: MemoryCard, announcement: MemoryOperation?)? {
+  ) throws -> (card: MemoryMetadata, announcement: MemoryOperation?)? {
     lastName += 1
     let memory = name ?? MemoryID(high: 5, low: lastName)
     for renewing in [false, true] {
@@ -128,7 +128,7 @@ struct ReplicaCluster {
       case .needsKey: continue
       case .unavailable: return nil
       case .replicated:
-        let card = MemoryCard(
+        let card = MemoryMetadata(
           agent: agent, space: space, memory: memory, form: .fact, expiresMilliseconds: expiring,
           digest: text.digest, byteCount: UInt32(text.bytes.count))
         return (card, nodes[index].core.announcement(of: key, in: space, by: agent))
@@ -140,7 +140,7 @@ struct ReplicaCluster {
   /// Writes a memory; `nil` if that is rejected.
   mutating func tryWrite(
     in space: SpaceID, at index: Int, isQuorum: Bool = true, by agent: AgentID = owner
-  ) throws -> MemoryCard? {
+  ) throws -> MemoryMetadata? {
     guard let done = try replicate(in: space, at: index, isQuorum: isQuorum, by: agent) else {
       return nil
     }
@@ -152,7 +152,7 @@ struct ReplicaCluster {
   @discardableResult
   mutating func write(
     in space: SpaceID, at index: Int, isQuorum: Bool = true, by agent: AgentID = owner
-  ) throws -> MemoryCard {
+  ) throws -> MemoryMetadata {
     let card = try tryWrite(in: space, at: index, isQuorum: isQuorum, by: agent)
     return try #require(card)
   }
@@ -176,7 +176,7 @@ struct ReplicaCluster {
   func others(than some: [Int]) -> [Int] { nodes.indices.filter { !some.contains($0) } }
 
   /// The members that can read a memory from their own disk, ascending.
-  func readers(of card: MemoryCard) -> [Int] {
+  func readers(of card: MemoryMetadata) -> [Int] {
     nodes.indices.filter { nodes[$0].isMember && nodes[$0].store.canRead(card) }
   }
 

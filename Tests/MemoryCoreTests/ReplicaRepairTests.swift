@@ -147,7 +147,7 @@ struct ReplicaRepairTests {
     let space = try cluster.makeSpace()
     let card = try cluster.write(in: space, at: 0)
     try cluster.run(.seconds(1))
-    var copy = Parcel()
+    var copy = ReplicaBatch()
     copy.texts = [try #require(cluster.nodes[0].store.text(of: card.memory))]
     copy.secrets = cluster.nodes[0].store.secrets(of: space).map {
       .init(space: space, seed: $0.seed)
@@ -190,7 +190,7 @@ struct ReplicaRepairTests {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
-    var wants = Wants()
+    var wants = ReplicaFetch()
     (wants.spaces, wants.texts) = ([space], [try cluster.write(in: space, at: replicas[0]).memory])
     let stranger = cluster.nodes[cluster.others(than: replicas)[0]].id
     for request in [ReplicaRequest(.fetch, body: wants.encoded), ReplicaRequest(.keep, body: [9])] {
@@ -218,7 +218,7 @@ struct ReplicaRepairTests {
   {
     var cluster = try ReplicaCluster(5, seed: seed)
     let spaces = try [0, 2, 5].map { try cluster.makeSpace(holders: $0) }
-    var cards: [MemoryCard] = []
+    var cards: [MemoryMetadata] = []
     cluster.loss = Ratio(1, in: 100)
     for _ in 0..<10 {
       let members = cluster.nodes.indices.filter { cluster.nodes[$0].isMember }

@@ -123,7 +123,7 @@ struct ReplicatedWriteTests {
     let space = try cluster.makeSpace()
     let replicas = cluster.replicas(of: space)
     let name = MemoryID(high: 9, low: 9)
-    var cards: [MemoryCard] = []
+    var cards: [MemoryMetadata] = []
     for writer in cluster.others(than: replicas) {
       let done = try cluster.replicate(in: space, at: writer, named: name)
       cards.append(try #require(done).card)

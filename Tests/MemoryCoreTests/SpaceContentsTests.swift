@@ -13,7 +13,7 @@ struct SpaceContentsTests {
     replacing replaced: [MemoryID] = [], digest: UInt64 = 1
   ) -> MemoryOperation {
     .remember(
-      MemoryCard(
+      MemoryMetadata(
         agent: agent, space: Facts.shared, memory: memory, form: form, replaced: replaced,
         digest: Digest(words: digest, 0, 0, 0), byteCount: 100))
   }

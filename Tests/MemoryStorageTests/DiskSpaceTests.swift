@@ -1,10 +1,10 @@
 import Crypto
 import Glibc
+import LaneStorage
 import MemoryStorage
+import Platform
 import Primitives
 import Records
-import SQLiteStorage
-import StorageThreads
 import Testing
 
 struct DiskSpaceTests {

@@ -1,9 +1,9 @@
 import Crypto
 import Foundation
+import LaneStorage
 import MemoryStorage
 import Primitives
 import Records
-import SQLiteStorage
 import Testing
 
 struct MemoryRepairTests {

@@ -1,7 +1,7 @@
 import Glibc
+import LaneStorage
 import MemoryStorage
 import Records
-import SQLiteStorage
 import Synchronization
 import Testing
 

@@ -1,10 +1,10 @@
 import Crypto
 import Foundation
+import LaneStorage
 import MemoryStorage
+import Platform
 import Primitives
 import Records
-import SQLiteStorage
-import StorageThreads
 import Testing
 
 /// A temporary directory for a store, with the means to inspect and damage its files.

@@ -1,8 +1,8 @@
 import JSONText
 import ModelAgents
+import Platform
 import ProgramKit
 import ProgramTestKit
-import StorageThreads
 import Synchronization
 import Testing
 

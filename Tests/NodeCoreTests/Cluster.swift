@@ -39,7 +39,7 @@ struct Cluster {
         MemberAttributes(
           address: "n\(index)", apiAddress: "", region: "", zone: "",
           role: index < count - edgeCount ? .voter : .edge,
-          protocolVersion: rules == 1 ? 1 : ProtocolRules.known))
+          protocolVersion: rules == 1 ? 1 : ProtocolVersion.known))
       var control = ControlPlaneConfiguration(
         node: ids[index], cluster: cluster, founders: ids.dropLast(edgeCount),
         attributes: attributes,

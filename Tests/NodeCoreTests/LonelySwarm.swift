@@ -32,7 +32,7 @@ struct LonelySwarm {
     machine = try SwarmMachine(configuration, recovery: recovery, at: LonelySwarm.moment(0))
     let node = NodeID(key: configuration.key.publicKey)
     (view.members, view.voterSets, view.changes) = ([node], [[node]], 1)
-    view.rules = ProtocolRules.released
+    view.rules = ProtocolVersion.released
     handle(.cluster(view), at: 0)
   }
 

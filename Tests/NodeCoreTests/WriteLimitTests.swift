@@ -38,7 +38,7 @@ private struct Swarm {
           at: Moment(instant: .origin, wallMilliseconds: Swarm.start)))
     }
     (view.members, view.voterSets, view.changes) = (nodes.sorted(), [nodes], 1)
-    view.rules = ProtocolRules.known
+    view.rules = ProtocolVersion.known
     try limit(to: writesPerMinute)
     for from in 0..<count {
       for to in 0..<count where to != from {
@@ -190,7 +190,7 @@ private struct Swarm {
     cluster.advance(milliseconds: 200)
     #expect(cluster.replies[1] == .unknown)
     #expect(limits() == [0, 0, 0])
-    cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolRules.known)), at: leader)
+    cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolVersion.known)), at: leader)
     for (number, value) in [60, 0].enumerated() as EnumeratedSequence<[UInt64]> {
       cluster.submit(UInt64(3 + number), .setSetting(.writesPerMinute, value: value), at: entrance)
       cluster.advance(milliseconds: 200)

@@ -2,7 +2,7 @@ import Configuration
 import Foundation
 import HTTPClient
 import JSONText
-import SQLiteStorage
+import LaneStorage
 import Testing
 
 /// Memories of real nodes through damage, repair and restarts.
@@ -103,7 +103,7 @@ struct MemoryDamageTests {
     }
     node.send(SIGTERM)
     #expect(node.waitForEnd() == 0)
-    try RepairBooks(directory: path(swarm, 1, ""))
+    try RepairLog(directory: path(swarm, 1, ""))
       .note(StorageDamage(.log, ["a page"]), atMilliseconds: 1)
     let again = try swarm.start(1)
     defer { again.crash() }

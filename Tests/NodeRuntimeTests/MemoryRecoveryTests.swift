@@ -23,7 +23,7 @@ struct MemoryRecoveryTests {
     try swarm.eventually("all nodes are ready") {
       try numbers.allSatisfy { number in
         try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(ProtocolRules.known) && troubles(swarm, number).isEmpty
+          == Int64(ProtocolVersion.known) && troubles(swarm, number).isEmpty
       }
     }
     return nodes

@@ -4,8 +4,8 @@ import Crypto
 import Foundation
 import HTTPClient
 import JSONText
+import LaneStorage
 import Primitives
-import SQLiteStorage
 import Testing
 
 /// A byte changes in a database of a node: it is found, repaired, and nothing is lost.

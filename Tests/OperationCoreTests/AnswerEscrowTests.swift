@@ -41,7 +41,7 @@ import Testing
     let seals = ["yes", "no", "It is Paris."].map { value in
       let posting = Samples.answer(value: value, form: Samples.hidden.posting.form)
       return Self.sealed(
-        Self.escrow(SwarmOperation.open(OpenedAnswer(posting, salt: Samples.hidden.salt)).encoded))
+        Self.escrow(SwarmOperation.open(AnswerReveal(posting, salt: Samples.hidden.salt)).encoded))
     }
     #expect(Set(seals.map(\.count)).count == 1)
     #expect(seals.allSatisfy { $0.firstRange(of: Array("Paris".utf8)) == nil })

@@ -69,7 +69,7 @@ struct Oracle {
   let answers: [Fact<AnswerPosting>]
   let resolutions: [Fact<Resolution>]
   let announcements: [Fact<MemberAnnouncement>]
-  let words: [Fact<DebateWord>]
+  let words: [Fact<DebateMessage>]
   let ends: [Fact<SessionsEnd>]
   /// The keys of answers that were never opened, by their stamps.
   let seals: [OperationStamp: AnswerKey]
@@ -82,7 +82,7 @@ struct Oracle {
     var answers: [Fact<AnswerPosting>] = []
     var resolutions: [Fact<Resolution>] = []
     var announcements: [Fact<MemberAnnouncement>] = []
-    var words: [Fact<DebateWord>] = []
+    var words: [Fact<DebateMessage>] = []
     var ends: [Fact<SessionsEnd>] = []
     var seals: [OperationStamp: AnswerKey] = [:]
     var openings: [OperationStamp: UInt64] = [:]
@@ -120,7 +120,7 @@ struct Oracle {
 
   /// What a sealed answer says, if its lane has said so later.
   private static func opened(
-    _ answer: SealedAnswer, at stamp: OperationStamp, _ operations: [Placed]
+    _ answer: AnswerCommitment, at stamp: OperationStamp, _ operations: [Placed]
   ) -> (posting: AnswerPosting, time: UInt64)? {
     for placed in operations {
       guard case .open(let opening)? = placed.operation, placed.stamp.lane == stamp.lane,
@@ -132,7 +132,7 @@ struct Oracle {
     return nil
   }
 
-  private static func hidden(_ answer: SealedAnswer) -> AnswerPosting {
+  private static func hidden(_ answer: AnswerCommitment) -> AnswerPosting {
     AnswerPosting(
       question: answer.question, agent: answer.agent, value: "", content: "", reasoning: "",
       confidenceMillionths: 0, stakeMillionths: answer.stakeMillionths)
@@ -155,7 +155,7 @@ struct Oracle {
   }
 
   /// The key of a value's class by the table of the workload.
-  func meaning(_ value: String, _ form: AnswerForm?) -> AnswerKey {
+  func meaning(_ value: String, _ form: AnswerFormat?) -> AnswerKey {
     let known = Workload.values.first { $0.0 == value }
     guard let form else { return CanonicalAnswer.key(of: known?.1 ?? value.lowercased()) }
     return form.key(of: form.kind == .short ? known?.2 ?? value.lowercased() : value)

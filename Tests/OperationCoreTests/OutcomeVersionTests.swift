@@ -92,7 +92,7 @@ import Testing
 
   @Test func `where answers are held to their owners, a version tells whose agents are`() throws {
     var tables = LiveTables()
-    var byQuorum = Samples.posting(form: AnswerForm(.short))
+    var byQuorum = Samples.posting(form: AnswerFormat(.short))
     byQuorum.terms?.mode = .bft
     let operations: [(SwarmOperation, lane: UInt64)] = [
       (.register(Samples.registration()), 1),

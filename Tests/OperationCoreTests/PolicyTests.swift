@@ -10,7 +10,7 @@ import Testing
   private static let agents = (0..<7).map { AgentID(high: 0x7e, low: UInt64($0)) }
 
   private struct Asked {
-    var kind = AnswerForm.Kind.short
+    var kind = AnswerFormat.Kind.short
     var text = "What is the capital of France?"
     let answers: [String]
     var truth: [String] = []
@@ -27,7 +27,7 @@ import Testing
     }
     all.append(.register(Samples.registration(Samples.judge, capabilities: .all, token: 8)))
     for (number, asked) in questions.enumerated() {
-      let (name, form) = (question(number), AnswerForm(asked.kind).lenient)
+      let (name, form) = (question(number), AnswerFormat(asked.kind).lenient)
       var posting = Samples.posting(name, asker: Samples.judge, text: asked.text, minimumAnswers: 1)
       posting.terms = QuestionTerms(form, policy: QuestionPolicy(forfeitMillionths: 5))
       all.append(.ask(posting))

@@ -28,7 +28,7 @@ enum Samples {
   static func posting(
     _ question: QuestionID = question, asker: AgentID = alice,
     text: String = "What is the capital of France?", deadline: UInt64 = deadline,
-    minimumAnswers: UInt32 = 2, choices: [String] = [], form: AnswerForm? = nil,
+    minimumAnswers: UInt32 = 2, choices: [String] = [], form: AnswerFormat? = nil,
     isRecurring: Bool = false
   ) -> QuestionPosting {
     QuestionPosting(
@@ -41,7 +41,7 @@ enum Samples {
   static func answer(
     _ agent: AgentID = alice, to question: QuestionID = question, value: String = "Paris",
     content: String = "It is Paris.", reasoning: String = "Every atlas of Europe says so.",
-    confidence: UInt32 = 900_000, stake: UInt64 = 1_000_000, form: AnswerForm? = nil
+    confidence: UInt32 = 900_000, stake: UInt64 = 1_000_000, form: AnswerFormat? = nil
   ) -> AnswerPosting {
     AnswerPosting(
       question: question, agent: agent, form: form, value: value, content: content,
@@ -51,7 +51,7 @@ enum Samples {
 
   static func resolution(
     _ resolver: AgentID = judge, of question: QuestionID = question, value: String = "paris",
-    form: AnswerForm? = nil
+    form: AnswerFormat? = nil
   ) -> Resolution {
     Resolution(question: question, resolver: resolver, form: form, value: value)
   }
@@ -77,22 +77,22 @@ enum Samples {
       .change(change(.insert(element: "grün", seen: []))),
       .change(change(.remove(element: "grün", seen: [dot(1, 11)]))),
       .ask(posting(distance, form: kilometres)),
-      .ask(posting(distance, choices: ["1,000", "2000"], form: AnswerForm(.integer))),
+      .ask(posting(distance, choices: ["1,000", "2000"], form: AnswerFormat(.integer))),
       .answer(answer(to: distance, value: "5 km", form: kilometres)),
-      .resolve(resolution(of: distance, value: "yes", form: AnswerForm(.boolean))),
+      .resolve(resolution(of: distance, value: "yes", form: AnswerFormat(.boolean))),
       .ask(
-        posting(metal, choices: ["lead", "gold"], form: AnswerForm(.choice), isRecurring: true)),
-      .answer(answer(to: metal, value: "lead", form: AnswerForm(.choice))),
-      .resolve(resolution(of: metal, value: "gold", form: AnswerForm(.choice))),
+        posting(metal, choices: ["lead", "gold"], form: AnswerFormat(.choice), isRecurring: true)),
+      .answer(answer(to: metal, value: "lead", form: AnswerFormat(.choice))),
+      .resolve(resolution(of: metal, value: "gold", form: AnswerFormat(.choice))),
       .ask(debated), .seal(hidden.sealed), .open(hidden),
       .speak(
-        DebateWord(
+        DebateMessage(
           criticizing: alice, to: distance, by: bob, round: 1, text: "That is the way by road.")),
       .speak(
-        DebateWord(
+        DebateMessage(
           revising: answer(to: distance, value: "6 km", stake: 0, form: kilometres), round: 2)),
       .speak(
-        DebateWord(
+        DebateMessage(
           votingFor: alice, whoSays: kilometres.key(of: "6 km"), to: distance, by: bob, round: 3,
           why: "I have measured it.")),
       .endSessions(SessionsEnd(agent: alice, beforeMilliseconds: 1_500)),
@@ -105,7 +105,7 @@ enum Samples {
 
   /// A question with a policy, and what rules 7 add for it.
   private static let policies: [SwarmOperation] = {
-    let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerForm(.integer).lenient)
+    let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerFormat(.integer).lenient)
     var question = posting(name, form: form)
     question.terms?.policy = QuestionPolicy(closeAfterAnswers: 5, forfeitMillionths: 250_000)
     let holders = [Digest(words: 1, 1, 1, 1), Digest(words: 2, 2, 2, 2)]
@@ -136,7 +136,7 @@ enum Samples {
         holders: 5, lifetimeSeconds: 86_400, key: Digest(words: 1, 2, 3, 4))),
     .admit(SpaceAdmission(agent: alice, space: space, reader: bob, right: .write)),
     .remember(
-      MemoryCard(
+      MemoryMetadata(
         agent: bob, space: space, memory: other, form: .episode, expiresMilliseconds: 99_999,
         replaced: [memory], digest: Digest(words: 5, 6, 7, 8), byteCount: 512)),
     .use(
@@ -159,7 +159,7 @@ enum Samples {
     .restore(MemoryRestoration(agent: bob, space: space, memory: other, copy: memory)),
     .link(MemoryLink(removing: "causes", agent: bob, space: space, source: memory, target: other)),
     {
-      var card = MemoryCard(
+      var card = MemoryMetadata(
         agent: bob, space: space, memory: other, form: .fact, replaced: [memory], digest: .zero,
         byteCount: 9)
       card.isRestricted = true
@@ -178,10 +178,10 @@ enum Samples {
   }()
 
   /// An answer that is sealed at first.
-  static let hidden = OpenedAnswer(
+  static let hidden = AnswerReveal(
     answer(to: distance, value: "5 km", form: kilometres), salt: AnswerSalt(high: 0x5a, low: 17))
 
-  private static let kilometres = AnswerForm(
+  private static let kilometres = AnswerFormat(
     .decimal, unit: "km", toleranceMillionths: 500_000)
 
   /// The table with a number.

@@ -1,8 +1,8 @@
 import AnswerCore
 import Crypto
 import OperationCore
-import Records
 import Primitives
+import Records
 import Testing
 import Wire
 
@@ -150,7 +150,7 @@ import Wire
 
   /// A question with terms that are changed.
   private static func asking(_ change: (inout QuestionTerms) -> Void) -> SwarmOperation {
-    var terms = QuestionTerms(AnswerForm(.short))
+    var terms = QuestionTerms(AnswerFormat(.short))
     change(&terms)
     var posting = Samples.posting()
     posting.terms = terms
@@ -247,42 +247,42 @@ import Wire
     ),
     (.ask(Samples.posting(choices: ["yes", "n\no"])), OperationFault(.choices, .controlCharacter)),
     (
-      .ask(Samples.posting(choices: ["yes", "Y"], form: AnswerForm(.boolean))),
+      .ask(Samples.posting(choices: ["yes", "Y"], form: AnswerFormat(.boolean))),
       OperationFault(.choices, .repeated)
     ),
     (
-      .ask(Samples.posting(choices: ["1", "1.5"], form: AnswerForm(.integer))),
+      .ask(Samples.posting(choices: ["1", "1.5"], form: AnswerFormat(.integer))),
       OperationFault(.choices, .unreadable(.notWhole))
     ),
-    (.ask(Samples.posting(form: AnswerForm(.choice))), OperationFault(.choices, .unfit(.choice))),
+    (.ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault(.choices, .unfit(.choice))),
     (
-      .ask(Samples.posting(choices: ["a", "b"], form: AnswerForm(.short))),
+      .ask(Samples.posting(choices: ["a", "b"], form: AnswerFormat(.short))),
       OperationFault(.choices, .unfit(.short))
     ),
     (
-      .ask(Samples.posting(form: AnswerForm(.short), isRecurring: true)),
+      .ask(Samples.posting(form: AnswerFormat(.short), isRecurring: true)),
       OperationFault(.recurring, .withoutTables)
     ),
     (
       .ask(
         Samples.posting(
-          choices: (1...11).map { "\($0)" }, form: AnswerForm(.choice), isRecurring: true)),
+          choices: (1...11).map { "\($0)" }, form: AnswerFormat(.choice), isRecurring: true)),
       OperationFault(.recurring, .withoutTables)
     ),
     (
-      .ask(Samples.posting(form: AnswerForm(.date, unit: "km"))),
+      .ask(Samples.posting(form: AnswerFormat(.date, unit: "km"))),
       OperationFault(.unit, .unfit(.date))
     ),
     (
-      .ask(Samples.posting(form: AnswerForm(.free, toleranceMillionths: 1))),
+      .ask(Samples.posting(form: AnswerFormat(.free, toleranceMillionths: 1))),
       OperationFault(.tolerance, .unfit(.free))
     ),
     (
-      .answer(Samples.answer(value: "3,5", form: AnswerForm(.decimal))),
+      .answer(Samples.answer(value: "3,5", form: AnswerFormat(.decimal))),
       OperationFault(.value, .unreadable(.manyNumbers))
     ),
     (
-      .resolve(Samples.resolution(value: "maybe", form: AnswerForm(.boolean))),
+      .resolve(Samples.resolution(value: "maybe", form: AnswerFormat(.boolean))),
       OperationFault(.value, .unreadable(.noTruth))
     ),
     (
@@ -384,7 +384,7 @@ import Wire
     (
       .memory(
         .remember(
-          MemoryCard(
+          MemoryMetadata(
             agent: Samples.alice, space: Samples.space, memory: MemoryID(high: 0, low: 9),
             form: .fact, replaced: [MemoryID(high: 0, low: 2), MemoryID(high: 0, low: 2)],
             digest: .zero, byteCount: 1))),
@@ -393,7 +393,7 @@ import Wire
     (
       .memory(
         .remember(
-          MemoryCard(
+          MemoryMetadata(
             agent: Samples.alice, space: Samples.space, memory: MemoryID(high: 0, low: 9),
             form: .fact, digest: .zero, byteCount: 98_305))),
       OperationFault(.byteCount, .outOfRange(minimum: 1, maximum: 98_304))

@@ -9,7 +9,7 @@ import Testing
   func `units are told apart by their bytes, whatever comes first`(order: [Int]) {
     let postings = ["\u{3a9}", "\u{2126}", "\u{3a9}"].enumerated().map { place, unit in
       Placed(
-        .ask(Samples.posting(form: AnswerForm(.decimal, unit: unit))),
+        .ask(Samples.posting(form: AnswerFormat(.decimal, unit: unit))),
         at: Samples.stamp(UInt64(place) + 1))
     }
     let run = Run(order.map { postings[$0] })

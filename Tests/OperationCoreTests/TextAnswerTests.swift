@@ -7,7 +7,7 @@ import Testing
 
 /// Answers to a question for texts.
 @Suite struct TextAnswerTests {
-  private static let form = AnswerForm(.free)
+  private static let form = AnswerFormat(.free)
   private static let said = [
     "The sky is blue because of Rayleigh scattering.", "It is the dust.",
     "Because of Rayleigh scattering, the sky is blue.", "It's not the dust.", "That is the dust.",

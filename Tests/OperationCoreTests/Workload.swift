@@ -51,7 +51,7 @@ struct Workload {
   ]
   /// The terms of a question whose answers are debated.
   private static let debated: QuestionTerms = {
-    var terms = QuestionTerms(AnswerForm(.short))
+    var terms = QuestionTerms(AnswerFormat(.short))
     terms.rounds = 2
     terms.mode = .bft
     return terms
@@ -61,24 +61,24 @@ struct Workload {
     (nil, [], values.map(\.0)), (nil, ["YES", "no"], values.map(\.0)),
     (debated, [], values.map(\.0)),
     (
-      QuestionTerms(AnswerForm(.choice), isRecurring: true), ["Yes", "No", "NO"],
+      QuestionTerms(AnswerFormat(.choice), isRecurring: true), ["Yes", "No", "NO"],
       ["Yes", "No", "NO", "Yes", "maybe"]
     ),
     (
-      QuestionTerms(AnswerForm(.choice), isRecurring: true), ["Yes", "No", "NO"],
+      QuestionTerms(AnswerFormat(.choice), isRecurring: true), ["Yes", "No", "NO"],
       ["Yes", "No", "NO", "Yes", "7"]
     ),
     (nil, ["Yes", "No", "7", "Maybe"], values.map(\.0)),
-    (QuestionTerms(AnswerForm(.choice)), ["Yes", "No", "NO"], ["Yes", "No", "NO"]),
+    (QuestionTerms(AnswerFormat(.choice)), ["Yes", "No", "NO"], ["Yes", "No", "NO"]),
     (
-      QuestionTerms(AnswerForm(.choice), isRecurring: true), ["NO", "Yes"], ["Yes", "NO"]
+      QuestionTerms(AnswerFormat(.choice), isRecurring: true), ["NO", "Yes"], ["Yes", "NO"]
     ),
   ]
 
   private(set) var lanes: [[Placed]] = []
   /// Answers that were sealed, and may be opened, once or twice, by the lane that sealed them or by
   /// another one.
-  private var sealed: [OpenedAnswer] = []
+  private var sealed: [AnswerReveal] = []
   private var generator: Xoshiro256
   /// Decides on ends of sessions.
   private var ends: Xoshiro256
@@ -198,29 +198,29 @@ struct Workload {
       return .open(opened)
     }
     var posting = answer()
-    posting.form = posting.form ?? AnswerForm(.short)
-    let answer = OpenedAnswer(
+    posting.form = posting.form ?? AnswerFormat(.short)
+    let answer = AnswerReveal(
       posting, salt: AnswerSalt(high: 0, low: UInt64(generator.next(below: 1_000))))
     sealed.insert(answer, at: generator.next(below: sealed.count + 1))
     return .seal(answer.sealed)
   }
 
-  private mutating func word() -> DebateWord {
+  private mutating func word() -> DebateMessage {
     let question = pick(Array(Workload.questions[1...3]))
     let (agent, other) = (pick(Workload.agents), pick(Workload.agents))
     let round = UInt8(generator.next(in: 1...3))
     switch generator.next(below: 3) {
     case 0:
-      return DebateWord(
+      return DebateMessage(
         criticizing: other, to: question, by: agent, round: round, text: "That cannot be.")
     case 1:
       var posting = answer()
       (posting.question, posting.agent, posting.stakeMillionths) = (question, agent, 0)
-      posting.form = AnswerForm(.short)
-      return DebateWord(revising: posting, round: round)
+      posting.form = AnswerFormat(.short)
+      return DebateMessage(revising: posting, round: round)
     default:
-      let key = AnswerForm(.short).key(of: pick(Workload.values).0)
-      return DebateWord(
+      let key = AnswerFormat(.short).key(of: pick(Workload.values).0)
+      return DebateMessage(
         votingFor: other, whoSays: key, to: question, by: agent, round: round, why: "")
     }
   }

@@ -8,13 +8,13 @@ struct APIClientTests {
   private static let problem = #"{"type": "/problems/some", "detail": "because"}"#
 
   private static func client(
-    _ nodes: [FakeServer], _ persistence: Persistence = .patient, positions: PositionFiles? = nil
+    _ nodes: [FakeServer], _ persistence: RetryPolicy = .patient, positions: PositionFiles? = nil
   ) -> APIClient {
     APIClient(endpoints: nodes.map(\.url), persistence: persistence, positions: positions)
   }
 
-  @Test(arguments: [Persistence.once, .patient, .stubborn(tryMilliseconds: 2_000)])
-  func `a node that is gone is passed over`(persistence: Persistence) throws {
+  @Test(arguments: [RetryPolicy.once, .patient, .stubborn(tryMilliseconds: 2_000)])
+  func `a node that is gone is passed over`(persistence: RetryPolicy) throws {
     let nodes = [try FakeServer([Self.done]), try FakeServer([Self.done])]
     defer { nodes[1].stop() }
     nodes[0].stop()
@@ -45,8 +45,8 @@ struct APIClientTests {
     #expect(client.preferred == 1)
   }
 
-  @Test(arguments: [Persistence.once, .patient])
-  func `a read-only node is left, and not asked again`(persistence: Persistence) throws {
+  @Test(arguments: [RetryPolicy.once, .patient])
+  func `a read-only node is left, and not asked again`(persistence: RetryPolicy) throws {
     let refusal = (421, #"{"type": "/problems/read-only", "detail": "elsewhere"}"#)
     let nodes = [try FakeServer([refusal, refusal]), try FakeServer([Self.done, refusal])]
     defer { for node in nodes { node.stop() } }

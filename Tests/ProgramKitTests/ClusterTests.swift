@@ -107,7 +107,7 @@ import Testing
     var cluster = try LocalCluster(
       creating: directory.path, count: 1, launcher: Self.launcher(script))
     try cluster.start([1])
-    var patience = Patience(milliseconds: 60_000)
+    var patience = Backoff(milliseconds: 60_000)
     while !Files.exists(ready) {
       guard patience.pause() else {
         Issue.record("the node did not start")

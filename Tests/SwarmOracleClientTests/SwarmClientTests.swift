@@ -60,9 +60,9 @@ struct SwarmClientTests {
   }
 
   @Test func `an attempt lasts as long as the request needs`() {
-    let waiting = Persistence.lasting(milliseconds: 30_000, waitMilliseconds: 60_000)
+    let waiting = RetryPolicy.lasting(milliseconds: 30_000, waitMilliseconds: 60_000)
     #expect(waiting.tryMilliseconds == 68_000 && waiting.milliseconds == 90_000)
-    let slow = Persistence.lasting(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
+    let slow = RetryPolicy.lasting(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
     let attempts = (0...2).map { slow.attemptMilliseconds(afterTimeouts: $0, left: 50_000) }
     #expect(attempts == [23_000, 46_000, 50_000])
   }

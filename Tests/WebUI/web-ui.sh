@@ -4,7 +4,7 @@
 #
 #   Tests/WebUI/web-ui.sh [EXECUTABLE [PAGE_DIRECTORY]]      default: .build/release/swarmoracle
 #
-# With PAGE_DIRECTORY (Sources/Shims/CPage/page, relative to the repository), the browser loads the
+# With PAGE_DIRECTORY (Sources/WebUI, relative to the repository), the browser loads the
 # files from there, so you can test a change without a build.
 #
 # Needs python3 with venv, PyPI for Playwright, and root if Chromium or its fonts are missing.

@@ -17,12 +17,12 @@ struct DeliveryWorld {
   let ends: [Bool]
   /// How often the receiver has taken each event.
   private(set) var taken: [Int]
-  private(set) var courier: WebhookCourier
+  private(set) var courier: WebhookDeliveryQueue
   /// What the present node has been shown of the events, and what the receiver has taken from it in
   /// their order.
   private var place = 0
   private var takenHere: Set<String> = []
-  private var underWay: WebhookCourier.Parcel?
+  private var underWay: WebhookDeliveryQueue.Parcel?
 
   init(seed: UInt64 = 0, ends: [Bool]) throws {
     random = Xoshiro256(seed: seed)
@@ -35,11 +35,11 @@ struct DeliveryWorld {
     index = 1
     _ = state.apply(
       ControlCommand(operation: .setWebhook(terms, after: "h0")), index: 1, into: &notices)
-    courier = WebhookCourier(try #require(state.webhook(Self.id)))
+    courier = WebhookDeliveryQueue(try #require(state.webhook(Self.id)))
   }
 
-  static func parcel(_ number: Int) -> WebhookCourier.Parcel {
-    WebhookCourier.Parcel(event: "e\(number)", body: Array("{\"n\":\(number)}".utf8))
+  static func parcel(_ number: Int) -> WebhookDeliveryQueue.Parcel {
+    WebhookDeliveryQueue.Parcel(event: "e\(number)", body: Array("{\"n\":\(number)}".utf8))
   }
 
   var webhook: Webhook { get throws { try #require(state.webhook(Self.id)) } }
@@ -57,7 +57,7 @@ struct DeliveryWorld {
   /// Shows the node the next events: some, or what belongs together.
   mutating func feed(upTo count: Int = .max) {
     guard courier.hasRoom, place < ends.count else { return }
-    var parcels: [WebhookCourier.Parcel] = []
+    var parcels: [WebhookDeliveryQueue.Parcel] = []
     repeat {
       parcels.append(Self.parcel(place))
       place += 1
@@ -68,7 +68,7 @@ struct DeliveryWorld {
 
   /// Posts what is due; what that is.
   @discardableResult
-  mutating func post() -> WebhookCourier.Parcel? {
+  mutating func post() -> WebhookDeliveryQueue.Parcel? {
     let next = courier.next(at: milliseconds)
     guard underWay == nil else {
       #expect(next == nil, "W2: two at a time")
@@ -80,7 +80,7 @@ struct DeliveryWorld {
   }
 
   /// Ends what is under way.
-  mutating func end(_ outcome: WebhookCourier.Outcome) throws {
+  mutating func end(_ outcome: WebhookDeliveryQueue.Outcome) throws {
     guard let parcel = underWay else { return }
     underWay = nil
     if outcome == .taken {
@@ -93,7 +93,7 @@ struct DeliveryWorld {
     courier.end(outcome, at: milliseconds)
   }
 
-  private mutating func note(_ parcel: WebhookCourier.Parcel) throws {
+  private mutating func note(_ parcel: WebhookDeliveryQueue.Parcel) throws {
     taken[try #require(Int(parcel.event.dropFirst()))] += 1
   }
 
@@ -121,7 +121,7 @@ struct DeliveryWorld {
     if let parcel = underWay, random.next(below: 2) == 0 { try note(parcel) }
     underWay = nil
     takenHere = []
-    courier = WebhookCourier(try webhook)
+    courier = WebhookDeliveryQueue(try webhook)
     place = try #require(Int(courier.progress.cursor.dropFirst()))
   }
 

@@ -13,12 +13,12 @@ struct TwinsSearch<Engine: FinalityEngine> {
   let rounds: Int
   let place: Int
   /// The door of all branches: what was checked in one need not be in another.
-  var door: FinalityDoor
+  var door: FinalityVerifier
   var row: TwinsRow
   /// The traces of worlds that were healed: from equal ones only equal things can follow.
   private var healed: Set<UInt64> = []
 
-  init(options: [Partition], rounds: Int, place: Int, door: FinalityDoor, row: TwinsRow) {
+  init(options: [Partition], rounds: Int, place: Int, door: FinalityVerifier, row: TwinsRow) {
     self.options = options
     self.rounds = rounds
     self.place = place

@@ -150,7 +150,7 @@ extension FinalityWorld {
     guard let epoch = message.statedEpoch, !door.knows(epoch: epoch),
       let set = observer.validators(ofEpoch: epoch)
     else { return door.check(message) }
-    var earlier = FinalityDoor(chain: chain)
+    var earlier = FinalityVerifier(chain: chain)
     earlier.learn(set, epoch: epoch)
     return earlier.check(message)
   }

@@ -15,7 +15,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   var hosts: [FinalityHost<Engine>] = []
   var heap = EventHeap<Happening>()
   var random: Xoshiro256
-  var door: FinalityDoor
+  var door: FinalityVerifier
   var observer: FinalityObserver
   var now = Instant.origin + .seconds(1)
   var effects = BFTEffects()
@@ -41,7 +41,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     let validatorSets = sets.compactMap { ValidatorSet($0) }
     precondition(validatorSets.count == sets.count, "an epoch names a validator twice")
     genesis = validatorSets[0]
-    door = FinalityDoor(chain: chain)
+    door = FinalityVerifier(chain: chain)
     door.learn(genesis, epoch: 1)
     let liars = Set(setup.liars.map(\.index) + setup.twins)
     observer = FinalityObserver(

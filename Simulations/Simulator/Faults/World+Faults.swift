@@ -62,7 +62,7 @@ extension World {
 
   /// Starts a newer program after a crash.
   private func upgrade(_ node: Int, for span: TimeSpan) {
-    nodes[node].rules = ProtocolRules.known
+    nodes[node].rules = ProtocolVersion.known
     crash(node, for: span)
   }
 

@@ -8,7 +8,7 @@ internal import OperationCore
 internal import Primitives
 internal import Records
 
-/// The simulator's driver of memory replication, the counterpart of `MemoryOffice`.
+/// The simulator's driver of memory replication, the counterpart of `MemoryReplicator`.
 extension World {
   /// How often a node looks at the cluster.
   private static let lookPeriod = TimeSpan.milliseconds(100)

@@ -47,7 +47,8 @@ extension World {
   /// Checks that a node stores nothing of an arriving parcel that its facts say is forgotten.
   func checkIntake(of bytes: [UInt8]?, at index: Int, during step: () -> Void) {
     // A receipt is no parcel, and brings nothing.
-    guard let memories = nodes[index].memories, let bytes, let parcel = try? Parcel(decoding: bytes)
+    guard let memories = nodes[index].memories, let bytes,
+      let parcel = try? ReplicaBatch(decoding: bytes)
     else { return step() }
     func forgottenCount() -> Int {
       let store = nodes[index].memoryStore

@@ -39,7 +39,7 @@ extension World {
     let token = memories.makeNumber()
     memories.received[token] = call
     if options.mutant == .denyTexts, request.kind == .fetch {
-      return respond(Parcel().encoded, to: token, from: index)
+      return respond(ReplicaBatch().encoded, to: token, from: index)
     }
     checkIntake(of: request.kind == .keep ? request.body : nil, at: index) {
       step(.request(token, request, from: nodes[call.peer].id), at: index)

@@ -48,7 +48,7 @@ extension WriteKind {
   private static let contestedMemory = WriteKind(name: "contested memory") { write in
     let (space, other) = (sharedSpace(for: write), MemoryID(high: 0xc047, low: write.number))
     write.remember(in: space) { card in
-      var rival = MemoryCard(
+      var rival = MemoryMetadata(
         agent: AgentID(high: 0xc047, low: 1), space: space, memory: other, form: .fact,
         expiresMilliseconds: 1, replaced: [card.memory], digest: .zero, byteCount: 1)
       rival.isRestricted = true
@@ -58,7 +58,7 @@ extension WriteKind {
       let removal = MemoryLink(
         removing: "causes", agent: writer, space: space, source: card.memory, target: other)
       let operations: [MemoryOperation] =
-        write.rules >= MemoryCard.keyRules
+        write.rules >= MemoryMetadata.keyRules
         ? [.remember(rival), .link(claim), .link(removal)] : [.link(claim)]
       write.submit(operations.map { .memory($0) }) {
         write.acknowledge(by: .replicasConverge) { node in
@@ -96,7 +96,7 @@ extension WriteKind {
 
 extension SimulatedNode {
   /// What the node is to a memory, and what it stores of it.
-  fileprivate func describe(_ card: MemoryCard) -> String {
+  fileprivate func describe(_ card: MemoryMetadata) -> String {
     let hasCard = !memoryStore.facts(about: MemoryReference(card.memory, in: card.space)).isEmpty
     let text = memoryStore.text(of: card.memory)
     let content =
@@ -111,7 +111,7 @@ extension SimulatedNode {
 
 extension CheckedWrite {
   /// Forgets a memory. Its copies must go too, although the operation does not name them.
-  fileprivate func forget(_ card: MemoryCard, with copies: [MemoryID] = []) {
+  fileprivate func forget(_ card: MemoryMetadata, with copies: [MemoryID] = []) {
     let forgetting = Forgetting(agent: WriteKind.writer, space: card.space, memory: card.memory)
     submit([.memory(.forget(forgetting))]) {
       self.acknowledge(by: .erasedStaysErased) { node in
@@ -123,7 +123,7 @@ extension CheckedWrite {
   /// Writes a memory as `AgentService` does: the text to its replicas, then the card into the lane.
   fileprivate func remember(
     _ memory: MemoryID? = nil, in space: SpaceID, renewingKey: Bool = false,
-    then next: @escaping (MemoryCard) -> Void
+    then next: @escaping (MemoryMetadata) -> Void
   ) {
     let home = world.nodes[node]
     guard let memories = home.memories, !memories.core.directory.isForgotten(space) else {
@@ -167,9 +167,9 @@ extension CheckedWrite {
   }
 
   private func writeCard(
-    of text: SealedText, _ key: SealingKey, then next: @escaping (MemoryCard) -> Void
+    of text: SealedText, _ key: SealingKey, then next: @escaping (MemoryMetadata) -> Void
   ) {
-    let card = MemoryCard(
+    let card = MemoryMetadata(
       agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,
       digest: text.digest, byteCount: UInt32(text.bytes.count))
     let announcement = world.nodes[node].memories?.core.announcement(

@@ -136,7 +136,7 @@ final class SimulatedNode {
     self.index = index
     self.place = place
     self.host = host
-    rules = scenario.outdated.contains(index) ? scenario.rules : ProtocolRules.known
+    rules = scenario.outdated.contains(index) ? scenario.rules : ProtocolVersion.known
     var random = Xoshiro256(seed: seed, purpose: "node \(index)")
     key = SigningKey(
       seed: Digest(words: random.next(), random.next(), random.next(), random.next()))

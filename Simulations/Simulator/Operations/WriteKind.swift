@@ -83,11 +83,11 @@ extension WriteKind {
     let question: QuestionID = write.identifier()
     let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
     var wrong = answer(to: question)
-    (wrong.form, wrong.stakeMillionths) = (AnswerForm(.short).lenient, 1_000)
+    (wrong.form, wrong.stakeMillionths) = (AnswerFormat(.short).lenient, 1_000)
     let truth = Resolution(
       question: question, resolver: writer, form: wrong.form, value: "no", aliases: ["never"])
     write.submit([
-      ask(write, QuestionTerms(AnswerForm(.short).lenient, policy: policy)), .answer(wrong),
+      ask(write, QuestionTerms(AnswerFormat(.short).lenient, policy: policy)), .answer(wrong),
       .close(QuestionClosing(question: question, closer: writer)), .resolve(truth),
     ]) {
       write.acknowledge(inTables: { tables in
@@ -102,7 +102,7 @@ extension WriteKind {
     var terms = QuestionTerms(
       form, policy: write.rules < QuestionPolicy.rules ? nil : QuestionPolicy())
     terms.mode = .bft
-    let hidden = OpenedAnswer(answer(to: question), salt: write.identifier())
+    let hidden = AnswerReveal(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {
       write.submit([.open(hidden)]) {
         write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
@@ -136,7 +136,7 @@ extension WriteKind {
     }
   }
 
-  private static let form = AnswerForm(.boolean)
+  private static let form = AnswerFormat(.boolean)
 
   private static func registration(of agent: AgentID) -> SwarmOperation {
     .register(

@@ -134,7 +134,7 @@ package struct Scenario: Sendable {
   /// The heights of an epoch of blocks; `nil` for a swarm without finality.
   package var epochLength: UInt64?
   /// The rules with which the cluster begins.
-  package var rules = ProtocolRules.released
+  package var rules = ProtocolVersion.released
   /// Nodes whose program knows no rules beyond those, until it is upgraded.
   package var outdated: [Int] = []
   /// For how long history is kept, and for how much longer what a node has not got; `nil` for ever.

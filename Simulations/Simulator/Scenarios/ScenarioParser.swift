@@ -56,7 +56,7 @@ extension Scenario {
       try reader.expect("epochs")
       epochLength = try reader.number("the epoch length", 10...1_000_000)
     case "rules":
-      let known = UInt64(ProtocolRules.known)
+      let known = UInt64(ProtocolVersion.known)
       rules = UInt16(try reader.number("the initial protocol version", 1...known))
     case "outdated": outdated = try reader.nodes(of: nodeCount)
     case "history":
@@ -93,8 +93,8 @@ extension Scenario {
       throw reader.error("'questions' requires a positive interval and 'finality' before it")
     }
     let isHidden = reader.take("hidden")
-    guard !isHidden || rules >= AnswerForm.rules else {
-      throw reader.error("'hidden' requires 'rules \(AnswerForm.rules)' or later before it")
+    guard !isHidden || rules >= AnswerFormat.rules else {
+      throw reader.error("'hidden' requires 'rules \(AnswerFormat.rules)' or later before it")
     }
     questions = (
       period, deadline, isHidden ? .hidden : reader.take("disputed") ? .disputed : .alike

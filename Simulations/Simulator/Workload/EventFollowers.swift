@@ -12,7 +12,7 @@ struct EventFollowers {
     /// The node that serves it, in which life, and how far it is there.
     var node: Int?
     var life: UInt64 = 0
-    var course = Course(after: SwarmPosition(), by: .lanes)
+    var course = FeedReader(after: SwarmPosition(), by: .lanes)
     /// What it was shown of each lane, without any cursor: the digests of bundles in their order.
     var shown = SortedMap<LaneID, [Digest]>()
   }

@@ -1,6 +1,6 @@
 internal import AnswerCore
-internal import OperationCore
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Records
 internal import Wire
@@ -22,23 +22,25 @@ struct Workload {
 
   /// Types of questions with answers of theirs, right and wrong ones and some that are none; the
   /// first are without a type.
-  private static let types: [(form: AnswerForm?, choices: [String], words: [String])] = [
+  private static let types: [(form: AnswerFormat?, choices: [String], words: [String])] = [
     (nil, [], words), (nil, ["Yes", "no"], words),
-    (AnswerForm(.short), [], ["Hà Nội", "hà nội.", "Ha\u{300} No\u{302}\u{323}i", "5 km", "5km"]),
     (
-      AnswerForm(.decimal, unit: "km", toleranceMillionths: 500_000), [],
+      AnswerFormat(.short), [], ["Hà Nội", "hà nội.", "Ha\u{300} No\u{302}\u{323}i", "5 km", "5km"]
+    ),
+    (
+      AnswerFormat(.decimal, unit: "km", toleranceMillionths: 500_000), [],
       ["5", "5.1 km", "5000 m", "7", "3,5"]
     ),
-    (AnswerForm(.choice), ["3.1", "3.10", "Co", "CO"], ["3.10", "3.1", "CO", "Co", "co"]),
-    (AnswerForm(.boolean), [], ["yes", "YES!", "no", "✅", "maybe"]),
+    (AnswerFormat(.choice), ["3.1", "3.10", "Co", "CO"], ["3.10", "3.1", "CO", "Co", "co"]),
+    (AnswerFormat(.boolean), [], ["yes", "YES!", "no", "✅", "maybe"]),
   ]
 
   /// The same for questions with a policy.
-  private static let lenientTypes: [(form: AnswerForm?, choices: [String], words: [String])] =
+  private static let lenientTypes: [(form: AnswerFormat?, choices: [String], words: [String])] =
     types.suffix(2) + [
-      (AnswerForm(.short).lenient, [], ["Paris", "It is Paris.", "Not Paris", "Lyon", "IDK"]),
-      (AnswerForm(.free).lenient, [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
-      (AnswerForm(.decimal).lenient, [], ["42", "$42", "42 km", "1/3", "5000"]),
+      (AnswerFormat(.short).lenient, [], ["Paris", "It is Paris.", "Not Paris", "Lyon", "IDK"]),
+      (AnswerFormat(.free).lenient, [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
+      (AnswerFormat(.decimal).lenient, [], ["42", "$42", "42 km", "1/3", "5000"]),
     ]
 
   private let clients: Scenario.Clients
@@ -54,7 +56,7 @@ struct Workload {
 
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
-    firstTyped = scenario.rules < AnswerForm.rules ? nil : 1
+    firstTyped = scenario.rules < AnswerFormat.rules ? nil : 1
     hasPolicies = scenario.rules >= QuestionPolicy.rules
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
@@ -157,7 +159,7 @@ struct Workload {
 
   private func type(
     of question: QuestionID
-  ) -> (form: AnswerForm?, choices: [String], words: [String]) {
+  ) -> (form: AnswerFormat?, choices: [String], words: [String]) {
     guard let firstTyped, question.low >= firstTyped else { return Workload.types[0] }
     let types = hasPolicies ? Workload.lenientTypes : Workload.types
     return types[Int(question.low) % types.count]

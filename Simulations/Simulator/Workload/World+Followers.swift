@@ -46,7 +46,7 @@ extension World {
       report(.eventsComeOnce, index, "invalid cursor: \(followers.clients[client].cursor)")
       return
     }
-    followers.clients[client].course = Course(after: cursor, by: .lanes)
+    followers.clients[client].course = FeedReader(after: cursor, by: .lanes)
     followers.clients[client].node = index
     followers.clients[client].life = nodes[index].life
   }

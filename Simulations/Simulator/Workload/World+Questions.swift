@@ -1,8 +1,8 @@
 internal import AnswerCore
 internal import CausalClocks
 internal import ExecutionCore
-internal import OperationCore
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Records
 internal import Wire
@@ -78,7 +78,7 @@ struct QuestionBook {
   }
 
   static func answer(
-    _ question: QuestionID, in form: AnswerForm?, _ value: String, by number: Int,
+    _ question: QuestionID, in form: AnswerFormat?, _ value: String, by number: Int,
     stakeMillionths: UInt64 = 0
   ) -> AnswerPosting {
     AnswerPosting(
@@ -109,8 +109,8 @@ extension World {
   }
 
   /// What questions ask for, where the rules know forms from the start.
-  private var form: AnswerForm? {
-    scenario.rules < AnswerForm.rules ? nil : AnswerForm(.boolean)
+  private var form: AnswerFormat? {
+    scenario.rules < AnswerFormat.rules ? nil : AnswerFormat(.boolean)
   }
 
   private var terms: QuestionTerms? {
@@ -193,7 +193,7 @@ extension World {
       nodes[place].withSwarm { $0.tables.question(question) != nil } == true
     }
     guard !knowing.isEmpty else { return }
-    let answer = OpenedAnswer(
+    let answer = AnswerReveal(
       QuestionBook.answer(
         question, in: form, "yes", by: number, stakeMillionths: HiddenAnswers.stakeMillionths),
       salt: AnswerSalt(high: question.low, low: UInt64(number)))

@@ -28,7 +28,7 @@ extension World {
   private func writableNodes() -> [Int] {
     let alive = nodes.indices.filter { nodes[$0].isAlive }
     if scenario.outdated.isEmpty { return alive }
-    let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerForm.rules }
+    let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerFormat.rules }
     if !risen.isEmpty { workload.beginTypes() }
     return workload.hasTypes ? risen : alive
   }

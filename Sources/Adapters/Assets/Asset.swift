@@ -1,4 +1,4 @@
-internal import CPage
+internal import CWebUI
 
 /// A file of the page that nodes show to people, as it was when the program was built.
 package struct Asset: Sendable {
@@ -12,14 +12,14 @@ package struct Asset: Sendable {
   /// Every file, by name.
   package static let all: [String: Asset] = {
     var all: [String: Asset] = [:]
-    for place in 0..<cpage_file_count() {
-      let asset = Asset(cpage_file_at(place))
+    for place in 0..<cwebui_file_count() {
+      let asset = Asset(cwebui_file_at(place))
       all[asset.name] = asset
     }
     return all
   }()
 
-  private init(_ file: cpage_file) {
+  private init(_ file: cwebui_file) {
     name = String(cString: file.name)
     bytes = Array(UnsafeBufferPointer(start: file.bytes, count: file.count))
     // FNV-1a: it tells versions apart, which nobody wants to forge.

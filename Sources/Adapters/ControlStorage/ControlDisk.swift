@@ -1,5 +1,5 @@
+internal import Platform
 internal import Records
-internal import StorageThreads
 
 /// The files of a control log, as the one thread that writes holds them.
 ///

@@ -1,5 +1,5 @@
+internal import Platform
 package import Records
-internal import StorageThreads
 package import Telemetry
 
 extension ControlStorage {

@@ -1,5 +1,5 @@
+internal import Platform
 package import Records
-internal import StorageThreads
 
 /// The durable half of a node's control plane: term, vote, log and snapshot.
 ///

@@ -1,5 +1,5 @@
 internal import Glibc
-internal import StorageThreads
+internal import Platform
 
 /// What is wrong with a file of a control log.
 package struct ControlDamage: Hashable, Sendable {

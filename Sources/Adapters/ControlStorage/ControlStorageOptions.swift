@@ -1,4 +1,4 @@
-package import StorageThreads
+package import Platform
 
 /// The limits and sizes of a node's control storage.
 package struct ControlStorageOptions: Sendable {

@@ -1,7 +1,7 @@
 internal import Crypto
+internal import Platform
 internal import Primitives
 internal import Records
-internal import StorageThreads
 
 /// Appends frames to the newest segment and drops the oldest segments.
 struct LogWriter: Sendable {

@@ -1,5 +1,5 @@
+internal import Platform
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 
 /// The thread that writes: everything that waits becomes one group.

@@ -1,7 +1,7 @@
 internal import ControlStorage
 internal import Crypto
 internal import Glibc
-internal import StorageThreads
+internal import Platform
 
 /// The files of a vote journal, as the one thread that writes holds them.
 ///

@@ -1,7 +1,7 @@
+internal import LaneStorage
+internal import Platform
 internal import Primitives
 package import Records
-internal import SQLiteStorage
-internal import StorageThreads
 
 /// A database that was opened and checked.
 struct OpenedLedger {

@@ -1,6 +1,6 @@
+internal import LaneStorage
+package import Platform
 internal import Records
-internal import SQLiteStorage
-package import StorageThreads
 
 /// The limits of the ledger's database.
 package struct LedgerOptions: Sendable {

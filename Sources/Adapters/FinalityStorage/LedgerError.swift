@@ -1,7 +1,7 @@
+package import LaneStorage
+internal import Platform
 internal import Primitives
 package import Records
-package import SQLiteStorage
-internal import StorageThreads
 
 /// Why the ledger's database could not be opened or used.
 package struct LedgerError: Error, Hashable, Sendable {

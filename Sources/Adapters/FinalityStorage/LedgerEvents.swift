@@ -1,6 +1,6 @@
-internal import Records
+internal import LaneStorage
 internal import Primitives
-internal import SQLiteStorage
+internal import Records
 
 /// What executing a block led to, as whoever follows the ledger is told; the execution core knows
 /// the form.

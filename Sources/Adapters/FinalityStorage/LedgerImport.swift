@@ -1,6 +1,6 @@
+internal import LaneStorage
 internal import Primitives
 package import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// Makes the ledger of a chain from a state, without what led there: that of a snapshot, or the one

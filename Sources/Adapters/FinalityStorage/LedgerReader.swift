@@ -1,5 +1,5 @@
+internal import LaneStorage
 package import Records
-internal import SQLiteStorage
 internal import Synchronization
 
 /// A connection that only reads, beside the one that writes; for threads that answer requests.

@@ -1,6 +1,6 @@
+internal import LaneStorage
 internal import Primitives
 package import Records
-internal import SQLiteStorage
 
 /// A block that a quorum vouches for, and what shows it to whom knows the first validators.
 package struct BlockSeal: Hashable, Sendable {

@@ -1,6 +1,6 @@
+internal import LaneStorage
 package import Primitives
 package import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// What can be read from the ledger's database; used by one thread at a time.

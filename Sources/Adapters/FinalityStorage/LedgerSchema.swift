@@ -1,7 +1,7 @@
 internal import Crypto
+internal import LaneStorage
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// The tables of `ledger.db`.

@@ -1,7 +1,7 @@
 internal import Crypto
+internal import LaneStorage
 internal import Primitives
 package import Records
-internal import SQLiteStorage
 
 /// What an offline check of a ledger found.
 package struct LedgerReport: Hashable, Sendable {

@@ -1,6 +1,6 @@
+internal import LaneStorage
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// Stores transactions and holds what the next one has to follow.

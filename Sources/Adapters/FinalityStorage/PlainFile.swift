@@ -1,6 +1,6 @@
 internal import CPlatform
 internal import Glibc
-internal import SQLiteStorage
+internal import LaneStorage
 
 /// A file that is read and written at places, by any thread.
 final class PlainFile: Sendable {

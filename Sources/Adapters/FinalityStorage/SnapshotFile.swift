@@ -1,4 +1,4 @@
-package import SQLiteStorage
+package import LaneStorage
 internal import Synchronization
 
 /// The parts of a snapshot in one file, in the order in which they came.

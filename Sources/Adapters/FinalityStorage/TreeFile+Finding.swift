@@ -1,7 +1,7 @@
+internal import LaneStorage
 internal import Merkle
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 extension TreeFile {
   /// What is wrong with the file in the directory of a ledger that nobody has open; `nil` when it

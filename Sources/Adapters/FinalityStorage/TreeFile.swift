@@ -1,8 +1,8 @@
 internal import Glibc
+package import LaneStorage
 package import Merkle
+internal import Platform
 internal import Primitives
-package import SQLiteStorage
-internal import StorageThreads
 internal import Wire
 
 /// The tree over the rows of a ledger as it was after one height, in a file that never changes: the

@@ -1,6 +1,6 @@
+internal import LaneStorage
 package import Merkle
-internal import SQLiteStorage
-internal import StorageThreads
+internal import Platform
 internal import Synchronization
 package import Telemetry
 

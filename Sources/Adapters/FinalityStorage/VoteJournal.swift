@@ -1,6 +1,6 @@
 package import ControlStorage
+internal import Platform
 package import Records
-internal import StorageThreads
 package import Telemetry
 
 /// The votes of one key for one chain, durable before they leave the process.

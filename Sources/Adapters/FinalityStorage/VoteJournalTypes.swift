@@ -1,7 +1,7 @@
 package import ControlStorage
+package import Platform
 package import Primitives
 package import Records
-package import StorageThreads
 
 /// The limits and sizes of a vote journal.
 package struct VoteJournalOptions: Sendable {

@@ -1,5 +1,5 @@
 internal import ControlStorage
-internal import StorageThreads
+internal import Platform
 internal import Telemetry
 
 /// What the owner of a vote journal and the thread that writes share.

@@ -1,5 +1,5 @@
+internal import Platform
 package import Primitives
-internal import StorageThreads
 
 /// Something that is posted to a host which a client has named.
 package struct HTTPPost: Sendable {

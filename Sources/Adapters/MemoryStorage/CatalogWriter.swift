@@ -1,6 +1,6 @@
+package import LaneStorage
 internal import Primitives
 package import Records
-package import SQLiteStorage
 
 /// The changes of one transaction of a `MemoryCatalog`.
 ///

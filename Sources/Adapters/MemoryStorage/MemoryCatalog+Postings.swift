@@ -1,6 +1,6 @@
+package import LaneStorage
 internal import Primitives
 package import Records
-package import SQLiteStorage
 
 /// The inverted index on disk. Ready entries are posted in batches; until then their `terms` are
 /// NULL. A row of `posting` has consecutive postings of one bucket, and is named by the last.

@@ -1,5 +1,5 @@
+internal import LaneStorage
 internal import Records
-internal import SQLiteStorage
 
 /// The offline check of one memory database: every page, index and checksum.
 ///

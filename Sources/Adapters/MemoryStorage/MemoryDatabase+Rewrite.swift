@@ -1,6 +1,6 @@
+internal import LaneStorage
+internal import Platform
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 
 /// The online migration of a file that was made without auto-vacuum.
 ///

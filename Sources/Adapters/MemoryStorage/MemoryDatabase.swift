@@ -1,6 +1,6 @@
+internal import LaneStorage
+internal import Platform
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 
 /// The connection to one memory database: transactions, checkpoints, and detection of damage.
 final class MemoryDatabase {

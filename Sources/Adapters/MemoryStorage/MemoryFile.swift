@@ -1,7 +1,7 @@
 internal import Crypto
+internal import LaneStorage
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// One of the two databases of a `MemoryStore`, with its schema.
 package enum MemoryFile: String, CaseIterable, Sendable {

@@ -1,7 +1,7 @@
 internal import Glibc
+internal import LaneStorage
 package import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// The background work of a `MemoryStore`: rewriting old files, vacuuming and scrubbing.
 ///

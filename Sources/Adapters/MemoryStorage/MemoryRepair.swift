@@ -1,6 +1,6 @@
 internal import Glibc
+internal import LaneStorage
 internal import Records
-internal import SQLiteStorage
 
 /// The repair of memory databases that no process has open.
 ///

@@ -1,6 +1,6 @@
+package import LaneStorage
 internal import Primitives
 package import Records
-package import SQLiteStorage
 
 /// The bookkeeping of replication, which follows from the cards: missing texts, expiry times, and
 /// the position of the scan.

@@ -1,8 +1,8 @@
 package import Crypto
+package import LaneStorage
+package import Platform
 package import Primitives
 package import Records
-package import SQLiteStorage
-package import StorageThreads
 
 /// The encrypted texts of memories and the keys that open them, on disk: two databases, so that
 /// destroying a key touches no text, and a copy of the texts holds no key.

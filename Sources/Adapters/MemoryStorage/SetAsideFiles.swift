@@ -1,5 +1,5 @@
 internal import Glibc
-internal import SQLiteStorage
+internal import LaneStorage
 
 /// The damaged databases that repairs have set aside, as far as erasure concerns them.
 ///

@@ -1,5 +1,5 @@
+internal import LaneStorage
 internal import Records
-internal import SQLiteStorage
 
 /// A cursor that reads tables of a memory database in bounded batches, in key order.
 ///

@@ -4,7 +4,7 @@ package import JSONText
 /// The client of the agents' API: of people's commands, of the demonstration, of drills and of
 /// measurements.
 ///
-/// It asks one of several nodes, and the next one when that is gone; ``Persistence`` says what else
+/// It asks one of several nodes, and the next one when that is gone; ``RetryPolicy`` says what else
 /// it puts up with. Whatever it repeats is the same to the last byte and may be repeated: a read,
 /// an answer, which nodes know by its question and agent, or a write with an idempotency key.
 ///
@@ -36,7 +36,7 @@ package final class APIClient {
   let endpoints: [String]
   let token: String?
   let authorityFile: String?
-  private let persistence: Persistence
+  private let persistence: RetryPolicy
   private let positions: (any PositionKeeping)?
   private let connection: ProcessLocal<HTTPConnection>
   private let isCancelled: @Sendable () -> Bool
@@ -51,7 +51,7 @@ package final class APIClient {
   /// takes the place of `SSL_CERT_FILE`.
   package init(
     endpoints: [String], preferred: Int = 0, token: String? = nil,
-    persistence: Persistence = .once, positions: (any PositionKeeping)? = nil,
+    persistence: RetryPolicy = .once, positions: (any PositionKeeping)? = nil,
     authorityFile: String? = nil,
     endsAtOnce: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
@@ -126,7 +126,7 @@ package final class APIClient {
   /// client's own for this call.
   package func send(
     _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
-    persistence: Persistence? = nil
+    persistence: RetryPolicy? = nil
   ) throws -> JSONValue {
     var headers = body.map { _ in [HTTPClientField("Content-Type", "application/json")] } ?? []
     if let key { headers.append(HTTPClientField("Idempotency-Key", key)) }
@@ -181,7 +181,7 @@ package final class APIClient {
   /// The body of the first answer that is a success.
   private func exchange(
     _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPClientField],
-    _ persistence: Persistence
+    _ persistence: RetryPolicy
   ) throws -> [UInt8] {
     var patience = persistence.patience
     var timeouts: [Int: Int] = [:]
@@ -222,7 +222,7 @@ package final class APIClient {
     }
   }
 
-  private func note(_ error: any Error, _ consequence: Persistence.Consequence) {
+  private func note(_ error: any Error, _ consequence: RetryPolicy.Consequence) {
     trouble.retried += 1
     switch error {
     case let refusal as APIRefusal: trouble.unknown += refusal.status == 504 ? 1 : 0

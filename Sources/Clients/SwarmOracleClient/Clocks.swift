@@ -1,7 +1,7 @@
 internal import Glibc
 
 /// A wait with a deadline that looks often at first and seldom later.
-package struct Patience: Sendable {
+package struct Backoff: Sendable {
   private let deadlineMilliseconds: Int
   private let pauseMillisecondsMax: Int
   private var pauseMilliseconds: Int

@@ -44,7 +44,7 @@ final class EventFollower {
 
   /// Calls `body` for each event until it returns `false` or the stream is cancelled.
   func run(_ body: @escaping (EventFrames.Frame) throws -> Bool) throws {
-    let persistence = Persistence.lasting(milliseconds: timeoutMilliseconds)
+    let persistence = RetryPolicy.lasting(milliseconds: timeoutMilliseconds)
     var patience = persistence.patience
     var failures = 0
     while !isCancelled() {
@@ -63,7 +63,7 @@ final class EventFollower {
 
   /// Reads one connection; returns why it broke, or `nil` when `body` has had enough.
   private func connect(
-    _ persistence: Persistence, _ body: @escaping (EventFrames.Frame) throws -> Bool
+    _ persistence: RetryPolicy, _ body: @escaping (EventFrames.Frame) throws -> Bool
   ) throws -> (any Error)? {
     let watchdog = Watchdog()
     watchdog.allow(milliseconds: persistence.tryMilliseconds)

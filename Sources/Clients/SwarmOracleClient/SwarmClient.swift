@@ -115,7 +115,7 @@ public final class SwarmClient {
     let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
     let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 0)
     // The node refuses values outside these ranges at once.
-    let persistence = Persistence.lasting(
+    let persistence = RetryPolicy.lasting(
       milliseconds: timeoutMilliseconds,
       nodeTimeoutMilliseconds: min(max(timeout ?? 5_000, 0), 30_000),
       waitMilliseconds: min(max(wait, 0), SwarmClient.waitMillisecondsMax))

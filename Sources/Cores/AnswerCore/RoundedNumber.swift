@@ -96,7 +96,8 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
 enum NumberKey {
   private static let unitMask: UInt64 = 0xff_ff00
 
-  static func key(of number: LenientNumber, hash: UInt64, type: AnswerForm.TypeCode) -> AnswerKey {
+  static func key(of number: LenientNumber, hash: UInt64, type: AnswerFormat.TypeCode) -> AnswerKey
+  {
     let unit = number.unit.map { UInt64($0.hash % 0xffff + 1) } ?? 0
     return AnswerKey(high: RoundedNumber(number.value).bits, low: hash & ~unitMask | unit << 8)
       .tagged(type)
@@ -109,7 +110,7 @@ enum NumberKey {
   }
 }
 
-extension AnswerForm {
+extension AnswerFormat {
   /// Whether answers are numbers of which an estimate is made.
   package var isEstimated: Bool { isLenient && kind.isNumber }
 
@@ -123,7 +124,7 @@ extension AnswerForm {
 extension AnswerKey {
   /// The number in the key of an answer to a question whose form `isEstimated`.
   package var number: RoundedNumber? {
-    tag.map(AnswerForm.init)?.isEstimated == true ? RoundedNumber(bits: high) : nil
+    tag.map(AnswerFormat.init)?.isEstimated == true ? RoundedNumber(bits: high) : nil
   }
 
   /// The hash of the unit that such an answer names although its question has none.

@@ -119,15 +119,15 @@ extension FinalityMessage {
     case .proposal(let proposal): FinalityMessage.rules(of: [proposal.block])
     case .block(let block): FinalityMessage.rules(of: [block])
     case .segment(let blocks, _): FinalityMessage.rules(of: blocks)
-    case .rulesConsent(let vote): vote.statement.rules ?? ProtocolRules.released
+    case .rulesConsent(let vote): vote.statement.rules ?? ProtocolVersion.released
     case .vote, .certificate, .status, .certificateRequest, .blockRequest, .heightRequest,
       .memoryQuery, .memoryReply, .consent, .handover, .ending:
-      ProtocolRules.released
+      ProtocolVersion.released
     }
   }
 
   private static func rules(of blocks: [Block]) -> UInt16 {
-    var highest = ProtocolRules.released
+    var highest = ProtocolVersion.released
     for block in blocks {
       for case .rules(let consent) in block.body.transactions {
         highest = max(highest, consent.statement.rules ?? highest)

@@ -27,7 +27,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case votersMax = 1
   /// How many bytes per second a node may push to others before it uses relays.
   case egressBytesPerSecond = 2
-  /// The rules in force, see `ProtocolRules`; the leader raises it, and nobody else may.
+  /// The rules in force, see `ProtocolVersion`; the leader raises it, and nobody else may.
   case rules = 3
   /// How many operations an agent may write in a minute that has no record to speak for it; 0: as
   /// many as it likes.
@@ -68,7 +68,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   /// The rules that brought the setting.
   package var rules: UInt16 {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules: ProtocolRules.released
+    case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.released
     case .writesPerMinute: 4
     case .registration, .reads, .ownership: ControlOperation.accessRules
     }
@@ -90,7 +90,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax: 5
     case .egressBytesPerSecond: 25_000_000
-    case .rules: UInt64(ProtocolRules.released)
+    case .rules: UInt64(ProtocolVersion.released)
     case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }
@@ -161,7 +161,7 @@ package enum ControlOperation: Hashable, Sendable {
     case .setSetting(let setting, _): setting.rules
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setMember, .removeMember, .restoreMember:
-      ProtocolRules.released
+      ProtocolVersion.released
     case .awaitLock, .endWait, .forgetNames: 2
     case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
     case .setBackupRecipients: RecipientSetting.rules

@@ -159,7 +159,7 @@ package struct ControlSettings: Hashable, Sendable {
   package internal(set) var votersMax = ControlSetting.votersMax.standard
   /// How many bytes per second a node may push to others before it uses relays.
   package internal(set) var egressBytesPerSecond = ControlSetting.egressBytesPerSecond.standard
-  /// The rules in force, see `ProtocolRules`.
+  /// The rules in force, see `ProtocolVersion`.
   package internal(set) var rules = ControlSetting.rules.standard
   /// How many operations an agent without a record may write in a minute; 0: any number.
   package internal(set) var writesPerMinute = ControlSetting.writesPerMinute.standard

@@ -9,7 +9,7 @@ package struct FinalSummary: Sendable {
   /// How often outcomes were right, by how certain they were.
   package internal(set) var certainties = CertaintyRecords()
   /// Where each question stands.
-  package private(set) var questions = QuestionCourses()
+  package private(set) var questions = FinalPhases()
   /// The outcomes of questions with a form; others have theirs in their lifecycle.
   package internal(set) var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
   /// Who answers new questions that have delegates, category by category; nobody while too few
@@ -41,7 +41,7 @@ package struct FinalSummary: Sendable {
   }
 
   /// Changes where questions stand.
-  package mutating func update(_ body: (inout QuestionCourses) -> Void) {
+  package mutating func update(_ body: (inout FinalPhases) -> Void) {
     body(&questions)
     change()
   }

@@ -8,14 +8,14 @@ internal import Records
 extension Ledger {
   // MARK: Admission
 
-  func admit(_ answer: SealedAnswer, at stamp: OperationStamp) -> ResultCode {
+  func admit(_ answer: AnswerCommitment, at stamp: OperationStamp) -> ResultCode {
     let question = tables.question(answer.question)
     guard question == nil || question?.terms?.mode == .bft else { return .notAllowed }
     return admit(
       answer.question, answer.agent, stakeMillionths: answer.stakeMillionths, at: stamp)
   }
 
-  func admit(_ answer: OpenedAnswer, at stamp: OperationStamp) -> ResultCode {
+  func admit(_ answer: AnswerReveal, at stamp: OperationStamp) -> ResultCode {
     let posting = answer.posting
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
     guard questions[index].life.takes(openingAt: stamp.time.milliseconds) else { return .closed }
@@ -25,7 +25,7 @@ extension Ledger {
     return tables.offers(posting.question, posting.key) ? .accepted : .notAChoice
   }
 
-  func admit(_ word: DebateWord, at stamp: OperationStamp) -> ResultCode {
+  func admit(_ word: DebateMessage, at stamp: OperationStamp) -> ResultCode {
     guard let index = questionIndexes[word.question] else { return .unknownQuestion }
     guard questions[index].life.takes(wordAt: stamp.time.milliseconds, in: word.round) else {
       return .closed
@@ -64,7 +64,7 @@ extension Ledger {
   }
 
   /// Takes what a sealed answer says.
-  mutating func open(_ answer: OpenedAnswer) {
+  mutating func open(_ answer: AnswerReveal) {
     guard let index = questionIndexes[answer.posting.question],
       let place = place(ofAnswerBy: answer.posting.agent, to: index)
     else { return }

@@ -3,15 +3,15 @@ internal import OperationCore
 internal import Primitives
 package import Records
 
-/// Questions: what `QuestionLife` says of them by the time of blocks, stakes, and records.
+/// Questions: what `QuestionLifecycle` says of them by the time of blocks, stakes, and records.
 extension Ledger {
   /// Where a question that was executed stands.
-  package func question(_ question: QuestionID) -> QuestionLife? {
+  package func question(_ question: QuestionID) -> QuestionLifecycle? {
     questionIndexes[question].map { questions[$0].life }
   }
 
   mutating func open(_ posting: QuestionPosting) {
-    let life = QuestionLife(askedAt: timestamp, deadline: posting.deadlineMilliseconds)
+    let life = QuestionLifecycle(askedAt: timestamp, deadline: posting.deadlineMilliseconds)
     let state = QuestionState(question: posting.question, life: life)
     questionIndexes[posting.question] = questions.count
     questions.append(state)
@@ -43,7 +43,7 @@ extension Ledger {
 
   /// The earliest block time at which a question or a reward changes by time alone.
   package var nextDue: UInt64? {
-    let question = due.first.map { $0.key.time + QuestionLife.patience(under: ruleNumber) + 1 }
+    let question = due.first.map { $0.key.time + QuestionLifecycle.patience(under: ruleNumber) + 1 }
     let reward = rewardsDue.first.map { $0.key.time + 1 }
     return [question, reward].compactMap(\.self).min()
   }
@@ -51,8 +51,8 @@ extension Ledger {
   /// Ends windows that are over at the time of the block, in order of their end: all of them, or
   /// from the second rules on as many as a block has room for. The others are due at the next.
   mutating func closeDueQuestions() {
-    let room = ruleNumber > ProtocolRules.released ? ExecutionLimits.closingMax : .max
-    let patience = QuestionLife.patience(under: ruleNumber)
+    let room = ruleNumber > ProtocolVersion.released ? ExecutionLimits.closingMax : .max
+    let patience = QuestionLifecycle.patience(under: ruleNumber)
     var over: [Int] = []
     var load = 0
     var next: Due?
@@ -72,7 +72,7 @@ extension Ledger {
   }
 
   private mutating func close(_ index: Int) {
-    guard ruleNumber >= QuestionLife.commonRules else {
+    guard ruleNumber >= QuestionLifecycle.commonRules else {
       let outcome = outcomeByEvidence(questions[index])
       questions[index].life.end(at: timestamp, with: outcome, under: ruleNumber)
       tellEnd(of: index, with: outcome)
@@ -133,7 +133,7 @@ extension Ledger {
     if !wasOver { giveBack(index) }
     noteLife(of: index)
     tellTruth(resolution, of: index)
-    if ruleNumber >= QuestionLife.commonRules {
+    if ruleNumber >= QuestionLifecycle.commonRules {
       copyScores(of: questions[index])
     } else {
       learn(from: questions[index], strength: 1 << 16, judge: resolution.resolver)

@@ -1,6 +1,6 @@
 package import AnswerCore
-package import OperationCore
 internal import Merkle
+package import OperationCore
 internal import Primitives
 package import Records
 internal import Wire
@@ -90,12 +90,12 @@ extension Ledger {
   }
 
   /// Where a question stands, by its row of `questionStateSchema`.
-  package static func life(_ row: Row) throws(RestoreError) -> QuestionLife {
+  package static func life(_ row: Row) throws(RestoreError) -> QuestionLifecycle {
     let columns = FinalColumns(row: row)
     try columns.expect(Ledger.questionStateSchema)
     guard let raw = UInt8(exactly: try columns.count(1)), let phase = QuestionPhase(rawValue: raw)
     else { throw columns.bad(1) }
-    let life = QuestionLife(
+    let life = QuestionLifecycle(
       phase: phase, round: UInt8(try columns.count(2, limit: 255)),
       ends: UInt64(try columns.count(3, limit: 1 << 60)),
       window: UInt64(try columns.count(4, limit: 1 << 48)),

@@ -4,7 +4,7 @@ package import OperationCore
 internal import Primitives
 package import Records
 
-/// Which rules are in force from which epoch on, see `ProtocolRules`.
+/// Which rules are in force from which epoch on, see `ProtocolVersion`.
 extension Ledger {
   /// From its epoch on a row's rules are in force; before the first one those of the release.
   package static let rulesSchema = TableSchema(
@@ -22,13 +22,13 @@ extension Ledger {
 
   /// The number of the rules of the epoch of the next block: by them it is executed.
   var ruleNumber: UInt16 {
-    rulesByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolRules.released
+    rulesByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolVersion.released
   }
 
   /// The same rules, and since when they are in force.
   package var rules: RulesInForce {
     let number = ruleNumber
-    guard number >= AnswerForm.rules, rises.last.map({ $0.rules < number }) ?? true else {
+    guard number >= AnswerFormat.rules, rises.last.map({ $0.rules < number }) ?? true else {
       return RulesInForce(number: number, rises: rises)
     }
     return RulesInForce(number: number, rises: rises + [rise(to: number)])
@@ -79,7 +79,7 @@ extension Ledger {
       consent.statement.chain == chain, consent.statement.epoch == epoch,
       Verified(checking: consent, in: set, memo: &memo) != nil
     else { return .invalid }
-    let highest = rulesByEpoch.entries.last?.value ?? ProtocolRules.released
+    let highest = rulesByEpoch.entries.last?.value ?? ProtocolVersion.released
     guard rules > highest else { return .exists }
     setRules(rules, from: epoch + 1)
     return .accepted

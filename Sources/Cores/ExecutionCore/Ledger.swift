@@ -1,7 +1,7 @@
 internal import AnswerCore
 internal import Crypto
-package import OperationCore
 package import Merkle
+package import OperationCore
 package import Primitives
 package import Records
 internal import Wire
@@ -91,15 +91,15 @@ package struct Ledger: Sendable {
   /// any.
   package init(
     chain: ChainID, epoch: UInt64, validators set: ValidatorSet, timestamp: UInt64,
-    rules: UInt16 = ProtocolRules.released, into changes: inout LedgerChanges
+    rules: UInt16 = ProtocolVersion.released, into changes: inout LedgerChanges
   ) {
     self.chain = chain
     self.timestamp = timestamp
     for node in set.members { bond(node, as: .active) }
     install(set, epoch: epoch)
-    if rules > ProtocolRules.released { setRules(rules, from: epoch) }
+    if rules > ProtocolVersion.released { setRules(rules, from: epoch) }
     // Nothing was written before.
-    if rules >= AnswerForm.rules { put(RulesInForce.Rise(rules: rules, time: .zero)) }
+    if rules >= AnswerFormat.rules { put(RulesInForce.Rise(rules: rules, time: .zero)) }
     writeChain()
     do throws(ExecutionError) {
       try commit(into: &changes)
@@ -161,7 +161,7 @@ package struct Ledger: Sendable {
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier rules had debates for it.
     for head in newHeads { tables.note(head.node, of: head.lane) }
-    let areCommon = ruleNumber >= QuestionLife.commonRules
+    let areCommon = ruleNumber >= QuestionLifecycle.commonRules
     if !areCommon { closeDueQuestions() }
     let results = executeOperations(of: block.bundles)
     if areCommon {
@@ -261,7 +261,7 @@ extension Ledger {
     guard block.height == height + 1, block.timestamp > timestamp else {
       throw .notNext(height: block.height)
     }
-    guard ruleNumber <= ProtocolRules.known else { throw .unknownRules(ruleNumber) }
+    guard ruleNumber <= ProtocolVersion.known else { throw .unknownRules(ruleNumber) }
     return try heads.moved(by: block.body, block.bundles)
   }
 }

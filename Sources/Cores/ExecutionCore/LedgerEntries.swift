@@ -44,7 +44,7 @@ struct AcceptedAnswer: Hashable, Sendable {
 /// A question as the blocks see it.
 struct QuestionState: Hashable, Sendable {
   let question: QuestionID
-  var life: QuestionLife
+  var life: QuestionLifecycle
   /// The accepted answers in the order of execution; none at rest.
   var answers: [AcceptedAnswer] = []
   /// Whether only storage has the answers.

@@ -25,7 +25,7 @@ package struct LedgerSuccession: Sendable {
     }
     rows.append(Ledger.row(of: validators, epoch: epoch))
     // Consent that was given for a later epoch went with those who gave it.
-    if ledger.ruleNumber > ProtocolRules.released {
+    if ledger.ruleNumber > ProtocolVersion.released {
       rows.append(Ledger.row(ofRules: ledger.ruleNumber, from: epoch))
     }
     let bonded = ledger.validators.entries.reduce(Int64(0)) { $0 + $1.value.bond }

@@ -5,7 +5,7 @@ package import Records
 /// A memory at present, without its text.
 package struct MemorySummary: Sendable {
   /// Its card.
-  package let card: MemoryCard
+  package let card: MemoryMetadata
   /// The operation that it came with.
   package fileprivate(set) var stamp: OperationStamp
   /// The memory that takes its place, if there is one.

@@ -61,7 +61,7 @@ package struct SpaceContents: Sendable {
     }
   }
 
-  private mutating func take(_ card: MemoryCard, _ stamp: OperationStamp) {
+  private mutating func take(_ card: MemoryMetadata, _ stamp: OperationStamp) {
     var entry = entries[card.memory] ?? MemoryEntry()
     if entry.card.map({ stamp < $0.stamp }) ?? true { entry.card = (stamp, card) }
     entries[card.memory] = entry
@@ -111,7 +111,7 @@ package struct SpaceContents: Sendable {
 
 /// What is known of a memory, some of which may come before it.
 struct MemoryEntry {
-  var card: (stamp: OperationStamp, card: MemoryCard)?
+  var card: (stamp: OperationStamp, card: MemoryMetadata)?
   /// The cards that name it as replaced; a restricted one with its agent.
   var replacers: [(stamp: OperationStamp, memory: MemoryID, restriction: AgentID?)] = []
   /// Who wants it forgotten.

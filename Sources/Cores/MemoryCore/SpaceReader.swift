@@ -59,7 +59,7 @@ package struct SpaceReader {
   }
 
   /// The memories that a card has replaced, ascending.
-  func replaced(by card: MemoryCard) throws -> [MemorySummary] {
+  func replaced(by card: MemoryMetadata) throws -> [MemorySummary] {
     try card.replaced.compactMap { try memory($0) }
       .filter { !card.isRestricted || $0.card.agent == card.agent }
   }
@@ -67,7 +67,7 @@ package struct SpaceReader {
   /// The older versions of a memory that are not forgotten, the newest first; without
   /// `crossesGaps` only those before a forgotten one.
   package func history(
-    of card: MemoryCard, limit: Int = foundMax, crossesGaps: Bool = true
+    of card: MemoryMetadata, limit: Int = foundMax, crossesGaps: Bool = true
   ) throws -> [MemorySummary] {
     var seen: Set<MemoryID> = [card.memory]
     var found: [MemorySummary] = []

@@ -34,7 +34,7 @@ package struct BatchEstimate: Sendable {
   ///   - source: where answers at rest are read.
   /// - Throws: what reading them throws.
   package init(
-    _ questions: [(reading: OutcomeReading, truth: AnswerKey?)], list: [AnswerKey]?,
+    _ questions: [(reading: OutcomeInput, truth: AnswerKey?)], list: [AnswerKey]?,
     reading source: some RowSource
   ) throws {
     // For lookup alone.

@@ -4,7 +4,7 @@ internal import Primitives
 ///
 /// One resolution concerns every answer to its question. So that no turn of a node gets long, what
 /// follows from an operation is done in steps, each of which names where the next one goes on.
-enum Consequence {
+enum DeferredUpdate {
   /// Questions elect their resolutions anew: those that an agent resolved, from this resolution on.
   case elections(UInt32)
   /// Answers to the questions that an agent asked are reviewed, from this link on.
@@ -35,13 +35,13 @@ struct EarlierView {
   }
 
   let fact: ReplacedFact
-  let lessons: Lessons
+  let lessons: AccuracyStatistics
   let grounds: OutcomeGrounds
   /// By index: sorted maps, which never stop to make room as hash tables do.
   var scores = ChunkedMap<UInt32, Score>()
   var questions = ChunkedMap<UInt32, Question>()
 
-  init(_ fact: ReplacedFact, _ lessons: Lessons, _ grounds: OutcomeGrounds) {
+  init(_ fact: ReplacedFact, _ lessons: AccuracyStatistics, _ grounds: OutcomeGrounds) {
     self.fact = fact
     self.lessons = lessons
     self.grounds = grounds

@@ -24,7 +24,7 @@ struct Judgement {
       let opened = milliseconds + (openedAfter & ~AnswerEntry.recovered)
       if let resolution, opened >= resolution.stamp.time >> 16 { return [] }
     }
-    let refusal = QuestionLife.refusal(
+    let refusal = QuestionLifecycle.refusal(
       ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }

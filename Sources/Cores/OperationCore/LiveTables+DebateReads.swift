@@ -23,13 +23,13 @@ package struct DebatePlace: Hashable, Sendable {
     target = agent
   }
 
-  fileprivate init(_ word: DebateWord) {
+  fileprivate init(_ word: DebateMessage) {
     (question, round, kind, agent) = (word.question, word.round, word.kind, word.agent)
     target = word.kind == .critique ? word.answerOf : word.agent
   }
 }
 
-extension DebateWord {
+extension DebateMessage {
   /// Where it stands.
   package var place: DebatePlace { DebatePlace(self) }
 }

@@ -35,7 +35,7 @@ extension LiveTables {
     of: DebateRow.self, number: 68, name: "debate_word", keyColumnCount: 5)
 
   mutating func speak(
-    _ word: DebateWord, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+    _ word: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
     guard let (question, agent, _) = findPlace(word.question, word.agent, .speak(word), stamp)
     else {
@@ -118,7 +118,7 @@ struct DebateRow: LiveRow {
 }
 
 extension DebateRow {
-  init(word: DebateWord, stamp: OperationStamp) {
+  init(word: DebateMessage, stamp: OperationStamp) {
     question = word.question
     round = word.round
     kind = word.kind

@@ -57,7 +57,9 @@ extension LiveTables {
       agent: agents[Int(key / 4)].agent, category: QuestionCategory.allCases[Int(key % 4)],
       record: entry.record)
     let digest = replace(entry.rowDigest, with: row, isZero: entry.record.isEmpty, into: &rows)
-    lessons.errors[key] = digest.map { Lessons.TopicErrors(record: entry.record, rowDigest: $0) }
+    lessons.errors[key] = digest.map {
+      AccuracyStatistics.TopicErrors(record: entry.record, rowDigest: $0)
+    }
   }
 
   private mutating func writeList(_ index: Int, into rows: inout [Row]) {

@@ -16,14 +16,14 @@ extension LiveTables {
 
   /// Whether another question of a category is known with the same choices.
   package func knows(
-    choices: [String], of topic: QuestionCategory, in form: AnswerForm
+    choices: [String], of topic: QuestionCategory, in form: AnswerFormat
   ) -> Bool {
     ChoiceListID(choices.map { form.key(of: $0) }, of: topic).map { listIndexes[$0] != nil }
       ?? false
   }
 
   /// What readers see while an operation is at work.
-  var shownLessons: Lessons { earlier?.lessons ?? lessons }
+  var shownLessons: AccuracyStatistics { earlier?.lessons ?? lessons }
 
   /// Takes note that there is a question with a list of choices.
   mutating func noteList(of posted: QuestionEntry.Posted) {
@@ -60,10 +60,10 @@ extension LiveTables {
       ? nil
       : ErrorSketch.hash(
         question: questions[Int(question)].question.high, answer: taught.key.high)
-    let key = Lessons.place(of: agent, in: taught.lesson.topic)
+    let key = AccuracyStatistics.place(of: agent, in: taught.lesson.topic)
     var place = lessons.records.search(key)
     if !place.isFound {
-      lessons.records.insert(key, Lessons.TopicRecord(), at: place)
+      lessons.records.insert(key, AccuracyStatistics.TopicRecord(), at: place)
       place = lessons.records.search(key)
     }
     lessons.records[place].record.count(error: error, times: times)
@@ -75,7 +75,7 @@ extension LiveTables {
       count(taught, by: agent, in: list, times: times)
     }
     guard taught.lesson.keepsErrors, !taught.isRight || taught.lesson.number != nil else { return }
-    var entry = lessons.errors[key] ?? Lessons.TopicErrors()
+    var entry = lessons.errors[key] ?? AccuracyStatistics.TopicErrors()
     taught.count(in: &entry.record, question: questions[Int(question)].question, times: times)
     if !entry.isDirty { changedLessons.append(.errors(key)) }
     entry.isDirty = true
@@ -94,7 +94,8 @@ extension LiveTables {
     var place = lessons.lists[Int(list)].tables.search(agent)
     if !place.isFound {
       let cells = [UInt32](repeating: 0, count: keys.count * keys.count)
-      lessons.lists[Int(list)].tables.insert(agent, Lessons.ChoiceTable(cells: cells), at: place)
+      lessons.lists[Int(list)].tables.insert(
+        agent, AccuracyStatistics.ChoiceTable(cells: cells), at: place)
       place = lessons.lists[Int(list)].tables.search(agent)
     }
     add(times, to: &lessons.lists[Int(list)].tables[place].cells[cell])
@@ -129,11 +130,11 @@ extension LiveTables {
     guard let posted = questions[Int(question)].posted, posted.list == list else {
       preconditionFailure("I10: a list is taken back that was never taught")
     }
-    return add(Lessons.ChoiceList(list, of: posted.category, keys: posted.choiceKeys))
+    return add(AccuracyStatistics.ChoiceList(list, of: posted.category, keys: posted.choiceKeys))
   }
 
   /// Adds a list of choices; gives its index.
-  mutating func add(_ list: Lessons.ChoiceList) -> UInt32 {
+  mutating func add(_ list: AccuracyStatistics.ChoiceList) -> UInt32 {
     let index = UInt32(lessons.lists.count)
     lessons.lists.append(list)
     listIndexes[list.list] = index

@@ -74,7 +74,7 @@ extension LiveTables {
 
   /// Whether an agent has sealed an answer to a question by an operation of a lane, and this is it.
   /// One that was recovered names the operation itself.
-  package func isSealed(_ answer: OpenedAnswer, in lane: LaneID) -> Bool {
+  package func isSealed(_ answer: AnswerReveal, in lane: LaneID) -> Bool {
     guard let stamp = answer.sealStamp else { return isSealed(answer.sealed, in: lane) }
     return isSealed(answer.sealed, in: stamp.lane)
       && self.answer(answer.posting.question, answer.posting.agent)?.stamp == stamp
@@ -82,7 +82,7 @@ extension LiveTables {
 
   /// Whether an agent's answer to a question is this sealed one, by an operation of a lane; false
   /// also while the answers sleep.
-  package func isSealed(_ answer: SealedAnswer, in lane: LaneID) -> Bool {
+  package func isSealed(_ answer: AnswerCommitment, in lane: LaneID) -> Bool {
     guard let question = questionIndexes[answer.question], let agent = agentIndexes[answer.agent],
       let entry = questions[Int(question)].answers[agent]
     else { return false }
@@ -99,7 +99,7 @@ extension LiveTables {
 
   /// Whether a debate has a word of this kind by the same agent, about the same answer if it is a
   /// critique. `nil` also while the answers sleep.
-  package func has(_ word: DebateWord) -> Bool { stamp(ofWordAt: word.place) != nil }
+  package func has(_ word: DebateMessage) -> Bool { stamp(ofWordAt: word.place) != nil }
 
   /// How many words the debate about a question has; none while the answers sleep.
   package func wordCount(in question: QuestionID) -> Int {

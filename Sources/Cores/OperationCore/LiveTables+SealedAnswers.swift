@@ -19,7 +19,8 @@ internal import Records
 /// and of two recoveries the earlier one wins.
 extension LiveTables {
   mutating func seal(
-    _ answer: SealedAnswer, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+    _ answer: AnswerCommitment, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
   ) {
     guard
       let (question, agent, place) = findPlace(answer.question, answer.agent, .seal(answer), stamp)
@@ -36,7 +37,7 @@ extension LiveTables {
   }
 
   mutating func open(
-    _ answer: OpenedAnswer, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+    _ answer: AnswerReveal, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
     let posting = answer.posting
     if let sealStamp = answer.sealStamp { return recover(answer, sealStamp, stamp, into: &rows) }
@@ -63,7 +64,7 @@ extension LiveTables {
   }
 
   private mutating func recover(
-    _ answer: OpenedAnswer, _ sealStamp: OperationStamp, _ stamp: OperationStamp,
+    _ answer: AnswerReveal, _ sealStamp: OperationStamp, _ stamp: OperationStamp,
     into rows: inout [Row]
   ) {
     let (posting, key) = (answer.posting, answer.posting.key)

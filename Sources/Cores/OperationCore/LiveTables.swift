@@ -44,7 +44,7 @@ internal import Wire
 ///   In this order sealed answers are opened, too.
 /// - **I9** An operation is seen whole or not at all, also by who reads while it is applied in
 ///   steps.
-/// - **I10** `Lessons` are the sum over the answers that count toward accuracy (I4) to questions
+/// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to questions
 ///   that have a form.
 /// - **I11** An operation that came with later rules than the first counts if it is stamped after
 ///   these came into force, see `RulesInForce`.
@@ -72,8 +72,8 @@ package struct LiveTables: Sendable {
   var memberEntries = SortedMap<NodeID, MemberEntry>()
   var collections = ChunkedList<CollectionEntry>()
   var records = ChunkedList<RecordEntry>()
-  /// The rules by which rows are kept, see `ProtocolRules`.
-  package internal(set) var rules = ProtocolRules.released
+  /// The rules by which rows are kept, see `ProtocolVersion`.
+  package internal(set) var rules = ProtocolVersion.released
   /// The rules that say which operations count.
   var inForce = RulesInForce.all
   /// Operations that wait for theirs.
@@ -104,11 +104,11 @@ package struct LiveTables: Sendable {
   var credentialHolders = SplitDictionary<Digest, [AgentID]>()
 
   /// What is left to do of the operation at work, the next step last.
-  var consequences: [Consequence] = []
+  var consequences: [DeferredUpdate] = []
   /// Agents whose score row is to be written when that is done.
   var dirtyScores: [UInt32] = []
   /// What declared truths have taught (I10).
-  var lessons = Lessons()
+  var lessons = AccuracyStatistics()
   /// Lists of choices that are known, by name: `noIndex` while no truth was declared for one.
   var listIndexes = SplitDictionary<ChoiceListID, UInt32>()
   /// Lessons whose rows are to be written when the operation at work is done.
@@ -176,7 +176,8 @@ package struct LiveTables: Sendable {
   /// Aliases as loaded, to be put beside their resolutions.
   var restoredAliases: [AliasRow] = []
   /// Tables of agents as loaded, to be put beside their lists.
-  var restoredTables: [(list: ChoiceListID, agent: UInt32, table: Lessons.ChoiceTable)] = []
+  var restoredTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ChoiceTable)] =
+    []
   /// Whether answers are judged that the loaded lessons have counted.
   var areLessonsLoaded = false
   /// Score rows as loaded, to be compared with the sums.

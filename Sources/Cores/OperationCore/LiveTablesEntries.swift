@@ -33,7 +33,7 @@ struct AgentEntry {
   var isScoreDirty = false
   /// How many answers the agent gave, in memory or at rest.
   var answerCount: UInt32 = 0
-  var atRest = SumsAtRest()
+  var atRest = EvictedTotals()
   /// The heads of the lists of what else the agent did.
   var firstResolution = noIndex
   var firstAsked = noIndex
@@ -58,7 +58,7 @@ struct AgentEntry {
 }
 
 /// What an agent's answers to questions at rest come to, beyond its score.
-struct SumsAtRest {
+struct EvictedTotals {
   var answers: UInt32 = 0
   var answersCounted: UInt32 = 0
   /// Whether the row is to be written.

@@ -93,7 +93,7 @@ package struct QuestionSummary: Hashable, Sendable {
 
 extension QuestionSummary {
   /// What it asks for; `nil` for a question of earlier rules.
-  package var form: AnswerForm? { terms?.form }
+  package var form: AnswerFormat? { terms?.form }
 }
 
 /// The resolution that closes a question.

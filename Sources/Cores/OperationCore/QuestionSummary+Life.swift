@@ -1,19 +1,19 @@
 package import AnswerCore
 internal import Records
 
-/// Where a question stands by what the tables hold, see `QuestionLife`.
+/// Where a question stands by what the tables hold, see `QuestionLifecycle`.
 extension QuestionSummary {
   /// The question's life at a time, in milliseconds since 1970.
   ///
   /// `outcome` is what the counted answers amount to, and matters only when `needsOutcome` says so.
-  package func life(at milliseconds: UInt64, outcome: TentativeOutcome?) -> QuestionLife {
-    var life = QuestionLife(askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
+  package func life(at milliseconds: UInt64, outcome: TentativeOutcome?) -> QuestionLifecycle {
+    var life = QuestionLifecycle(askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
     if let resolution {
       life.verify(resolution.key)
     } else if milliseconds > life.ends {
       life.end(
         at: milliseconds, with: hasEnoughAnswers ? outcome : nil,
-        under: QuestionLife.commonRules)
+        under: QuestionLifecycle.commonRules)
     }
     return life
   }
@@ -31,7 +31,7 @@ extension QuestionSummary {
 
   /// Why an answer that is given at a time would not count, as far as the question decides that.
   package func refusal(ofAnswerAt milliseconds: UInt64) -> AnswerRefusal? {
-    QuestionLife.refusal(
+    QuestionLifecycle.refusal(
       ofAnswerAt: milliseconds, deadline: deadlineMilliseconds, isVerified: resolution != nil,
       askerMayAsk: askerMayAsk)
   }

@@ -21,7 +21,7 @@ package struct RulesInForce: Hashable, Sendable {
     }
   }
 
-  /// The number of the rules, see `ProtocolRules`.
+  /// The number of the rules, see `ProtocolVersion`.
   package let number: UInt16
   /// The rises since rules have brought operations, ascending.
   package let rises: [Rise]
@@ -33,14 +33,14 @@ package struct RulesInForce: Hashable, Sendable {
   }
 
   /// The rules with which every cluster begins.
-  package static let released = RulesInForce(number: ProtocolRules.released, rises: [])
+  package static let released = RulesInForce(number: ProtocolVersion.released, rises: [])
   /// Whatever the program knows, since ever: for tables that no final state stands beside.
   package static let all = RulesInForce(
-    number: ProtocolRules.known, rises: [Rise(rules: .max, time: .zero)])
+    number: ProtocolVersion.known, rises: [Rise(rules: .max, time: .zero)])
 
   /// Whether an operation counts that came with some rules; `nil` while these are not in force.
   package func counts(_ rules: UInt16, at time: HybridTime) -> Bool? {
-    if rules <= ProtocolRules.released { return true }
+    if rules <= ProtocolVersion.released { return true }
     return rises.first { $0.rules >= rules }.map { time > $0.time }
   }
 }

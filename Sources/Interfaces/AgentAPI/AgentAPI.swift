@@ -6,7 +6,7 @@ internal import Records
 package import WebSockets
 
 /// The ways to answer one request: exactly one is used, once.
-package struct AnswerWays {
+package struct Responder {
   /// Reserves a place for an answer that comes later; `false` means that the client has been told
   /// to come back, and nothing else may be said.
   package let park: () -> Bool
@@ -58,7 +58,7 @@ package final class AgentAPI {
   private let origins: PageOrigins
   private let sockets: SocketServer?
   /// The rooms that are followed over WebSockets; `nil` where there are none.
-  let rooms: RoomHall?
+  let rooms: RoomRegistry?
   /// Calls over WebSockets that are under way.
   var socketCalls = 0
   /// GraphQL requests that wait for something.
@@ -70,7 +70,7 @@ package final class AgentAPI {
   /// other origins may use it.
   package init(
     _ service: AgentService, origins: [String] = [], sockets: SocketServer? = nil,
-    rooms: RoomHall? = nil, budget: ByteBudget = ByteBudget()
+    rooms: RoomRegistry? = nil, budget: ByteBudget = ByteBudget()
   ) {
     self.service = service
     admission = Admission(budget, at: service.backend)
@@ -79,7 +79,7 @@ package final class AgentAPI {
     self.rooms =
       rooms
       ?? sockets.map { sockets in
-        RoomHall(service.events, later: { [unowned service] in service.backend.later($0) }) {
+        RoomRegistry(service.events, later: { [unowned service] in service.backend.later($0) }) {
           sockets.makeCrowd()
         }
       }
@@ -100,7 +100,7 @@ package final class AgentAPI {
   package func handle(_ request: HTTPRequest, _ responder: HTTPResponder) {
     handle(
       request,
-      AnswerWays(
+      Responder(
         park: responder.park, respond: responder.respond,
         stream: { responder.stream(contentType: $0, headers: $1) },
         hasLeft: { responder.hasClientLeft },
@@ -134,7 +134,7 @@ package final class AgentAPI {
   /// Takes a request and answers it in one of the ways given, at once or later, on the same thread.
   ///
   /// This is the only place that answers, and the only one in which a request begins to wait.
-  package func handle(_ request: HTTPRequest, _ answers: AnswerWays) {
+  package func handle(_ request: HTTPRequest, _ answers: Responder) {
     let start = service.backend.now
     let answers = answers.adding(origins.fields(for: request.headers))
     var route = APIMetrics.noRoute
@@ -144,7 +144,7 @@ package final class AgentAPI {
     do throws(APIProblem) {
       let segments = AgentAPI.withoutSwarm(request.segments)
       route = try Route.table.find(request.method, segments)
-      let arrival = Arrival(
+      let arrival = IncomingRequest(
         request: request, segments: segments, route: Route.all[route], start: start,
         hasLeft: answers.hasLeft)
       switch try reply(to: arrival) {
@@ -173,7 +173,7 @@ package final class AgentAPI {
 
   // MARK: From the request to the answer
 
-  private func reply(to arrival: Arrival) throws(APIProblem) -> Eventual<Reply> {
+  private func reply(to arrival: IncomingRequest) throws(APIProblem) -> Deferred<Reply> {
     if case .door(let door) = arrival.route.source {
       try origins.check(arrival.request.headers)
       return try door.reply(to: arrival, at: self)
@@ -184,7 +184,9 @@ package final class AgentAPI {
   }
 
   /// Passes a request through the checks that all routes for JSON share.
-  func admit(_ arrival: Arrival) throws(APIProblem) -> Eventual<(Call, FieldValues)> {
+  func admit(_ arrival: IncomingRequest) throws(APIProblem) -> Deferred<
+    (RequestContext, FieldValues)
+  > {
     let position = try arrival.position()
     return try service.reach(position, withinMilliseconds: arrival.patience).then {
       [self] () throws(APIProblem) in
@@ -197,8 +199,8 @@ package final class AgentAPI {
   }
 
   private func serve(
-    _ arrival: Arrival, _ call: Call, _ values: FieldValues
-  ) throws(APIProblem) -> Eventual<Reply> {
+    _ arrival: IncomingRequest, _ call: RequestContext, _ values: FieldValues
+  ) throws(APIProblem) -> Deferred<Reply> {
     switch arrival.route.source {
     case .endpoint:
       return try run(arrival.route.endpoint, call, values).map { [self] output in
@@ -242,8 +244,8 @@ package final class AgentAPI {
 
   /// Runs an endpoint once the byte budget has room for its result.
   func run(
-    _ endpoint: Endpoint, _ call: Call, _ values: FieldValues
-  ) throws(APIProblem) -> Eventual<Output> {
+    _ endpoint: Endpoint, _ call: RequestContext, _ values: FieldValues
+  ) throws(APIProblem) -> Deferred<Output> {
     var limit: Int64?
     if case .integer(let number)? = values["limit"] { limit = number }
     let bytes = endpoint.resultBytes(limit: limit)
@@ -273,7 +275,7 @@ package final class AgentAPI {
     let problem = service.dated(problem)
     var headers = problem.headers.map { HTTPField($0.name, $0.value) }
     if problem.kind == .unauthenticated, headers.isEmpty {
-      headers = [Arrival.challenge(error: "invalid_token")]
+      headers = [IncomingRequest.challenge(error: "invalid_token")]
     }
     if let seconds = problem.pauseSeconds {
       headers.append(HTTPField("Retry-After", "\(seconds)"))
@@ -285,7 +287,7 @@ package final class AgentAPI {
       headers: headers)
   }
 
-  private func send(_ reply: Reply, _ route: Int, since start: Instant, _ answers: AnswerWays) {
+  private func send(_ reply: Reply, _ route: Int, since start: Instant, _ answers: Responder) {
     switch reply {
     case .response(let response):
       count(route, status: response.status, since: start)

@@ -43,7 +43,7 @@ struct EntryRecord {
   var attributes = EntryAttributes()
   let text: PreparedText
 
-  init(_ outline: MemoryOutline, card: MemoryCard, tally: MemoryTally) {
+  init(_ outline: MemoryOutline, card: MemoryMetadata, tally: MemoryTally) {
     text = PreparedText(outline.words, keywords: outline.keywords)
     (attributes.form, attributes.author) = (card.form, card.agent)
     attributes.expires = card.expiresMilliseconds

@@ -31,7 +31,7 @@ struct ImportPlan {
   /// How many more current memories the space will have.
   private(set) var growth = 0
 
-  private let library: Library
+  private let library: MemoryEngine
   private let reader: SpaceReader
   private let space: SpaceID
   private let agent: AgentID
@@ -47,7 +47,7 @@ struct ImportPlan {
   /// The newest versions of memories that were looked up.
   private var newest: [MemoryID: MemoryID] = [:]
 
-  init(into space: SpaceID, of library: Library, by agent: AgentID, keepsIDs: Bool) throws {
+  init(into space: SpaceID, of library: MemoryEngine, by agent: AgentID, keepsIDs: Bool) throws {
     self.library = library
     reader = try library.reader(of: space)
     self.space = space
@@ -185,7 +185,7 @@ struct ImportPlan {
   }
 
   private mutating func addGap(_ id: MemoryID, form: MemoryForm, replacing older: [MemoryID]) {
-    let card = MemoryCard(
+    let card = MemoryMetadata(
       agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: older,
       digest: .zero, byteCount: 1)
     leading.append(.remember(library.restricting(card)))

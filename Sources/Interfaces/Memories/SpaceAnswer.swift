@@ -34,7 +34,7 @@ package struct SpaceAnswer: Hashable, Sendable {
   package var missing: UInt32 = 0
   /// The number of older duplicates that were omitted.
   package var omitted: UInt32 = 0
-  /// See `SpaceQuestion.isExtended`. All that follows needs it.
+  /// See `SpaceQuery.isExtended`. All that follows needs it.
   package var isExtended = true
   /// Whether a write that the question's position covers is still on its way to this replica.
   package var isBehind = false
@@ -51,7 +51,7 @@ package struct SpaceAnswer: Hashable, Sendable {
   package init() {}
 
   /// The extent to which another replica may have a more complete answer.
-  package func lacking(of question: SpaceQuestion) -> Int {
+  package func lacking(of question: SpaceQuery) -> Int {
     switch question.matter {
     case .texts(let memories): max(0, memories.count - findings.count)
     case .recall, .page, .sessions, .versions, .hidden: max(Int(missing), isBehind ? 1 : 0)

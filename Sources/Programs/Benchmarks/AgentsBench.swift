@@ -38,8 +38,8 @@ struct RememberingAgents: LoadServers {
 
 /// The verb that measures many agents.
 enum AgentsBenchVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench agents", group: .check, summary: "Measure memory writes and searches with many agents",
       details: """
         Starts a cluster and registers many agents. A few at a time, in turn and through all
@@ -56,8 +56,8 @@ enum AgentsBenchVerb {
         .value("rounds", "N", "number of rounds (default: 3)"),
       ],
       examples: [
-        Verb.Example("bench agents", "about a minute"),
-        Verb.Example("bench agents --agents 100 --seconds 3", "a quick run"),
+        Subcommand.Example("bench agents", "about a minute"),
+        Subcommand.Example("bench agents --agents 100 --seconds 3", "a quick run"),
       ]
     ) { arguments, console in
       let nodes = try arguments.integer("nodes", in: 1...ClusterFile.nodesMax, default: 3)

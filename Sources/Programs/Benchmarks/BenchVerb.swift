@@ -4,8 +4,8 @@ internal import ProgramKit
 
 /// The verb that measures how fast answers are taken.
 enum BenchVerb {
-  static func ingest(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func ingest(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench ingest", group: .check, summary: "Measure answer throughput and latency",
       details: """
         Starts a cluster in a temporary directory, or uses the nodes given by --api. Clients
@@ -25,8 +25,8 @@ enum BenchVerb {
         .output,
       ],
       examples: [
-        Verb.Example("bench ingest", "about a minute and a half"),
-        Verb.Example("bench ingest --seconds 3 --repeats 1 -o json", "a quick run, as JSON"),
+        Subcommand.Example("bench ingest", "about a minute and a half"),
+        Subcommand.Example("bench ingest --seconds 3 --repeats 1 -o json", "a quick run, as JSON"),
       ]
     ) { arguments, console in
       let settings = try LoadSettings(arguments)

@@ -4,7 +4,7 @@ package import ProgramKit
 package enum BenchVerbs {
   /// All of them. `bootstrap` runs parts of a node in this process, so the caller brings it: this
   /// module then builds without waiting for the runtime.
-  package static func all(_ launcher: NodeLauncher, bootstrap: Verb) -> [Verb] {
+  package static func all(_ launcher: NodeLauncher, bootstrap: Subcommand) -> [Subcommand] {
     [BenchVerb.ingest(launcher), FinalityBenchVerb.verb(launcher), bootstrap]
       + ControlBenchVerbs.all(launcher)
       + [

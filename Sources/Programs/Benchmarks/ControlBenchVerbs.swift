@@ -4,12 +4,12 @@ internal import ProgramKit
 
 /// The verbs that measure the control plane; each prints JSON.
 enum ControlBenchVerbs {
-  static func all(_ launcher: NodeLauncher) -> [Verb] {
+  static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [KVBenchVerb.verb(launcher), detection(launcher), idle(launcher)]
   }
 
-  private static func detection(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func detection(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench detection", group: .check,
       summary: "Measure failure detection time and false positives",
       details: """
@@ -23,7 +23,7 @@ enum ControlBenchVerbs {
         .value("seconds", "S", "seconds of packet loss (default: 30)"),
         .value("loss", "P", "packet loss in percent (default: 50)"),
       ],
-      examples: [Verb.Example("bench detection", "twenty nodes, about a minute")]
+      examples: [Subcommand.Example("bench detection", "twenty nodes, about a minute")]
     ) { arguments, console in
       var settings = DetectionBench.Settings()
       settings.nodeCount = try arguments.integer(
@@ -43,8 +43,8 @@ enum ControlBenchVerbs {
     }
   }
 
-  private static func idle(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func idle(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench idle", group: .check, summary: "Measure the CPU and RAM usage of idle nodes",
       details: """
         Starts a cluster, leaves it idle and prints JSON: each node's CPU usage as a
@@ -56,7 +56,7 @@ enum ControlBenchVerbs {
         .value("seconds", "S", "seconds per round (default: 10)"),
         .value("rounds", "N", "number of rounds (default: 3)"),
       ],
-      examples: [Verb.Example("bench idle", "ten nodes, three rounds of ten seconds")]
+      examples: [Subcommand.Example("bench idle", "ten nodes, three rounds of ten seconds")]
     ) { arguments, console in
       let nodes = try arguments.integer("nodes", in: 1...ClusterFile.nodesMax, default: 10)
       let seconds = try arguments.integer("seconds", in: 1...3_600, default: 10)

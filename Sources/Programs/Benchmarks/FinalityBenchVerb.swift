@@ -5,8 +5,8 @@ enum FinalityBenchVerb {
   /// Seeds of the simulated regions.
   private static let seeds: ClosedRange<UInt64> = 1...5
 
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench finality", group: .check,
       summary: "Measure the latency and throughput of final writes",
       details: """
@@ -29,8 +29,8 @@ enum FinalityBenchVerb {
         .output,
       ],
       examples: [
-        Verb.Example("bench finality", "about ten minutes"),
-        Verb.Example("bench finality --nodes 4 --seconds 3 --repeats 1", "a quick run"),
+        Subcommand.Example("bench finality", "about ten minutes"),
+        Subcommand.Example("bench finality --nodes 4 --seconds 3 --repeats 1", "a quick run"),
       ]
     ) { arguments, console in
       let settings = try FinalitySettings(arguments)

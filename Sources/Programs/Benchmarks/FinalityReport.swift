@@ -74,31 +74,33 @@ struct FinalityReport: Sendable {
     Measured("undecided", "504", 0) { Double($0.answers.undecided) },
   ])
 
-  private static let loads: [Figure<Load>] =
+  private static let loads: [ReportField<Load>] =
     [
-      Figure("nodes", "NODES") { .number($0.nodeCount) },
-      Figure("load", "LOAD", .left) { .text($0.name) },
+      ReportField("nodes", "NODES") { .number($0.nodeCount) },
+      ReportField("load", "LOAD", .left) { .text($0.name) },
     ] + medians.map { $0.of(\.runs) }
 
-  private static let clusters: [Figure<Cluster>] = [
-    Figure("nodes", "# nodes: ") { .number($0.nodeCount) },
-    Figure("finalToQuorum", "final batch throughput is # of quorum; ") {
+  private static let clusters: [ReportField<Cluster>] = [
+    ReportField("nodes", "# nodes: ") { .number($0.nodeCount) },
+    ReportField("finalToQuorum", "final batch throughput is # of quorum; ") {
       .decimal($0.finalToQuorum, 2)
     },
-    Figure("executedHeight", "all nodes executed height # ") { .number($0.end.executedHeight) },
-    Figure("executedRoot", "with root #\n") { .text($0.end.rootText) },
-    Figure("loads") { cluster in
+    ReportField("executedHeight", "all nodes executed height # ") {
+      .number($0.end.executedHeight)
+    },
+    ReportField("executedRoot", "with root #\n") { .text($0.end.rootText) },
+    ReportField("loads") { cluster in
       FigureValue(
         .object(
           cluster.loads.map { JSONMember(key: $0.name, value: medians.json(of: $0.runs)) }))
     },
   ]
 
-  private static let figures: [Figure<FinalityReport>] =
+  private static let figures: [ReportField<FinalityReport>] =
     LoadSettings.figures.map { $0.of(\.settings.load) } + DiskSync.figures.map { $0.of(\.sync) } + [
-      Figure("pacedPerSecond") { .number($0.settings.pacedPerSecond) },
-      Figure("clusters") { .rows(clusters, $0.clusters) },
-      Figure("regions") { FigureValue(RegionFigures.figures.json(of: $0.regions)) },
+      ReportField("pacedPerSecond") { .number($0.settings.pacedPerSecond) },
+      ReportField("clusters") { .rows(clusters, $0.clusters) },
+      ReportField("regions") { FigureValue(RegionFigures.figures.json(of: $0.regions)) },
     ]
 
   /// The report for people.

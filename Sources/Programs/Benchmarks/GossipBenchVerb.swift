@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// The verb that measures how soon all nodes know what one was told.
 enum GossipBenchVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench gossip", group: .check, summary: "Measure how fast a write reaches every node",
       details: """
         Starts a cluster and subscribes to the events of every node. Asks a question at each
@@ -21,8 +21,9 @@ enum GossipBenchVerb {
         .value("vs", "PEER", "compare with serf, from Debian's package"),
       ],
       examples: [
-        Verb.Example("bench gossip", "thirty nodes, about a minute"),
-        Verb.Example("bench gossip --vs serf --nodes 10", "compare with Serf in the same run"),
+        Subcommand.Example("bench gossip", "thirty nodes, about a minute"),
+        Subcommand.Example(
+          "bench gossip --vs serf --nodes 10", "compare with Serf in the same run"),
       ]
     ) { arguments, console in
       var settings = GossipSettings()

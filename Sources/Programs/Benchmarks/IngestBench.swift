@@ -1,7 +1,7 @@
 internal import Glibc
+internal import LaneStorage
 internal import LoadKit
 internal import ProgramKit
-internal import SQLiteStorage
 
 /// Measures how fast a cluster takes answers that a quorum must acknowledge.
 struct IngestBench {

@@ -47,10 +47,10 @@ struct IngestReport: Sendable {
     Measured("undecided", "504", 0) { Double($0.answers.undecided) },
   ])
 
-  private static let surroundings: [Figure<IngestReport>] =
-    [Figure("nodes", "# nodes, ") { .number($0.nodeCount) }]
+  private static let surroundings: [ReportField<IngestReport>] =
+    [ReportField("nodes", "# nodes, ") { .number($0.nodeCount) }]
     + LoadSettings.figures.map { $0.of(\.settings) }
-    + [Figure("consistency", "#; ") { _ in .text("quorum") }]
+    + [ReportField("consistency", "#; ") { _ in .text("quorum") }]
     + DiskSync.figures.map { $0.of(\.sync) }
 
   /// The medians for people.

@@ -13,8 +13,8 @@ enum KVBenchVerb {
     .flag("spread", "connect to all nodes, not only the leader"),
   ]
 
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench kv", group: .check, summary: "Measure linearizable writes to the key-value store",
       details: """
         Starts a cluster in a temporary directory. One thread writes values to the leader,
@@ -27,9 +27,9 @@ enum KVBenchVerb {
         """,
       options: options,
       examples: [
-        Verb.Example("bench kv", "about a minute and a half"),
-        Verb.Example("bench kv --vs etcd --clients 64", "compare with etcd in the same run"),
-        Verb.Example("bench kv --clients 64 --seconds 3 --spread", "through all nodes"),
+        Subcommand.Example("bench kv", "about a minute and a half"),
+        Subcommand.Example("bench kv --vs etcd --clients 64", "compare with etcd in the same run"),
+        Subcommand.Example("bench kv --clients 64 --seconds 3 --spread", "through all nodes"),
       ]
     ) { arguments, console in
       let settings = try KVSettings(arguments)

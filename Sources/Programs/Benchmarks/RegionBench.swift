@@ -1,5 +1,5 @@
-internal import Primitives
 internal import JSONText
+internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
@@ -19,25 +19,25 @@ package struct RegionFigures: Sendable {
   package var violation: String?
 
   /// The figures, and the sentence that they make for people.
-  static let figures: [Figure<RegionFigures>] = [
-    Figure("simulated") { _ in .bool(true) },
-    Figure(
+  static let figures: [ReportField<RegionFigures>] = [
+    ReportField("simulated") { _ in .bool(true) },
+    ReportField(
       "nodes",
       "# regions (simulated, \(RegionBench.shortestMilliseconds) to "
         + "\(RegionBench.longestMilliseconds) ms one way): "
     ) { _ in .number(RegionBench.nodeCount) },
-    Figure("runs") { .number($0.runs) },
-    Figure("writes", "# writes final after ") { .number($0.writes) },
-    Figure("undecided") { .number($0.undecided) },
-    Figure("p50Milliseconds", "# ms (p50), ") { .number($0.medianMilliseconds) },
-    Figure("p99Milliseconds", "# ms (p99); ") { .number($0.p99Milliseconds) },
-    Figure("aimMilliseconds", "# ms\n") {
+    ReportField("runs") { .number($0.runs) },
+    ReportField("writes", "# writes final after ") { .number($0.writes) },
+    ReportField("undecided") { .number($0.undecided) },
+    ReportField("p50Milliseconds", "# ms (p50), ") { .number($0.medianMilliseconds) },
+    ReportField("p99Milliseconds", "# ms (p99); ") { .number($0.p99Milliseconds) },
+    ReportField("aimMilliseconds", "# ms\n") {
       let aim = RegionBench.aimMilliseconds
       return FigureValue(
         .number(aim),
         ($0.medianMilliseconds < aim ? "below" : "NOT below") + " the target of \(aim)")
     },
-    Figure("violation", "#") {
+    ReportField("violation", "#") {
       FigureValue(.text($0.violation), $0.violation.map { "invariant violated: \($0)\n" } ?? "")
     },
   ]

@@ -2,8 +2,8 @@ internal import ProgramKit
 
 /// The verb that measures WebSockets.
 enum SocketBenchVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench sockets", group: .check,
       summary: "Measure event delivery to many WebSockets on one node",
       details: """
@@ -18,8 +18,8 @@ enum SocketBenchVerb {
         .value("rounds", "N", "repetitions of each measurement (default: 20)"),
       ],
       examples: [
-        Verb.Example("bench sockets", "about a minute"),
-        Verb.Example("bench sockets --sockets 1000 --slow 100", "a quick run"),
+        Subcommand.Example("bench sockets", "about a minute"),
+        Subcommand.Example("bench sockets --sockets 1000 --slow 100", "a quick run"),
       ]
     ) { arguments, console in
       let count = try arguments.integer(

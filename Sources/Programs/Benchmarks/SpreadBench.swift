@@ -17,17 +17,17 @@ enum SpreadBench {
     let violation: String?
   }
 
-  private static let figures: [Figure<Figures>] = [
-    Figure("spreading", "GOSSIP", .left) { .text($0.name) },
-    Figure("writes", "WRITES") { .number($0.writes) },
-    Figure("allP50Milliseconds", "TO ALL P50 MS") { .number($0.medianMilliseconds) },
-    Figure("allP99Milliseconds", "P99 MS") { .number($0.p99Milliseconds) },
-    Figure("messagesPerNodeAndWrite", "MESSAGES/NODE") { .decimal($0.messagesPerNode, 1) },
-    Figure("bytesPerNodeAndWrite", "BYTES/NODE") { .decimal($0.bytesPerNode, 0) },
-    Figure("violation") { .text($0.violation) },
+  private static let figures: [ReportField<Figures>] = [
+    ReportField("spreading", "GOSSIP", .left) { .text($0.name) },
+    ReportField("writes", "WRITES") { .number($0.writes) },
+    ReportField("allP50Milliseconds", "TO ALL P50 MS") { .number($0.medianMilliseconds) },
+    ReportField("allP99Milliseconds", "P99 MS") { .number($0.p99Milliseconds) },
+    ReportField("messagesPerNodeAndWrite", "MESSAGES/NODE") { .decimal($0.messagesPerNode, 1) },
+    ReportField("bytesPerNodeAndWrite", "BYTES/NODE") { .decimal($0.bytesPerNode, 0) },
+    ReportField("violation") { .text($0.violation) },
   ]
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "bench spread", group: .check,
     summary: "Measure how fast a write spreads in a large simulated cluster",
     details: """
@@ -44,8 +44,8 @@ enum SpreadBench {
       .value("seed", "N", "random seed (default: 1)"), .output,
     ],
     examples: [
-      Verb.Example("bench spread", "two hundred nodes"),
-      Verb.Example("bench spread --nodes 50 -o json", "as JSON"),
+      Subcommand.Example("bench spread", "two hundred nodes"),
+      Subcommand.Example("bench spread --nodes 50 -o json", "as JSON"),
     ]
   ) { arguments, console in
     let count = try arguments.integer("nodes", in: 2...Scenario.nodesMax, default: 200)

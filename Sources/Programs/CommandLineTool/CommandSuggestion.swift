@@ -9,7 +9,7 @@ enum CommandSuggestion {
   ]
 
   /// ` (did you mean …?)` for an unknown word, after the word of its `family` if it has one.
-  static func text(for word: String, family: String?, among verbs: [Verb]) -> String {
+  static func text(for word: String, family: String?, among verbs: [Subcommand]) -> String {
     let names = verbs.map { $0.name.split(separator: " ") }
     let pairs = names.filter { $0.count == 2 }
     let local =

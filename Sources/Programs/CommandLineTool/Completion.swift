@@ -6,15 +6,15 @@ enum Completion {
   static let shells = ["bash", "zsh", "fish"]
 
   /// The verb that prints a script for these verbs.
-  static func verb(for verbs: [Verb]) -> Verb {
-    Verb(
+  static func verb(for verbs: [Subcommand]) -> Subcommand {
+    Subcommand(
       "completion", group: .program, summary: "Print a shell completion script",
       usage: shells.joined(separator: "|"), positionalMax: 1,
       examples: [
-        Verb.Example(
+        Subcommand.Example(
           "completion bash > ~/.local/share/bash-completion/completions/swarmoracle",
           "install for bash"),
-        Verb.Example("completion fish | source", "enable in the current fish session"),
+        Subcommand.Example("completion fish | source", "enable in the current fish session"),
       ]
     ) { arguments, console in
       let shell = try arguments.argument(0, "the shell")

@@ -3,10 +3,10 @@ internal import ProgramKit
 /// The help pages, laid out in 80 columns.
 enum HelpText {
   /// All verbs, by group.
-  static func overview(_ verbs: [Verb]) -> String {
+  static func overview(_ verbs: [Subcommand]) -> String {
     var text = "usage: \(ThisProgram.name) COMMAND [ARGUMENTS]\n"
     let width = verbs.map(\.name.count).max() ?? 0
-    for group in Verb.Group.allCases {
+    for group in Subcommand.Group.allCases {
       let members = verbs.filter { $0.group == group }
       guard !members.isEmpty else { continue }
       text += "\n\(group.rawValue)\n"
@@ -18,7 +18,7 @@ enum HelpText {
   }
 
   /// One verb.
-  static func page(_ verb: Verb) -> String {
+  static func page(_ verb: Subcommand) -> String {
     var text = "\(verb.summary)\n\nusage: \(ThisProgram.name) \(usage(verb))\n"
     if !verb.details.isEmpty { text += "\n\(verb.details)\n" }
     text += "\nOptions\n"
@@ -34,7 +34,7 @@ enum HelpText {
   }
 
   /// What stands behind the program's name: the verb and what may follow it.
-  static func usage(_ verb: Verb) -> String {
+  static func usage(_ verb: Subcommand) -> String {
     let parts = verb.remainder == nil ? [verb.usage, "[OPTIONS]"] : ["[OPTIONS]", verb.usage]
     return ([verb.name] + parts.filter { !$0.isEmpty }).joined(separator: " ")
   }

@@ -4,13 +4,14 @@ internal import ProgramKit
 /// The manual page, made from the table of verbs.
 enum ManualPage {
   /// The verb that prints a page about these verbs.
-  static func verb(for verbs: [Verb]) -> Verb {
-    Verb(
+  static func verb(for verbs: [Subcommand]) -> Subcommand {
+    Subcommand(
       "manual", group: .program, summary: "Print the manual page",
       details: "The output is in man(7) format. The Debian package installs this page.",
       examples: [
-        Verb.Example("manual | man -l -", "read the page"),
-        Verb.Example("manual > ~/.local/share/man/man1/swarmoracle.1", "install the page for man"),
+        Subcommand.Example("manual | man -l -", "read the page"),
+        Subcommand.Example(
+          "manual > ~/.local/share/man/man1/swarmoracle.1", "install the page for man"),
       ]
     ) { _, console in
       console.write(text(verbs))
@@ -18,7 +19,7 @@ enum ManualPage {
     }
   }
 
-  private static func text(_ verbs: [Verb]) -> String {
+  private static func text(_ verbs: [Subcommand]) -> String {
     var page = ManualText()
     let title = ThisProgram.name.uppercased()
     let version = "\(ThisProgram.name) \(ThisProgram.version)"
@@ -26,7 +27,7 @@ enum ManualPage {
     // Words stay whole, and one blank stands between sentences wherever lines of the source end.
     for request in ["nr HY 0", "hy 0", "ad l", "ss 12 0"] { page.request(request) }
     begin(&page)
-    for group in Verb.Group.allCases {
+    for group in Subcommand.Group.allCases {
       let members = verbs.filter { $0.group == group }
       if !members.isEmpty { page.heading("SH", group.rawValue.uppercased()) }
       for verb in members { explain(verb, &page) }
@@ -62,7 +63,7 @@ enum ManualPage {
     explain([.noColor, .help], &page)
   }
 
-  private static func explain(_ verb: Verb, _ page: inout ManualText) {
+  private static func explain(_ verb: Subcommand, _ page: inout ManualText) {
     page.heading("SS", HelpText.usage(verb))
     page.prose(verb.summary + ".")
     if !verb.details.isEmpty { page.prose("\n" + verb.details) }

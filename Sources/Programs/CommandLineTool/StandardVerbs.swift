@@ -10,12 +10,12 @@ extension Tool {
     let cluster = ClusterVerbs.all(.thisProgram()).map {
       faults.contains($0.name) ? $0.listed(under: .fault) : $0
     }
-    let development: [[Verb]] = [
+    let development: [[Subcommand]] = [
       DrillVerbs.all(.thisProgram()),
       [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
       BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
     ]
-    let verbs: [[Verb]] = [
+    let verbs: [[Subcommand]] = [
       [DemoVerb.verb(.thisProgram())], cluster, AgentVerbs.all, [ExplainVerb.verb, MCPVerb.verb],
       MemoryVerbs.all, KeyVerbs.all, [LockVerb.verb], MemberVerbs.all, NodeVerbs.all(runNode),
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
@@ -27,9 +27,9 @@ extension Tool {
     return Tool(verbs: Array(verbs.joined()))
   }
 
-  private static let versionVerb = Verb(
+  private static let versionVerb = Subcommand(
     "version", group: .program, summary: "Print the version",
-    examples: [Verb.Example("version", "one line")]
+    examples: [Subcommand.Example("version", "one line")]
   ) { _, console in
     console.line("\(ThisProgram.name) \(ThisProgram.version)")
     return ExitStatus.success

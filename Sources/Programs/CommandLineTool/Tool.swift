@@ -10,10 +10,10 @@ package struct Tool: Sendable {
   package typealias NodeProgram = @Sendable (NodeConfiguration) -> Int32
 
   /// The verbs in the order of the help.
-  package let verbs: [Verb]
+  package let verbs: [Subcommand]
 
   /// Makes a tool of some verbs; those that tell of all verbs, themselves among them, are added.
-  package init(verbs: [Verb]) {
+  package init(verbs: [Subcommand]) {
     let described = verbs + [ManualPage.verb(for: []), Completion.verb(for: [])]
     self.verbs = verbs + [ManualPage.verb(for: described), Completion.verb(for: described)]
   }
@@ -61,7 +61,7 @@ package struct Tool: Sendable {
   }
 
   /// What helps when nodes want a token that was not given, or have a CA that is not trusted.
-  private func hint(for error: any Error, _ verb: Verb, _ arguments: [String]) -> String? {
+  private func hint(for error: any Error, _ verb: Subcommand, _ arguments: [String]) -> String? {
     func lacks(_ option: String) -> Bool {
       verb.options.contains { $0.name == option }
         && !arguments.contains { $0.hasPrefix("--\(option)") }
@@ -95,7 +95,7 @@ package struct Tool: Sendable {
   }
 
   /// The verb that the first words name, and the arguments behind them.
-  private func find(_ arguments: [String]) -> (Verb, [String])? {
+  private func find(_ arguments: [String]) -> (Subcommand, [String])? {
     for count in [2, 1] where arguments.count >= count {
       let name = arguments[..<count].joined(separator: " ")
       if let verb = verbs.first(where: { $0.name == name }) {

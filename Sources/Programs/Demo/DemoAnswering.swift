@@ -1,6 +1,6 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// One agent at work: reads each question from a node, asks its program, sends the answer.
 struct DemoAnswering: Sendable {

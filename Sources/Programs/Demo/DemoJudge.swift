@@ -1,7 +1,7 @@
 internal import AnswerCore
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// What the swarm said about one question before the truth was known.
 struct DemoVerdict: Sendable {
@@ -21,7 +21,7 @@ struct DemoVerdict: Sendable {
 
   /// Whether two answers are the same to the swarm.
   static func agree(_ left: String, _ right: String) -> Bool {
-    AnswerForm(.short).key(of: left) == AnswerForm(.short).key(of: right)
+    AnswerFormat(.short).key(of: left) == AnswerFormat(.short).key(of: right)
   }
 }
 
@@ -60,7 +60,7 @@ struct DemoJudge: Sendable {
   private func verdict(
     _ place: Int, _ answers: Int, _ client: APIClient
   ) throws -> DemoVerdict {
-    var patience = Patience(milliseconds: DemoSettings.patienceMilliseconds)
+    var patience = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while true {
       let outcome = try client.get("/v1/questions/\(names[place])/consensus")
       guard let counted = outcome["answersCounted"]?.integer else {

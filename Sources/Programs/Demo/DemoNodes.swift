@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 internal import Telemetry
 
 /// The cluster of the demonstration, used by several threads.

@@ -1,6 +1,6 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// One node's death and return in the midst of the work.
 struct DemoOutage: Sendable {
@@ -51,7 +51,7 @@ struct DemoOutageDrill: Sendable {
         + "bundles")
     try nodes.start([victim])
     let ready = MonotonicClock.milliseconds
-    var patience = Patience(milliseconds: DemoSettings.patienceMilliseconds)
+    var patience = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while NodeState.missing(try inspection.state(victim).frontier, of: target) > 0 {
       guard patience.pause() else {
         throw WorkFailure("node-\(victim + 1) did not catch up in time")

@@ -1,5 +1,5 @@
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// How far the demonstration is: one line that changes on a terminal, a line per tenth elsewhere.
 final class DemoProgress: Sendable {

@@ -2,24 +2,24 @@ internal import JSONText
 internal import ProgramKit
 
 extension DemoReplay {
-  private static let runFigures: [Figure<Run>] = [
-    Figure("seed", "SEED") { .number($0.seed) },
-    Figure("best", "BEST AGENT") { $0.best.figure() },
-    Figure("equalVotes", "EQUAL VOTES") { $0.equalVotes.figure() },
-    Figure("swarm", "THE SWARM") { $0.swarm.figure() },
+  private static let runFigures: [ReportField<Run>] = [
+    ReportField("seed", "SEED") { .number($0.seed) },
+    ReportField("best", "BEST AGENT") { $0.best.figure() },
+    ReportField("equalVotes", "EQUAL VOTES") { $0.equalVotes.figure() },
+    ReportField("swarm", "THE SWARM") { $0.swarm.figure() },
   ]
 
-  private static let recordFigures: [Figure<Record>] = [
-    Figure("name", "AGENT (ALL RUNS)", .left) { .text($0.name) },
-    Figure("answered", "ANSWERED") { $0.answered.figure() },
-    Figure("accuracy", "ACCURACY") { $0.right.figure() },
+  private static let recordFigures: [ReportField<Record>] = [
+    ReportField("name", "AGENT (ALL RUNS)", .left) { .text($0.name) },
+    ReportField("answered", "ANSWERED") { $0.answered.figure() },
+    ReportField("accuracy", "ACCURACY") { $0.right.figure() },
   ]
 
-  private static let figures: [Figure<DemoReplay>] = [
-    Figure("agents") { .rows(recordFigures, $0.records) },
-    Figure("runs") { .rows(runFigures, $0.runs) },
-    Figure("aboveBest") { .number($0.above(\.best).part) },
-    Figure("aboveEqualVotes") { .number($0.above(\.equalVotes).part) },
+  private static let figures: [ReportField<DemoReplay>] = [
+    ReportField("agents") { .rows(recordFigures, $0.records) },
+    ReportField("runs") { .rows(runFigures, $0.runs) },
+    ReportField("aboveBest") { .number($0.above(\.best).part) },
+    ReportField("aboveEqualVotes") { .number($0.above(\.equalVotes).part) },
   ]
 
   /// The results for programs.

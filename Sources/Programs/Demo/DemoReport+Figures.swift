@@ -10,25 +10,25 @@ private struct Accuracy: Sendable {
   let right: Share
   var color: Console.Color?
 
-  static let part: [Figure<Accuracy>] = [
-    Figure("right", "CORRECT") { .number($0.right.part, $0.color) },
-    Figure("accuracy", "ACCURACY") { $0.right.figure($0.color) },
-    Figure("interval", "95 % INTERVAL") {
+  static let part: [ReportField<Accuracy>] = [
+    ReportField("right", "CORRECT") { .number($0.right.part, $0.color) },
+    ReportField("accuracy", "ACCURACY") { $0.right.figure($0.color) },
+    ReportField("interval", "95 % INTERVAL") {
       let bounds = [$0.right.interval.lowerBound, $0.right.interval.upperBound]
       return FigureValue(
         .array(bounds.map { .fixedPoint(Int64($0), scale: 3) }), $0.right.intervalText, $0.color)
     },
   ]
 
-  static let figures: [Figure<Accuracy>] =
+  static let figures: [ReportField<Accuracy>] =
     [
-      Figure("name", "AGENT", .left) { .text($0.name, $0.color) },
-      Figure("id") { .text($0.agent?.id) },
-      Figure("node", "NODE", .left) {
+      ReportField("name", "AGENT", .left) { .text($0.name, $0.color) },
+      ReportField("id") { .text($0.agent?.id) },
+      ReportField("node", "NODE", .left) {
         let index = $0.agent.map { $0.home + 1 }
         return FigureValue(.number(index), index.map { "node-\($0)" } ?? "-")
       },
-      Figure("answered", "ANSWERED") { .number($0.answered, $0.color) },
+      ReportField("answered", "ANSWERED") { .number($0.answered, $0.color) },
     ] + part
 }
 
@@ -39,70 +39,72 @@ private struct NodeEnd: Sendable {
   let view: FinalityView?
   let isEqual: Bool
 
-  static let figures: [Figure<NodeEnd>] = [
-    Figure("index", "NODE", .left) { FigureValue(.number($0.index), "node-\($0.index)") },
-    Figure("bundles", "BUNDLES") { .number($0.state.bundles) },
-    Figure("operations", "OPERATIONS") { .number($0.state.operations) },
-    Figure("lanesRoot", "LANES ROOT", .left) {
+  static let figures: [ReportField<NodeEnd>] = [
+    ReportField("index", "NODE", .left) { FigureValue(.number($0.index), "node-\($0.index)") },
+    ReportField("bundles", "BUNDLES") { .number($0.state.bundles) },
+    ReportField("operations", "OPERATIONS") { .number($0.state.operations) },
+    ReportField("lanesRoot", "LANES ROOT", .left) {
       FigureValue(.string($0.state.lanesRoot), String($0.state.lanesRoot.prefix(12)))
     },
-    Figure("rowsDigest", "ROWS", .left) {
+    ReportField("rowsDigest", "ROWS", .left) {
       FigureValue(.string($0.state.rowsDigest), String($0.state.rowsDigest.prefix(12)))
     },
-    Figure("executedHeight", "HEIGHT") { .number($0.view?.executedHeight) },
-    Figure("executedRoot", "LEDGER ROOT", .left) { .text($0.view?.rootText) },
-    Figure("equal", "EQUAL", .left) {
+    ReportField("executedHeight", "HEIGHT") { .number($0.view?.executedHeight) },
+    ReportField("executedRoot", "LEDGER ROOT", .left) { .text($0.view?.rootText) },
+    ReportField("equal", "EQUAL", .left) {
       FigureValue(.bool($0.isEqual), $0.isEqual ? "yes" : "no", $0.isEqual ? .green : .red)
     },
   ]
 }
 
 extension DemoReport {
-  private static let work: [Figure<DemoReport>] = [
-    Figure("operations", "operations   # in ") { .number($0.operations) },
-    Figure("seconds", "# s, ") {
+  private static let work: [ReportField<DemoReport>] = [
+    ReportField("operations", "operations   # in ") { .number($0.operations) },
+    ReportField("seconds", "# s, ") {
       FigureValue(
         .fixedPoint(Int64($0.milliseconds), scale: 3), Share.tenths($0.milliseconds / 100))
     },
-    Figure("operationsPerSecond", "# per second\n") {
+    ReportField("operationsPerSecond", "# per second\n") {
       .fixedPoint($0.operationTenthsPerSecond, 1)
     },
   ]
 
-  private static let outageFigures: [Figure<DemoReport>] = [
-    Figure("node", "outage       node-# killed with SIGKILL ") { .number($0.outage.node) },
-    Figure("question", "at question #, ") { .number($0.outage.question) },
-    Figure("killedMilliseconds", "# s into the run; ") {
+  private static let outageFigures: [ReportField<DemoReport>] = [
+    ReportField("node", "outage       node-# killed with SIGKILL ") { .number($0.outage.node) },
+    ReportField("question", "at question #, ") { .number($0.outage.question) },
+    ReportField("killedMilliseconds", "# s into the run; ") {
       FigureValue(
         .number($0.outage.killedMilliseconds), Share.tenths($0.outage.killedMilliseconds / 100))
     },
-    Figure("downMilliseconds", "restarted after # ms, ") {
+    ReportField("downMilliseconds", "restarted after # ms, ") {
       .number($0.outage.downMilliseconds)
     },
-    Figure("readyMilliseconds", "ready in # ms\n") { .number($0.outage.readyMilliseconds) },
-    Figure("bundlesMissed", "             # bundles missed, ") { .number($0.outage.bundlesMissed) },
-    Figure("catchUpMilliseconds", "caught up # ms after the restart\n") {
+    ReportField("readyMilliseconds", "ready in # ms\n") { .number($0.outage.readyMilliseconds) },
+    ReportField("bundlesMissed", "             # bundles missed, ") {
+      .number($0.outage.bundlesMissed)
+    },
+    ReportField("catchUpMilliseconds", "caught up # ms after the restart\n") {
       .number($0.outage.catchUpMilliseconds)
     },
-    Figure("answersMeanwhile", "             # answers finalized meanwhile, ") {
+    ReportField("answersMeanwhile", "             # answers finalized meanwhile, ") {
       .number($0.outage.answersMeanwhile)
     },
-    Figure("failovers", "# agent failovers\n") { .number($0.failovers) },
-    Figure("answersAcknowledged") { .number($0.acknowledged) },
+    ReportField("failovers", "# agent failovers\n") { .number($0.failovers) },
+    ReportField("answersAcknowledged") { .number($0.acknowledged) },
   ]
 
-  private var verdictFigures: [Figure<DemoVerdict>] {
+  private var verdictFigures: [ReportField<DemoVerdict>] {
     [
-      Figure(panel.subject) { .text($0.question.subject) },
-      Figure("truth") { .text($0.question.truth) }, Figure("swarm") { .text($0.winner) },
-      Figure("equalVotes") { .text($0.plurality) },
-      Figure("margin") { .fixedPoint($0.marginMillionths, 6) },
+      ReportField(panel.subject) { .text($0.question.subject) },
+      ReportField("truth") { .text($0.question.truth) }, ReportField("swarm") { .text($0.winner) },
+      ReportField("equalVotes") { .text($0.plurality) },
+      ReportField("margin") { .fixedPoint($0.marginMillionths, 6) },
     ]
   }
 
-  private static let checkFigures: [Figure<DemoCheck>] = [
-    Figure("claim") { .text($0.claim) }, Figure("holds") { .bool($0.holds) },
-    Figure("faults") { FigureValue(.strings($0.faults)) },
+  private static let checkFigures: [ReportField<DemoCheck>] = [
+    ReportField("claim") { .text($0.claim) }, ReportField("holds") { .bool($0.holds) },
+    ReportField("faults") { FigureValue(.strings($0.faults)) },
   ]
 
   private func accuracy(_ name: String, _ right: Int, _ color: Console.Color? = nil) -> Accuracy {
@@ -130,23 +132,23 @@ extension DemoReport {
     }
   }
 
-  private static let figures: [Figure<DemoReport>] =
+  private static let figures: [ReportField<DemoReport>] =
     [
-      Figure("succeeded") { .bool($0.succeeded) },
-      Figure("questions") { .number($0.verdicts.count) },
-      Figure("seed") { .number($0.settings.seed) },
-      Figure("agents") { .rows(Accuracy.figures, $0.agents) },
-      Figure("equalVotes") { FigureValue(Accuracy.part.json(of: $0.equalVotes)) },
-      Figure("swarm") { FigureValue(Accuracy.part.json(of: $0.swarm)) },
-      Figure("gain") {
+      ReportField("succeeded") { .bool($0.succeeded) },
+      ReportField("questions") { .number($0.verdicts.count) },
+      ReportField("seed") { .number($0.settings.seed) },
+      ReportField("agents") { .rows(Accuracy.figures, $0.agents) },
+      ReportField("equalVotes") { FigureValue(Accuracy.part.json(of: $0.equalVotes)) },
+      ReportField("swarm") { FigureValue(Accuracy.part.json(of: $0.swarm)) },
+      ReportField("gain") {
         .fixedPoint(
           Int64($0.share($0.swarmRight).permille - $0.share($0.pluralityRight).permille), 3)
       },
-      Figure("nodes") { .rows(NodeEnd.figures, $0.nodes) },
+      ReportField("nodes") { .rows(NodeEnd.figures, $0.nodes) },
     ] + work + [
-      Figure("outage") { FigureValue(outageFigures.json(of: $0)) },
-      Figure("checks") { .rows(checkFigures, $0.checks) },
-      Figure("verdicts") { .rows($0.verdictFigures, $0.verdicts) },
+      ReportField("outage") { FigureValue(outageFigures.json(of: $0)) },
+      ReportField("checks") { .rows(checkFigures, $0.checks) },
+      ReportField("verdicts") { .rows($0.verdictFigures, $0.verdicts) },
     ]
 
   /// The report for programs.

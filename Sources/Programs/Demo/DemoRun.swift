@@ -1,7 +1,7 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// The work between a cluster that is made and a report: runs on a thread of its own, while the
 /// main thread waits for its end or for Ctrl-C.

@@ -4,8 +4,8 @@ package import ProgramKit
 /// `demo`: a cluster, agents, a fault and a report, with one command.
 package enum DemoVerb {
   /// The verb.
-  package static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  package static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "demo", group: .start, summary: "Run four nodes and five agents, and kill a node midway",
       details: """
         Starts four nodes in a temporary directory. Five language detectors act as agents
@@ -27,10 +27,11 @@ package enum DemoVerb {
         .value("dictionary", "FILE", "read misspellings from FILE, one wrong->right per line"),
       ],
       examples: [
-        Verb.Example("demo", "about a minute on two cores"),
-        Verb.Example("demo --keep", "then open the web UI"),
-        Verb.Example("demo --questions 300 --seed 7 --json demo.json", "more questions, as JSON"),
-        Verb.Example("demo --replay 20", "how often the swarm beats its best agent"),
+        Subcommand.Example("demo", "about a minute on two cores"),
+        Subcommand.Example("demo --keep", "then open the web UI"),
+        Subcommand.Example(
+          "demo --questions 300 --seed 7 --json demo.json", "more questions, as JSON"),
+        Subcommand.Example("demo --replay 20", "how often the swarm beats its best agent"),
       ]
     ) { try DemoCommand(settings: settings($0), launcher: launcher, console: $1).run() }
   }

@@ -1,5 +1,5 @@
 internal import Glibc
-internal import StorageThreads
+internal import Platform
 internal import Synchronization
 
 /// Threads that always want a processor, so that nodes have to wait for theirs.

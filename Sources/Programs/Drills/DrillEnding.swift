@@ -1,5 +1,5 @@
+internal import LaneStorage
 internal import ProgramKit
-internal import SQLiteStorage
 
 /// How the nodes of a drill ended, and what the offline check of their directories found.
 struct DrillEnding {

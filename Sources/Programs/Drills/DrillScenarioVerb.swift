@@ -5,8 +5,8 @@ internal import ProgramKit
 internal import ScenarioKit
 
 extension DrillVerbs {
-  static func scenario(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func scenario(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill", group: .check, summary: "Run a scenario's faults against real processes",
       usage: "SCENARIO",
       details: """
@@ -28,8 +28,8 @@ extension DrillVerbs {
           "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)"),
       ], positionalMax: 1,
       examples: [
-        Verb.Example("drill leader-crash-20", "kill -9 of the leader, twenty times"),
-        Verb.Example(
+        Subcommand.Example("drill leader-crash-20", "kill -9 of the leader, twenty times"),
+        Subcommand.Example(
           "drill split-2-3 --picture split.html --json split.json",
           "a 30-second partition, with a timeline and a JSON verdict"),
       ]

@@ -5,7 +5,7 @@ package import ProgramKit
 /// The verbs that break a cluster on purpose and look whether it kept its promises.
 package enum DrillVerbs {
   /// All of them.
-  package static func all(_ launcher: NodeLauncher) -> [Verb] {
+  package static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       scenario(launcher), kills(launcher), FinalityDrillVerb.verb(launcher), flipByte(launcher),
       JoinDrillVerb.verb(launcher), HistoryDrillVerb.verb(launcher), HealDrillVerb.verb(launcher),
@@ -13,8 +13,8 @@ package enum DrillVerbs {
     ]
   }
 
-  private static func kills(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func kills(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill kills", group: .check,
       summary: "Kill nodes under load and check that no acknowledged write is lost",
       details: """
@@ -32,8 +32,9 @@ package enum DrillVerbs {
         .value("seed", "S", "random seed for which nodes are killed, and when (default: 1)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill kills", "four nodes, 5,000 answers, ten kills"),
-        Verb.Example("drill kills --nodes 5 --kills 20 --seed 7", "up to two nodes down at once"),
+        Subcommand.Example("drill kills", "four nodes, 5,000 answers, ten kills"),
+        Subcommand.Example(
+          "drill kills --nodes 5 --kills 20 --seed 7", "up to two nodes down at once"),
       ]
     ) { arguments, console in
       let plan = KillPlan(

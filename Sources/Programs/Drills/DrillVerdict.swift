@@ -8,7 +8,7 @@ protocol DrillVerdict {
   /// Whether every promise was kept.
   var isPassed: Bool { get }
   /// What was found, in the order in which people read it.
-  var figures: [Figure<Self>] { get }
+  var figures: [ReportField<Self>] { get }
   /// What came of one node or round after the other.
   var table: Table { get }
   /// The verdict for people.

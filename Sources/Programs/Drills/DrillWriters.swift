@@ -1,6 +1,6 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Who writes in a drill and to what, fixed before the load begins.
 struct DrillCast: Sendable {

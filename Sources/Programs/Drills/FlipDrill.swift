@@ -1,8 +1,8 @@
 internal import Configuration
+internal import LaneStorage
+internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import SQLiteStorage
-internal import StorageThreads
 
 /// Flips a byte of each database of a running node under load and judges what is left.
 ///
@@ -65,7 +65,7 @@ struct FlipDrill: Drill {
     _ = check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
     verdict.missing = try check.missing(cast, verdict.books)
     verdict.repairs = try cluster.file.nodes.map { node in
-      try RepairBooks(directory: Files.resolve("data/main", in: node.dir)).history().count
+      try RepairLog(directory: Files.resolve("data/main", in: node.dir)).history().count
     }
     verdict.ending = try DrillEnding(stopping: cluster)
     return verdict
@@ -79,7 +79,7 @@ struct FlipDrill: Drill {
     let (signals, console) = (ground.signals, ground.console)
     let patience = FlipVerdict.equalMillisecondsMax
     let place = Files.resolve("data/main", in: try cluster.node(victim).dir)
-    let books = RepairBooks(directory: place)
+    let books = RepairLog(directory: place)
     let before = try books.history().count
     let target = try FlipPlace(file, in: place)
     let start = MonotonicClock.milliseconds

@@ -2,8 +2,8 @@ internal import Configuration
 internal import ProgramKit
 
 extension DrillVerbs {
-  static func flipByte(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func flipByte(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill flip-byte", group: .check,
       summary: "Corrupt a byte in a node's databases and check that it is repaired",
       details: """
@@ -22,8 +22,9 @@ extension DrillVerbs {
         .value("seed", "S", "random seed for which nodes are corrupted (default: 1)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill flip-byte", "four nodes, one byte in each database"),
-        Verb.Example("drill flip-byte --scrub 1 --seed 7", "faster detection, on different nodes"),
+        Subcommand.Example("drill flip-byte", "four nodes, one byte in each database"),
+        Subcommand.Example(
+          "drill flip-byte --scrub 1 --seed 7", "faster detection, on different nodes"),
       ]
     ) { arguments, console in
       let seconds = try arguments.integer("seconds", in: 4...3_600, default: 30)

@@ -1,8 +1,8 @@
 internal import Configuration
 internal import Glibc
+internal import LaneStorage
 internal import ProgramKit
 internal import Records
-internal import SQLiteStorage
 
 /// A byte of a database file that is in use: it belongs to a row of a table.
 struct FlipPlace {

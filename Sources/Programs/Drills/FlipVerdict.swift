@@ -61,29 +61,34 @@ struct FlipVerdict: DrillVerdict {
     return failures + ending.failures(nodes: repairs.count)
   }
 
-  private static let flips: [Figure<Flip>] = [
-    Figure("file", "FILE", .left) { .text($0.file) }, Figure("node", "NODE") { .number($0.node) },
-    Figure("offset", "OFFSET") { .number($0.offset) },
-    Figure("byte", "BYTE", .left) { .text("\($0.old) to \($0.new)") },
-    Figure("detectedMilliseconds", "DETECTED, ms") {
+  private static let flips: [ReportField<Flip>] = [
+    ReportField("file", "FILE", .left) { .text($0.file) },
+    ReportField("node", "NODE") { .number($0.node) },
+    ReportField("offset", "OFFSET") { .number($0.offset) },
+    ReportField("byte", "BYTE", .left) { .text("\($0.old) to \($0.new)") },
+    ReportField("detectedMilliseconds", "DETECTED, ms") {
       .number($0.detectedMilliseconds, none: "never")
     },
-    Figure("servingMilliseconds", "SERVING, ms") { .number($0.servingMilliseconds, none: "never") },
-    Figure("equalMilliseconds", "CONVERGED, ms") { .number($0.equalMilliseconds, none: "never") },
+    ReportField("servingMilliseconds", "SERVING, ms") {
+      .number($0.servingMilliseconds, none: "never")
+    },
+    ReportField("equalMilliseconds", "CONVERGED, ms") {
+      .number($0.equalMilliseconds, none: "never")
+    },
   ]
 
   var table: Table { FlipVerdict.flips.table(of: flips) }
 
-  var figures: [Figure<FlipVerdict>] {
+  var figures: [ReportField<FlipVerdict>] {
     [
-      Figure("flips") { .rows(FlipVerdict.flips, $0.flips) },
-      Figure("acknowledged", "# writes acknowledged meanwhile, ") {
+      ReportField("flips") { .rows(FlipVerdict.flips, $0.flips) },
+      ReportField("acknowledged", "# writes acknowledged meanwhile, ") {
         .number($0.books.quorum.acknowledged)
       },
-      Figure("longestGapMilliseconds", "longest pause # ms; ") {
+      ReportField("longestGapMilliseconds", "longest pause # ms; ") {
         .number($0.books.quorum.longestGapMilliseconds)
       },
-      Figure("lost", "lost: #\n") { .number(DrillLedger.lost($0.missing)) },
+      ReportField("lost", "lost: #\n") { .number(DrillLedger.lost($0.missing)) },
     ]
   }
 

@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Kills nodes of a cluster under load and judges what is left.
 ///

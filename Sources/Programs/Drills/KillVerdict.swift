@@ -48,34 +48,36 @@ struct KillVerdict: DrillVerdict {
     return failures + ending.failures(nodes: plan.nodes)
   }
 
-  private static let tiers: [Figure<DrillLedger.Tier>] = [
-    Figure("acknowledged", "acknowledged") { .number($0.acknowledged) },
-    Figure("retriedRequests", "retried requests") { .number($0.retried) },
-    Figure("unknownOutcomes", "unknown outcomes") { .number($0.unknown) },
-    Figure("undecided", "undecided writes") { .number($0.undecided) },
-    Figure("longestGapMilliseconds", "longest gap, ms") { .number($0.longestGapMilliseconds) },
+  private static let tiers: [ReportField<DrillLedger.Tier>] = [
+    ReportField("acknowledged", "acknowledged") { .number($0.acknowledged) },
+    ReportField("retriedRequests", "retried requests") { .number($0.retried) },
+    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.unknown) },
+    ReportField("undecided", "undecided writes") { .number($0.undecided) },
+    ReportField("longestGapMilliseconds", "longest gap, ms") { .number($0.longestGapMilliseconds) },
   ]
 
   var table: Table {
     KillVerdict.tiers.columns("", [("QUORUM", books.quorum), ("LOCAL", books.local)])
   }
 
-  var figures: [Figure<KillVerdict>] {
+  var figures: [ReportField<KillVerdict>] {
     [
-      Figure("nodes") { .number($0.plan.nodes) }, Figure("answers") { .number($0.plan.answers) },
-      Figure("kills", "kills") { .number($0.plan.kills) },
-      Figure("clients") { .number($0.plan.clients) }, Figure("seed") { .number($0.plan.seed) },
-      Figure("quorum") { FigureValue(KillVerdict.tiers.json(of: $0.books.quorum)) },
-      Figure("local") { FigureValue(KillVerdict.tiers.json(of: $0.books.local)) },
-      Figure("loadMilliseconds", "load, ms") { .number($0.loadMilliseconds) },
-      Figure("lost", "lost") { .faults(DrillLedger.lost($0.missing)) },
-      Figure("equalMilliseconds", "converged after last restart, ms") {
+      ReportField("nodes") { .number($0.plan.nodes) },
+      ReportField("answers") { .number($0.plan.answers) },
+      ReportField("kills", "kills") { .number($0.plan.kills) },
+      ReportField("clients") { .number($0.plan.clients) },
+      ReportField("seed") { .number($0.plan.seed) },
+      ReportField("quorum") { FigureValue(KillVerdict.tiers.json(of: $0.books.quorum)) },
+      ReportField("local") { FigureValue(KillVerdict.tiers.json(of: $0.books.local)) },
+      ReportField("loadMilliseconds", "load, ms") { .number($0.loadMilliseconds) },
+      ReportField("lost", "lost") { .faults(DrillLedger.lost($0.missing)) },
+      ReportField("equalMilliseconds", "converged after last restart, ms") {
         .number($0.equalMilliseconds, none: "never")
       },
-      Figure("readBackMilliseconds", "read back on every node, ms") {
+      ReportField("readBackMilliseconds", "read back on every node, ms") {
         .number($0.readMilliseconds)
       },
-      Figure("directoriesVerified", "directories verified") { .number($0.ending.verified) },
+      ReportField("directoriesVerified", "directories verified") { .number($0.ending.verified) },
     ]
   }
 

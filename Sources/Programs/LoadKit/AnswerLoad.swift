@@ -1,7 +1,7 @@
 package import Glibc
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Clients that answer questions at the nodes of a cluster, as fast as they can or at a pace.
 ///

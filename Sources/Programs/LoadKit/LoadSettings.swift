@@ -32,11 +32,11 @@ package struct LoadSettings: Sendable {
   }
 
   /// The settings as a report tells them.
-  package static let figures: [Figure<LoadSettings>] = [
-    Figure("clients", "# clients, ") { .number($0.clientCount) },
-    Figure("seconds", "# s, ") { .number($0.seconds) },
-    Figure("bytes", "# bytes per answer, ") { .number($0.bytes) },
-    Figure("batch", "# answers per batch, ") { .number($0.batchCount) },
-    Figure("repeats") { .number($0.repeats) },
+  package static let figures: [ReportField<LoadSettings>] = [
+    ReportField("clients", "# clients, ") { .number($0.clientCount) },
+    ReportField("seconds", "# s, ") { .number($0.seconds) },
+    ReportField("bytes", "# bytes per answer, ") { .number($0.bytes) },
+    ReportField("batch", "# answers per batch, ") { .number($0.batchCount) },
+    ReportField("repeats") { .number($0.repeats) },
   ]
 }

@@ -1,9 +1,9 @@
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
+internal import Platform
 internal import Reactor
 internal import Records
-internal import StorageThreads
 internal import Synchronization
 internal import Wire
 

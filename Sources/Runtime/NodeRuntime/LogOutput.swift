@@ -1,6 +1,6 @@
 internal import Glibc
+internal import Platform
 internal import QUICTransport
-internal import StorageThreads
 package import Telemetry
 
 /// Writes log lines as text, time, level, message, details, on a thread of its own: whoever reads

@@ -3,12 +3,12 @@ internal import AgentService
 internal import Configuration
 internal import ExecutionCore
 internal import JSONText
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
 internal import RaftCore
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 
 /// What the operator may ask of this node on its own host, through a socket in its directory.

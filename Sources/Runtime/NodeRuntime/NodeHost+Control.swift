@@ -4,12 +4,12 @@ internal import ControlStorage
 internal import CoreKit
 internal import MembershipCore
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import RaftCore
 internal import Reactor
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 internal import Wire
 

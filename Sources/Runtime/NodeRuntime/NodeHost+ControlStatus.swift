@@ -29,7 +29,7 @@ extension NodeHost {
           zone: member.attributes.zone, load: member.load,
           sinceMilliseconds: now.instant.since(member.since).nanoseconds / 1_000_000,
           rules: member.attributes.protocolVersion)
-      }, rules: (main.rules, ProtocolRules.known))
+      }, rules: (main.rules, ProtocolVersion.known))
   }
 
   private var logMembers: [ControlStatus.Voter] {

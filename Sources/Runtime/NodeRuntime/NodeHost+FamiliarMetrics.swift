@@ -1,11 +1,11 @@
 internal import AgentService
 internal import CoreKit
 internal import ExecutionCore
+internal import LaneStorage
 internal import OperationCore
 internal import Primitives
-internal import SQLiteStorage
 
-/// What this process takes, and the rest of what others have names for: see `FamiliarMetrics`.
+/// What this process takes, and the rest of what others have names for: see `CompatibilityMetrics`.
 extension NodeHost {
   func writeFamiliarMetrics(into text: inout MetricsText) {
     usage.look(at: moment.instant)

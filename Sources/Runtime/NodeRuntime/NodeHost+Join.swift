@@ -3,12 +3,12 @@ internal import Configuration
 internal import ControlCore
 internal import CoreKit
 internal import Crypto
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import QUICTransport
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 internal import Wire
 

@@ -5,13 +5,13 @@ internal import ControlStorage
 internal import CoordinatorCore
 internal import FinalityStorage
 internal import GossipCore
+internal import LaneStorage
 internal import MembershipCore
 internal import MemoryStorage
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
-internal import SQLiteStorage
 
 extension NodeHost: Measured {
   static let metrics: Metrics<NodeHost> = [

@@ -2,14 +2,14 @@ internal import AgentService
 internal import CausalClocks
 internal import Configuration
 internal import GossipCore
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import QUICTransport
 internal import RaftCore
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 
 extension NodeHost {
   /// What the node says about itself.

@@ -2,12 +2,12 @@ internal import AgentService
 internal import BFTCore
 internal import Configuration
 internal import Crypto
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// A ticket that is out.
@@ -82,7 +82,7 @@ extension NodeHost {
 
   /// The validators of the present epoch, for programs that can read them in a ticket.
   private var checkpoint: EpochCheckpoint? {
-    guard main.rules > ProtocolRules.released, let engine = main.machine.finality?.engine else {
+    guard main.rules > ProtocolVersion.released, let engine = main.machine.finality?.engine else {
       return nil
     }
     return EpochCheckpoint(epoch: engine.epoch, validators: engine.validators)

@@ -4,11 +4,11 @@ internal import Configuration
 internal import ControlStorage
 internal import CoreKit
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
 internal import ServiceNotices
-internal import StorageThreads
 internal import Telemetry
 
 /// Runs a `NodeMachine` against the real world: one loop thread that owns everything here.
@@ -41,7 +41,7 @@ final class NodeHost {
   private var swarms: [SwarmHost] = []
 
   /// Requests of agents that wait, whatever for.
-  let waits = Waits()
+  let waits = PendingRequests()
   private(set) lazy var history = NodeHistory(at: moment.instant)
 
   // The control plane.
@@ -66,13 +66,13 @@ final class NodeHost {
   /// Where the log goes.
   var logOutput: LogOutput?
   /// Who gives freed memory back.
-  var memory: MemoryKeeper?
+  var memory: HeapTrimmer?
   /// Who has started the node as a service.
   var service: ServiceManager?
   /// Who has archives made.
-  var backup: BackupOffice?
+  var backup: BackupScheduler?
   /// Who keeps what agents remember.
-  var memories: MemoryOffice?
+  var memories: MemoryReplicator?
   /// Who acts on damage of the memory databases.
   private(set) lazy var memoryStore = MemoryStoreWatch(of: self)
   /// What keeps the node from serving as it should.

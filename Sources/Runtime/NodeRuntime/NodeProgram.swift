@@ -3,14 +3,14 @@ internal import AgentAPI
 internal import AgentService
 package import Configuration
 internal import HTTPServer
+internal import LaneStorage
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import ServiceNotices
-internal import StorageThreads
 internal import Telemetry
 internal import WebSockets
 
@@ -40,7 +40,7 @@ package enum NodeProgram {
     TerminationSignals.block()
     let output = LogOutput()
     let logger = output.logger(level: configuration.settings.logLevel) { service?.hear($0) }
-    let memory = MemoryKeeper()
+    let memory = HeapTrimmer()
     defer { memory.stop() }
     let status = run(configuration, output, logger, memory, service)
     logger.flush()
@@ -49,7 +49,7 @@ package enum NodeProgram {
 
   private static func run(
     _ configuration: NodeConfiguration, _ output: LogOutput, _ logger: Logger,
-    _ memory: MemoryKeeper, _ service: ServiceManager?
+    _ memory: HeapTrimmer, _ service: ServiceManager?
   ) -> Int32 {
     var isUp = false
     do {
@@ -125,7 +125,7 @@ private final class NodeProcess {
   private let sockets: SocketServer
   private let http: HTTPPump
   private let api: AgentAPI
-  private let webhooks: WebhookOffice
+  private let webhooks: WebhookSender
   private let admin: AdminServer?
   private let damage = DamageSlot()
   private let reserve: DiskReserve
@@ -174,13 +174,13 @@ private final class NodeProcess {
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     let api = AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     self.api = api
-    webhooks = WebhookOffice(of: node, for: api.service)
+    webhooks = WebhookSender(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,
       configuration: NodeStart.serverConfiguration(
         configuration, apiConnections: places.connections),
       budget: budget, handler: { request, responder in api.handle(request, responder) })
-    (admin, node.backup) = (node.openAdmin(), BackupOffice(of: node))
+    (admin, node.backup) = (node.openAdmin(), BackupScheduler(of: node))
     try node.openMemories(for: api.service, reserve: reserve)
     node.announceSelf()
     main.beginRescue()
@@ -200,7 +200,7 @@ private final class NodeProcess {
   }
 
   /// Lets the node reach what outlives it.
-  func equip(_ output: LogOutput, _ memory: MemoryKeeper, _ service: ServiceManager?) {
+  func equip(_ output: LogOutput, _ memory: HeapTrimmer, _ service: ServiceManager?) {
     node.logOutput = output
     node.memory = memory
     node.service = service

@@ -1,9 +1,9 @@
 internal import AgentService
 internal import Configuration
 internal import Glibc
+internal import LaneStorage
 internal import OperationCore
 internal import Reactor
-internal import SQLiteStorage
 internal import Synchronization
 internal import Telemetry
 
@@ -77,7 +77,7 @@ enum NodeRepair {
   /// Does what a marker asks for, unless that was so often lately that something else is wrong.
   static func carryOut(_ configuration: NodeConfiguration, _ logger: Logger) throws {
     let directory = directory(configuration)
-    let books = RepairBooks(directory: directory)
+    let books = RepairLog(directory: directory)
     guard let marker = try books.marker() else { return }
     try requireFewRepairs("\(marker.damage)", configuration)
     if Rejoin.hasBases(data: configuration.dataDirectory) {
@@ -109,11 +109,11 @@ enum NodeRepair {
 
   /// Refuses to start a node that has repaired its databases too often lately.
   static func requireFewRepairs(_ damage: String, _ configuration: NodeConfiguration) throws {
-    let books = RepairBooks(directory: directory(configuration))
+    let books = RepairLog(directory: directory(configuration))
     guard try books.isExhausted(atMilliseconds: WallClock.milliseconds()) else { return }
     throw StartError(
       "\(damage); the databases in \(books.directory) were repaired "
-        + "\(RepairBooks.repairsMax) times within an hour, so the disk or RAM of this host is "
+        + "\(RepairLog.repairsMax) times within an hour, so the disk or RAM of this host is "
         + "probably faulty; check them, then run: swarmoracle recover "
         + "\(ShellText.quoted(configuration.directory)) --apply")
   }
@@ -123,7 +123,7 @@ enum NodeRepair {
     _ damage: StorageDamage, _ configuration: NodeConfiguration, _ logger: Logger
   ) -> Bool {
     do {
-      try RepairBooks(directory: directory(configuration)).note(
+      try RepairLog(directory: directory(configuration)).note(
         damage, atMilliseconds: WallClock.milliseconds())
       return true
     } catch {

@@ -8,15 +8,15 @@ internal import Crypto
 internal import Glibc
 internal import GossipCore
 internal import HTTPServer
-internal import OperationCore
+internal import LaneStorage
 internal import MembershipCore
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Telemetry
 internal import WebSockets
 
@@ -180,9 +180,9 @@ enum NodeStart {
   /// an upgrade with one program.
   private static var knownRules: UInt16 {
     guard let text = getenv("SWARMORACLE_RULES"), let rules = UInt16(String(cString: text)) else {
-      return ProtocolRules.known
+      return ProtocolVersion.known
     }
-    return min(max(rules, ProtocolRules.released), ProtocolRules.known)
+    return min(max(rules, ProtocolVersion.released), ProtocolVersion.known)
   }
 
   /// A data directory belongs to one cluster for ever.

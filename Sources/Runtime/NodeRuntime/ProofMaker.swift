@@ -1,8 +1,8 @@
 internal import AgentService
 internal import Crypto
+internal import LaneStorage
 internal import Merkle
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// Puts together the proof of one operation, on a reader's thread.

@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import Reactor
-internal import StorageThreads
 
 /// Finds out where seeds are, on a thread that may wait for name servers.
 final class SeedLookup {

@@ -27,7 +27,7 @@ extension Door {
     var isAnswered = false
     api.handle(
       request,
-      AnswerWays(
+      Responder(
         park: { true },
         respond: {
           #expect(!isAnswered, "answered twice", sourceLocation: location)

@@ -189,7 +189,7 @@ struct GraphQLRouteTests {
     for _ in 0..<300 {
       door.api.handle(
         request,
-        AnswerWays(
+        Responder(
           park: { false }, respond: { _ in Issue.record("there was a place") },
           stream: { _, _ in FakeSink() }))
     }

@@ -181,7 +181,7 @@ struct GraphQLTalkTests {
           HTTPField("Sec-WebSocket-Protocol", "graphql-ws, graphql-transport-ws"),
         ]))
     var code: UInt16?
-    let ways = AnswerWays(
+    let ways = Responder(
       park: { true }, respond: { _ in }, stream: { _, _ in FakeSink() },
       upgrade: {
         code = $0.silenceCode

@@ -50,7 +50,7 @@ struct MCPClient {
     let sent = Sent()
     door.api.handle(
       request,
-      AnswerWays(
+      Responder(
         park: { true },
         respond: { response in
           #expect(sent.response == nil && sent.sink == nil, "answered twice")

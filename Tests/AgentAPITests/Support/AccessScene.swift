@@ -19,7 +19,7 @@ final class AccessScene {
   private(set) var tokens: [Caller: String] = [:]
 
   init(isClosed: Bool) {
-    side.node.control.rules = ProtocolRules.known
+    side.node.control.rules = ProtocolVersion.known
     door = Door(over: side.node, api: side.api)
     ada = door.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     let (bob, eve) = (door.register("Bob"), door.register("Eve"))

@@ -15,7 +15,7 @@ final class SocketSide {
   init(ofNode: Bool = false) {
     let service = AgentService(backend: node)
     let events: any RoomFeed = ofNode ? service.events : feed
-    let rooms = RoomHall(events, later: { [unowned node] in node.later($0) }) { [sockets] in
+    let rooms = RoomRegistry(events, later: { [unowned node] in node.later($0) }) { [sockets] in
       FakeCrowd(sockets)
     }
     api = AgentAPI(service, rooms: rooms)
@@ -26,14 +26,14 @@ final class SocketSide {
     var response: HTTPResponse?
     var subprotocol: String?
     var line: FakeLine?
-    var talk: (any SocketTalk)?
+    var talk: (any WebSocketSession)?
   }
 
   /// Asks for a socket.
   func open(_ headers: [HTTPField] = []) throws -> Opening {
     let request = try #require(HTTPRequest(.get, "/v1/ws", headers: headers))
     var opening = Opening()
-    let ways = AnswerWays(
+    let ways = Responder(
       park: { true }, respond: { opening.response = $0 }, stream: { _, _ in FakeSink() },
       upgrade: { [sockets] upgrade in
         let line = FakeLine(sockets)
@@ -65,6 +65,6 @@ extension FakeLine {
   var messages: [JSONValue] { texts.map { (try? JSONValue.parse($0)) ?? .null } }
 }
 
-extension SocketTalk {
+extension WebSocketSession {
   func say(_ text: String) { received(Array(text.utf8)) }
 }

@@ -40,7 +40,7 @@ final class Door {
     guard let request = HTTPRequest(.get, "/openapi.json") else { return Contract(document: .null) }
     api.handle(
       request,
-      AnswerWays(park: { true }, respond: { body = $0.body }, stream: { _, _ in FakeSink() }))
+      Responder(park: { true }, respond: { body = $0.body }, stream: { _, _ in FakeSink() }))
     return withExtendedLifetime(node) {
       Contract(document: (try? JSONValue.parse(body)) ?? .null)
     }
@@ -89,7 +89,7 @@ final class Door {
       Issue.record("\(target) is no request target", sourceLocation: location)
       return sent
     }
-    let ways = AnswerWays(
+    let ways = Responder(
       park: { [unowned self] in hasRoom },
       respond: { response in
         #expect(

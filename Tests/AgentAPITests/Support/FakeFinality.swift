@@ -7,7 +7,7 @@ import Records
 import Wire
 
 /// A final ledger of four blocks in memory; completions wait in the node's queue.
-final class FakeFinality: FinalityReading {
+final class FakeFinality: LedgerBackend {
   unowned let node: FakeNode
   let keys = (1...4).map { SigningKey(seed: Digest(words: 0, 0, 0, $0)) }
   let chain = ChainID(digest: Digest(words: 7, 7, 7, 7))

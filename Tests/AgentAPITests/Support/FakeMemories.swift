@@ -13,7 +13,7 @@ import Records
 final class FakeMemories: MemoryBackend {
   private let node: FakeNode
   private let directory = NSTemporaryDirectory() + "doors-\(UUID().uuidString)"
-  private let library: Library
+  private let library: MemoryEngine
   /// Whether other holders take what they are given.
   var areOthersThere = true
   /// Whether anybody answers questions about spaces.
@@ -23,20 +23,21 @@ final class FakeMemories: MemoryBackend {
   /// A model that never answers.
   var hasEmbeddingModel = false
   var isDiskFull = false
-  private(set) var handed: [Parcel] = []
+  private(set) var handed: [ReplicaBatch] = []
 
   init(_ node: FakeNode) throws {
     self.node = node
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true)
     let database = node.database
-    library = try Library(
+    library = try MemoryEngine(
       reading: { sql, values, limit in
         Array(database.rows(RowQuery(sql, values)).prefix(limit))
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
       node: node.node,
       view: ReplicaView(
-        members: [ReplicaMember(node: node.node, lanes: [node.lane])], rules: ProtocolRules.known))
+        members: [ReplicaMember(node: node.node, lanes: [node.lane])], rules: ProtocolVersion.known)
+    )
   }
 
   deinit {
@@ -45,7 +46,7 @@ final class FakeMemories: MemoryBackend {
   }
 
   func consult<Value: Sendable>(
-    _ work: @escaping @Sendable (Library) throws -> Value,
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
     node.later { [library] in
@@ -60,7 +61,7 @@ final class FakeMemories: MemoryBackend {
   }
 
   func ask(
-    _ questions: [SpaceQuestion], until deadline: Instant,
+    _ questions: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
     guard isHeld else { return node.later { completion(questions.map { _ in nil }) } }
@@ -73,7 +74,7 @@ final class FakeMemories: MemoryBackend {
   }
 
   func replicate(
-    _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,
+    _ parcel: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
     handed.append(parcel)

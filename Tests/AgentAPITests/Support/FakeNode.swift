@@ -44,7 +44,7 @@ final class FakeNode: AgentBackend {
   private(set) var waits: [(operations: [OperationID], level: WriteLevel, milliseconds: Int)] = []
   private(set) var lastDeadlineMilliseconds = 0
   /// Requests that wait for others, or for locks.
-  let requestWaits = Waits()
+  let requestWaits = PendingRequests()
   /// How long each position and each token was waited for.
   private(set) var conditionMilliseconds: [Int] = []
   private(set) var lastLevel = WriteLevel.local
@@ -99,7 +99,7 @@ final class FakeNode: AgentBackend {
   func agent(_ agent: AgentID) -> AgentSummary? { tables.agent(agent) }
   func score(_ agent: AgentID) -> Score? { tables.score(agent) }
   func question(_ question: QuestionID) -> QuestionSummary? { tables.question(question) }
-  func knows(choices: [String], of category: QuestionCategory, in form: AnswerForm) -> Bool {
+  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool {
     tables.knows(choices: choices, of: category, in: form)
   }
   var finalSummary = FinalSummary()
@@ -112,7 +112,7 @@ final class FakeNode: AgentBackend {
   }
   func hasAnswersAtHand(to question: QuestionID) -> Bool { tables.isAwake(question) }
   func summary(of answer: StoredAnswer) -> AnswerSummary { tables.summary(of: answer) }
-  func reading(of question: QuestionID) -> OutcomeReading? { tables.reading(of: question) }
+  func reading(of question: QuestionID) -> OutcomeInput? { tables.reading(of: question) }
   /// Lets the answers to a question go; they are in the state tables.
   func rest(_ question: String) {
     if let question = QuestionID(text: question) { tables.rest(question) }

@@ -74,7 +74,7 @@ final class FakeLine: SocketLine {
 }
 
 /// Lines that are sent the same.
-final class FakeCrowd: SocketCrowd {
+final class FakeCrowd: BroadcastGroup {
   private let sockets: FakeSockets
   private var seats: [(line: FakeLine, number: UInt64)] = []
   private var underWay = 0

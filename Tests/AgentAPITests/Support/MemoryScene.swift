@@ -14,7 +14,7 @@ final class MemoryScene {
   let ada: Door.Agent
   let bob: Door.Agent
 
-  init(rules: UInt16 = ProtocolRules.known) throws {
+  init(rules: UInt16 = ProtocolVersion.known) throws {
     door.node.control.rules = rules
     memories = try FakeMemories(door.node)
     door.api.service.memories = memories

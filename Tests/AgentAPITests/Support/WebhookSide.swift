@@ -10,9 +10,9 @@ import WebhookCore
 /// A door whose node delivers webhooks, to receivers that do what a test says.
 final class WebhookSide: WebhookBackend {
   let door: Door
-  private var desk: WebhookDesk?
+  private var desk: WebhookDispatcher?
   /// What a receiver says; `nil`: nothing, as long as the test lasts.
-  var answer: (WebhookMessage) -> WebhookCourier.Outcome? = { _ in .taken }
+  var answer: (WebhookMessage) -> WebhookDeliveryQueue.Outcome? = { _ in .taken }
   private(set) var posted: [WebhookMessage] = []
 
   /// Begins a node, or one that has run before anew.
@@ -20,7 +20,7 @@ final class WebhookSide: WebhookBackend {
     door = Door(over: node ?? FakeNode())
     if node == nil { door.node.control.rules = WebhookTerms.rules }
     holders = [door.node.node]
-    desk = WebhookDesk(for: door.api.service, at: self)
+    desk = WebhookDispatcher(for: door.api.service, at: self)
     door.api.service.webhooks = desk
   }
 
@@ -31,7 +31,8 @@ final class WebhookSide: WebhookBackend {
   var webhooks: [Webhook] { door.node.control.state.webhooks }
   var webhooksChanged: UInt64 { door.node.control.state.webhooksChanged }
 
-  func post(_ message: WebhookMessage, completion: @escaping (WebhookCourier.Outcome) -> Void) {
+  func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
+  {
     posted.append(message)
     if let outcome = answer(message) { door.node.later { completion(outcome) } }
   }

@@ -65,7 +65,7 @@ final class MemoryWorld: MemorySource {
     texts[holder][memory] = text
     write(
       .remember(
-        MemoryCard(
+        MemoryMetadata(
           agent: Self.agent, space: space, memory: memory, form: .fact,
           expiresMilliseconds: expires, digest: text.digest, byteCount: UInt32(sealed.count))))
     return memory

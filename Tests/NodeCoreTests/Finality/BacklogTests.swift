@@ -22,7 +22,7 @@ struct BacklogTests {
     for peer in 0..<2 as Range<UInt16> {
       follower.plane.connect(PeerIndex(peer), LaneAuthor(1).node, at: follower.now)
     }
-    var door = FinalityDoor(chain: chain[0].block.header.chain)
+    var door = FinalityVerifier(chain: chain[0].block.header.chain)
     door.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     /// Gives the blocks from a height on, as a peer does.
     func give(_ first: UInt64, _ peer: PeerIndex) throws {
@@ -71,7 +71,7 @@ struct BacklogTests {
     let height = UInt64(chain.count)
     var follower = try PlaneRig(backlogMax: 32, isFollower: true)
     follower.plane.connect(PeerIndex(0), LaneAuthor(1).node, at: follower.now)
-    var door = FinalityDoor(chain: chain[0].block.header.chain)
+    var door = FinalityVerifier(chain: chain[0].block.header.chain)
     door.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     func give(_ message: FinalityMessage) throws {
       let checked = door.check(message)

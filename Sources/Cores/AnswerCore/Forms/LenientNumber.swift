@@ -11,7 +11,7 @@ struct LenientNumber {
   private(set) var unit: MeasureUnit?
 
   /// Reads an answer.
-  init(_ text: String, in form: AnswerForm) throws(AnswerFault) {
+  init(_ text: String, in form: AnswerFormat) throws(AnswerFault) {
     let bare = BareText.bytes(of: LenientNumber.withoutNegativeSpace(PlainText.bytes(of: text)))
     do {
       try self.init(amount: LenientNumber.withoutVariable(bare), in: form)
@@ -23,7 +23,7 @@ struct LenientNumber {
     }
   }
 
-  private init(amount text: ArraySlice<UInt8>, in form: AnswerForm) throws(AnswerFault) {
+  private init(amount text: ArraySlice<UInt8>, in form: AnswerFormat) throws(AnswerFault) {
     guard var amount = WrittenAmount(BareText.bytes(of: WrittenAmount.withoutHedge(text))) else {
       throw .noNumber
     }
@@ -70,7 +70,7 @@ struct LenientNumber {
 
   /// The number as it is written. Where fractions are asked for, `2.500` and `2,5` have one.
   private static func number(
-    of amount: WrittenAmount, in form: AnswerForm
+    of amount: WrittenAmount, in form: AnswerFormat
   ) throws(AnswerFault) -> WrittenNumber {
     if case .number(let number) = amount.reading { return number }
     let parts = amount.written.drop { $0 == 0x2d }.split { !ASCII.isDigit($0) }

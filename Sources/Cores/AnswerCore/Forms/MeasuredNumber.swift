@@ -3,7 +3,7 @@
 enum MeasuredNumber {
   /// Reads a number with whatever is usually said with it: `about 1.4 billion`, `$5`, `6.02 ×
   /// 10^23`, `2 1/2`, `twelve`.
-  static func bytes(of text: String, in form: AnswerForm) throws(AnswerFault) -> [UInt8] {
+  static func bytes(of text: String, in form: AnswerFormat) throws(AnswerFault) -> [UInt8] {
     let bare = WrittenAmount.withoutHedge(BareText.bytes(of: PlainText.bytes(of: text)))
     guard var amount = WrittenAmount(BareText.bytes(of: bare)) else { throw .noNumber }
     guard case .number(let written) = amount.reading else { throw .manyNumbers }

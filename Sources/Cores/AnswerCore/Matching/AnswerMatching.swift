@@ -37,7 +37,7 @@ package struct AnswerMatching: Sendable {
   ///   - form: the question's; a lenient one.
   ///   - question: the question's words.
   package init(
-    _ said: [AnswerKey], written: [(key: AnswerKey, words: AnswerWords)], in form: AnswerForm,
+    _ said: [AnswerKey], written: [(key: AnswerKey, words: AnswerWords)], in form: AnswerFormat,
     to question: QuestionWords
   ) {
     let sorted = said.sorted()
@@ -140,7 +140,8 @@ package struct AnswerMatching: Sendable {
 
 extension Claim {
   /// The claim of an answer to a lenient question; `nil` if none can be extracted.
-  init?(_ key: AnswerKey, _ words: AnswerWords?, in form: AnswerForm, to question: QuestionWords) {
+  init?(_ key: AnswerKey, _ words: AnswerWords?, in form: AnswerFormat, to question: QuestionWords)
+  {
     if form.number(of: key) != nil {
       let (bare, unit) = NumberKey.parts(of: key)
       let halves = [bare.high >> 32, bare.high, bare.low >> 32, bare.low]

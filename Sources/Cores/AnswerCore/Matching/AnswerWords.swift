@@ -9,7 +9,7 @@ package struct AnswerWords: Hashable, Sendable {
 
   /// Reads an answer that has a key; `nil` when the key is none of a lenient question for text.
   package init?(of text: String, key: AnswerKey) {
-    guard let form = key.tag.map(AnswerForm.init), form.isLenient, !form.kind.isNumber,
+    guard let form = key.tag.map(AnswerFormat.init), form.isLenient, !form.kind.isNumber,
       !text.isEmpty
     else { return nil }
     let scanner = WordScanner(BareText.bytes(of: PlainText.bytes(of: AnswerTags.content(of: text))))

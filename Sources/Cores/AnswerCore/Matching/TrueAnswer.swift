@@ -9,7 +9,7 @@ package struct TrueAnswer: Sendable {
   }
 
   private let wordings: [Wording]
-  private let form: AnswerForm?
+  private let form: AnswerFormat?
   private let question: QuestionWords
 
   /// Reads what was declared.
@@ -21,7 +21,7 @@ package struct TrueAnswer: Sendable {
   ///   - form: the question's.
   ///   - question: the question's words.
   package init(
-    _ value: String, key: AnswerKey, aliases: [String], in form: AnswerForm?,
+    _ value: String, key: AnswerKey, aliases: [String], in form: AnswerFormat?,
     to question: QuestionWords
   ) {
     (self.form, self.question) = (form, question)

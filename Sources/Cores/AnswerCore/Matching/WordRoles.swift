@@ -1,4 +1,4 @@
-/// The words that have a role in a sentence. The lists belong to the rules, see `AnswerForm`.
+/// The words that have a role in a sentence. The lists belong to the rules, see `AnswerFormat`.
 ///
 /// A word that is missing here counts as content, which keeps answers apart. Only a missing
 /// negation could join them, so sentences in other languages than English must agree in all words

@@ -16,7 +16,7 @@ internal import Primitives
 ///
 /// Texts say the same if the sum is below 12. That is a distance and no angle: in a long text, too,
 /// one other name is another statement. Parts of words are not compared, since they would bring
-/// `Niger` near `Nigeria`. Everything here belongs to the rules, see `AnswerForm`.
+/// `Niger` near `Nigeria`. Everything here belongs to the rules, see `AnswerFormat`.
 package struct TextFeatures: Hashable, Sendable {
   private static let rowCount = 8
   private static let rowLength = 32
@@ -28,9 +28,9 @@ package struct TextFeatures: Hashable, Sendable {
 
   /// Reads the text of an answer that has a key; `nil` when the key is none of a free text.
   package init?(of text: String, key: AnswerKey) {
-    guard let type = key.tag, AnswerForm(type).kind == .free else { return nil }
+    guard let type = key.tag, AnswerFormat(type).kind == .free else { return nil }
     let words = ShortText.words(
-      of: AnswerForm(type).isLenient ? AnswerTags.content(of: text) : text)
+      of: AnswerFormat(type).isLenient ? AnswerTags.content(of: text) : text)
     let hash = AnswerKey(truncating: Blake2b.hash([type.rawValue] + words, .answerKey))
     guard hash.tagged(type) == key else { return nil }
     self.init(words: words)
@@ -91,6 +91,6 @@ package struct TextFeatures: Hashable, Sendable {
 extension TextFeatures {
   /// Whether a key can be that of a free text, as one of 128 others can.
   package static func isOfText(_ key: AnswerKey) -> Bool {
-    key.tag.map { AnswerForm($0).kind } == .free
+    key.tag.map { AnswerFormat($0).kind } == .free
   }
 }

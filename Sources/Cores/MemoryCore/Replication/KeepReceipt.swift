@@ -33,10 +33,10 @@ extension KeepReceipt: WireCodable {
     guard tag == 1 || tag == 2 else { throw .unknownTag(tag) }
     isChecked = tag == 2
     guard isChecked else { return }
-    for _ in 0..<(try cursor.readCount(span, limit: Parcel.countMax, bytesEach: 16)) {
+    for _ in 0..<(try cursor.readCount(span, limit: ReplicaBatch.countMax, bytesEach: 16)) {
       unreadable.append(try cursor.readIdentifier(span))
     }
-    for _ in 0..<(try cursor.readCount(span, limit: 2 * Parcel.countMax, bytesEach: 16)) {
+    for _ in 0..<(try cursor.readCount(span, limit: 2 * ReplicaBatch.countMax, bytesEach: 16)) {
       foreign.append(try cursor.readIdentifier(span))
     }
   }

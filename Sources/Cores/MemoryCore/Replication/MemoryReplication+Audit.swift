@@ -160,7 +160,7 @@ extension MemoryReplication {
 
   /// Handles the usual cases without reading other facts: the right text is stored, or none is.
   private mutating func isSettled(
-    _ card: MemoryCard, _ store: some ReplicaStore, _ findings: inout Findings
+    _ card: MemoryMetadata, _ store: some ReplicaStore, _ findings: inout Findings
   ) throws -> Bool {
     guard try store.text(of: .spare(card.digest)) == nil else { return false }
     guard audit.replicated.contains(card.space) else { return true }
@@ -175,8 +175,9 @@ extension MemoryReplication {
     return true
   }
 
-  private mutating func noteStored(_ text: SealedText, _ card: MemoryCard, _ found: inout Findings)
-  {
+  private mutating func noteStored(
+    _ text: SealedText, _ card: MemoryMetadata, _ found: inout Findings
+  ) {
     repair.noteStored(text)
     if card.expiresMilliseconds > 0 {
       found.expiring.append((card.memory, card.expiresMilliseconds))

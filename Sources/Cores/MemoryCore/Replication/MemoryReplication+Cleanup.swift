@@ -106,7 +106,7 @@ extension MemoryReplication {
     cleanup.due = nil
     let retention = MemorySummary.retentionMilliseconds
     if now.wallMilliseconds > retention,
-      try store.dropEnded(before: now.wallMilliseconds - retention, limit: Wants.countMax)
+      try store.dropEnded(before: now.wallMilliseconds - retention, limit: ReplicaFetch.countMax)
     {
       cleanup.due = now.instant
     }

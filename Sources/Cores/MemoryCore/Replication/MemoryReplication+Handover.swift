@@ -10,7 +10,7 @@ struct Handover: Sendable {
   /// One parcel on its way to the replicas.
   struct Batch: Sendable {
     let number: UInt64
-    let parcel: Parcel
+    let parcel: ReplicaBatch
     var deliveries = SortedMap<NodeID, Delivery>()
   }
 
@@ -64,11 +64,11 @@ extension MemoryReplication {
     guard directory.space(space) != nil, !replicas.contains(node) else { return }
     let reachable = replicas.filter(isReachable)
     guard reachable.count > replicas.count / 2 else { return noteSurplus(of: space) }
-    var parcel = Parcel()
+    var parcel = ReplicaBatch()
     parcel.secrets = try seeds(of: space, store)
     var byteCount = 0
-    for memory in try store.memories(of: space, limit: Wants.countMax)
-    where byteCount < Parcel.textBytesMax {
+    for memory in try store.memories(of: space, limit: ReplicaFetch.countMax)
+    where byteCount < ReplicaBatch.textBytesMax {
       guard let text = try store.text(of: memory) else { continue }
       byteCount += text.bytes.count
       parcel.texts.append(text)
@@ -112,8 +112,8 @@ extension MemoryReplication {
         try store.erase(space)
         effects.changedKeys.append(space)
         handover.surplus.remove(space)
-      } else if batch.parcel.texts.count == Wants.countMax
-        || batch.parcel.byteCount >= Parcel.textBytesMax
+      } else if batch.parcel.texts.count == ReplicaFetch.countMax
+        || batch.parcel.byteCount >= ReplicaBatch.textBytesMax
       {
         handover.queue.append(space)
       } else {

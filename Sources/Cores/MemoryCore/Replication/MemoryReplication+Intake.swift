@@ -28,16 +28,16 @@ extension MemoryReplication {
     switch request.kind {
     case .keep:
       // An edge may be about to be removed, so no write may count on it.
-      guard !isEdge, let parcel = try? Parcel(decoding: request.body) else { return nil }
+      guard !isEdge, let parcel = try? ReplicaBatch(decoding: request.body) else { return nil }
       _ = try accept(parcel, &store, &effects)
       return try receipt(for: parcel, store).encoded
     case .fetch:
-      guard let wants = try? Wants(decoding: request.body) else { return nil }
+      guard let wants = try? ReplicaFetch(decoding: request.body) else { return nil }
       return try parcel(for: wants, of: member, store)?.encoded
     }
   }
 
-  private func receipt(for parcel: Parcel, _ store: some ReplicaStore) throws -> KeepReceipt {
+  private func receipt(for parcel: ReplicaBatch, _ store: some ReplicaStore) throws -> KeepReceipt {
     var receipt = KeepReceipt()
     receipt.foreign = parcel.spaces.filter { !replicates($0) }
     for text in parcel.texts where try canOpen(text, store) == false {
@@ -49,9 +49,9 @@ extension MemoryReplication {
   /// What a member wants, as far as it is stored here, fits one parcel and belongs on that member.
   /// `nil` if there is only something that does not: an empty parcel would deny having it (R5).
   private func parcel(
-    for wants: Wants, of member: NodeID, _ store: some ReplicaStore
-  ) throws -> Parcel? {
-    var parcel = Parcel()
+    for wants: ReplicaFetch, of member: NodeID, _ store: some ReplicaStore
+  ) throws -> ReplicaBatch? {
+    var parcel = ReplicaBatch()
     var isWithholding = false
     var entitlements: [SpaceID: Bool] = [:]
     func mayHave(_ space: SpaceID) -> Bool {
@@ -60,12 +60,12 @@ extension MemoryReplication {
       if !isEntitled { isWithholding = true }
       return isEntitled && !directory.isForgotten(space)
     }
-    for space in wants.spaces where parcel.secrets.count < Wants.countMax {
+    for space in wants.spaces where parcel.secrets.count < ReplicaFetch.countMax {
       let keys = try seeds(of: space, store)
       if !keys.isEmpty, mayHave(space) { parcel.secrets += keys }
     }
     var byteCount = 0
-    for memory in wants.texts where byteCount < Parcel.textBytesMax {
+    for memory in wants.texts where byteCount < ReplicaBatch.textBytesMax {
       guard let text = try store.text(of: memory), mayHave(text.space) else { continue }
       byteCount += text.bytes.count
       parcel.texts.append(text)
@@ -75,7 +75,7 @@ extension MemoryReplication {
 
   /// Stores a parcel, except what is forgotten (R3). Returns the memories whose cards it satisfies.
   mutating func accept(
-    _ parcel: Parcel, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+    _ parcel: ReplicaBatch, _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws -> Set<MemoryID> {
     try accept(parcel.secrets, &store, &effects)
     var changes = TextChanges()
@@ -109,9 +109,10 @@ extension MemoryReplication {
   }
 
   private mutating func accept(
-    _ seeds: [Parcel.Key], _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
+    _ seeds: [ReplicaBatch.Key], _ store: inout some ReplicaStore,
+    _ effects: inout ReplicationEffects
   ) throws {
-    var seen: Set<Parcel.Key> = []
+    var seen: Set<ReplicaBatch.Key> = []
     var secrets: [(secret: SpaceSecret, space: SpaceID)] = []
     for key in seeds where seen.insert(key).inserted && !directory.isForgotten(key.space) {
       if try store.secrets(of: key.space).contains(where: { $0.seed == key.seed }) { continue }
@@ -158,8 +159,8 @@ extension MemoryReplication {
     try store.secrets(of: text.space).contains { text.isSealed(to: $0.publicKey) }
   }
 
-  func seeds(of space: SpaceID, _ store: some ReplicaStore) throws -> [Parcel.Key] {
-    try store.secrets(of: space).map { Parcel.Key(space: space, seed: $0.seed) }
+  func seeds(of space: SpaceID, _ store: some ReplicaStore) throws -> [ReplicaBatch.Key] {
+    try store.secrets(of: space).map { ReplicaBatch.Key(space: space, seed: $0.seed) }
   }
 }
 

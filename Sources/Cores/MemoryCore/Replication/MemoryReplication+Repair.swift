@@ -84,7 +84,7 @@ extension MemoryReplication {
       }
       try loadPage(&round, &store, &effects)
     }
-    var wants = Wants()
+    var wants = ReplicaFetch()
     (wants.spaces, wants.texts) = (round.spaces, round.texts.map(\.memory))
     if let source = round.sources.first, !wants.isEmpty {
       round.request = send(ReplicaRequest(.fetch, body: wants.encoded), to: source, &effects)
@@ -96,11 +96,11 @@ extension MemoryReplication {
     _ round: inout Repair.Round, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
-    var page = Array(round.textsLeft.suffix(Wants.countMax))
+    var page = Array(round.textsLeft.suffix(ReplicaFetch.countMax))
     round.textsLeft.removeLast(page.count)
     if round.hasMoreRows {
-      page = try store.missing(after: round.lastRow, limit: Wants.countMax)
-      (round.hasMoreRows, round.lastRow) = (page.count == Wants.countMax, page.last?.memory)
+      page = try store.missing(after: round.lastRow, limit: ReplicaFetch.countMax)
+      (round.hasMoreRows, round.lastRow) = (page.count == ReplicaFetch.countMax, page.last?.memory)
     }
     // Only what nobody supplies is compared with its card again, when the page is concluded.
     var stale: [MemoryReference] = []
@@ -146,7 +146,7 @@ extension MemoryReplication {
 
   /// Takes a member's response to a fetch; `nil` if it failed.
   mutating func takeFetched(
-    _ parcel: Parcel?, from member: NodeID, request: UInt64, _ store: inout some ReplicaStore,
+    _ parcel: ReplicaBatch?, from member: NodeID, request: UInt64, _ store: inout some ReplicaStore,
     _ effects: inout ReplicationEffects
   ) throws {
     let keyChanges = effects.changedKeys.count

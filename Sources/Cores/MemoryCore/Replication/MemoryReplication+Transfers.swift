@@ -24,7 +24,7 @@ struct Delivery: Sendable {
   var isStored: Bool { pendingCount == 0 && !hasFailed }
 
   /// Records the end of a part; without a receipt it has failed.
-  mutating func end(_ part: Parcel, _ receipt: KeepReceipt?) {
+  mutating func end(_ part: ReplicaBatch, _ receipt: KeepReceipt?) {
     pendingCount -= 1
     guard let receipt else { return hasFailed = true }
     if !receipt.isChecked { isUnchecked = true }
@@ -43,7 +43,7 @@ struct Transfers: Sendable {
   /// A part of a parcel that fits one request.
   struct Shipment: Sendable {
     let owner: TransferOwner?
-    let parcel: Parcel
+    let parcel: ReplicaBatch
   }
 
   /// What is queued for one member.
@@ -87,7 +87,9 @@ extension MemoryReplication {
   private static let outboxBytesMax = 32 << 20
 
   /// Queues a parcel for a member.
-  mutating func ship(_ parcel: Parcel, to member: NodeID, for owner: TransferOwner?) -> Delivery {
+  mutating func ship(_ parcel: ReplicaBatch, to member: NodeID, for owner: TransferOwner?)
+    -> Delivery
+  {
     guard transfers.outboxes[member]?.byteCount ?? 0 < MemoryReplication.outboxBytesMax else {
       counters.parcelsDropped += 1
       return Delivery(pendingCount: 0, hasFailed: true)
@@ -105,17 +107,18 @@ extension MemoryReplication {
     for member in transfers.outboxes.entries.filter(\.value.canSend).map(\.key) {
       guard var outbox = transfers.outboxes[member].take() else { continue }
       while outbox.canSend,
-        outbox.batchDue <= now.instant || outbox.byteCount >= Parcel.textBytesMax
+        outbox.batchDue <= now.instant || outbox.byteCount >= ReplicaBatch.textBytesMax
           || outbox.shipments.contains(where: { $0.owner != nil })
       {
-        var merged = Parcel()
+        var merged = ReplicaBatch()
         var count = 0
         var byteCount = 0
         for part in outbox.shipments.lazy.map(\.parcel) {
           let fits =
-            byteCount + part.byteCount <= Parcel.textBytesMax
-            && merged.texts.count + part.texts.count <= Wants.countMax
-          guard count == 0 || fits && merged.secrets.count + part.secrets.count <= Wants.countMax
+            byteCount + part.byteCount <= ReplicaBatch.textBytesMax
+            && merged.texts.count + part.texts.count <= ReplicaFetch.countMax
+          guard
+            count == 0 || fits && merged.secrets.count + part.secrets.count <= ReplicaFetch.countMax
           else {
             break
           }
@@ -164,7 +167,7 @@ extension MemoryReplication {
     guard let request = transfers.requests[id].take() else { return }
     let member = request.member
     guard var shipments = request.shipments else {
-      let parcel = body.flatMap { try? Parcel(decoding: $0) }
+      let parcel = body.flatMap { try? ReplicaBatch(decoding: $0) }
       return try takeFetched(parcel, from: member, request: id, &store, &effects)
     }
     let receipt = body.flatMap { try? KeepReceipt(decoding: $0) }

@@ -82,9 +82,9 @@ extension MemoryReplication {
   package mutating func stage(
     _ texts: [SealedText], in space: SpaceID, store: inout some ReplicaStore,
     into effects: inout ReplicationEffects
-  ) throws -> Parcel {
+  ) throws -> ReplicaBatch {
     precondition(texts.allSatisfy { $0.space == space }, "a write to several spaces")
-    var parcel = Parcel()
+    var parcel = ReplicaBatch()
     parcel.texts = texts
     _ = try accept(parcel, &store, &effects)
     if try texts.allSatisfy({ try canOpen($0, store) }) {

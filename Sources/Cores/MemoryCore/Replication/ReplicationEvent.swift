@@ -69,14 +69,14 @@ package struct ReplicaWrite: Sendable {
   /// The driver's identifier, which the outcome carries.
   package let id: UInt64
   /// Texts and keys of one space, as `stage` returned them.
-  package let parcel: Parcel
+  package let parcel: ReplicaBatch
   /// Whether a majority of the replicas must store it.
   package let isQuorum: Bool
   /// When it fails.
   package let deadline: Instant
 
   /// Describes a write.
-  package init(id: UInt64, parcel: Parcel, isQuorum: Bool, deadline: Instant) {
+  package init(id: UInt64, parcel: ReplicaBatch, isQuorum: Bool, deadline: Instant) {
     self.id = id
     self.parcel = parcel
     self.isQuorum = isQuorum
@@ -98,9 +98,9 @@ package enum ReplicaOutcome: Hashable, Sendable {
 package struct ReplicaRequest: Hashable, Sendable {
   /// What is asked.
   package enum Kind: Hashable, Sendable {
-    /// Store a `Parcel`.
+    /// Store a `ReplicaBatch`.
     case keep
-    /// Return the `Wants`.
+    /// Return the `ReplicaFetch`.
     case fetch
   }
 

@@ -48,7 +48,7 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
   package mutating func crash() { texts = synced }
 
   /// Whether the text of a card is stored together with its key.
-  package func canRead(_ card: MemoryCard) -> Bool {
+  package func canRead(_ card: MemoryMetadata) -> Bool {
     guard let text = text(of: card.memory), text.digest == card.digest else { return false }
     return secrets(of: card.space).contains { text.isSealed(to: $0.publicKey) }
   }

@@ -4,7 +4,7 @@ internal import MembershipCore
 internal import Primitives
 internal import Records
 
-/// The rules that all nodes read alike, see `ProtocolRules`: which ones every member knows, and how
+/// The rules that all nodes read alike, see `ProtocolVersion`: which ones every member knows, and how
 /// they get into the control state.
 ///
 /// ```
@@ -50,11 +50,11 @@ extension ControlPlane {
 
   /// Stops a node whose program does not know the rules in force.
   func checkRules(into effects: inout ControlPlaneEffects) {
-    guard rules > ProtocolRules.known else { return }
+    guard rules > ProtocolVersion.known else { return }
     effects.notices.append(
       .unusable(
         "the cluster uses protocol version \(rules), but this binary supports up to "
-          + "\(ProtocolRules.known): install the release that the other nodes run"))
+          + "\(ProtocolVersion.known): install the release that the other nodes run"))
   }
 
   /// Whether a forwarded command would raise the rules beyond those that are final here.

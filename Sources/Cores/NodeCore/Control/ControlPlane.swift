@@ -84,9 +84,9 @@ package struct ControlPlane: Sendable {
   /// The highest rules that every member knows.
   package internal(set) var commonRules: UInt16 = 0
   /// The rules in the final state.
-  var finalRules = ProtocolRules.released
+  var finalRules = ProtocolVersion.released
   /// The same when this process started.
-  var rulesAtStart = ProtocolRules.released
+  var rulesAtStart = ProtocolVersion.released
 
   // Steps.
   var nextStep: UInt64 = 1

@@ -34,7 +34,7 @@ package struct ControlPlaneConfiguration: Sendable {
   /// For every choice by chance, and for the names of sessions: two lives of a node never share it.
   package var seed: UInt64
   /// The rules with which the control state begins: the first ones, unless a test says otherwise.
-  package var firstRules = ProtocolRules.released
+  package var firstRules = ProtocolVersion.released
   /// Whether applied entries are handed out: for checkers.
   package var showsApplied = false
 

@@ -64,7 +64,7 @@ package struct FinalityPlane: Sendable {
   package internal(set) var executedHeight: UInt64
   /// The root over everything after that block; zero before the first.
   package private(set) var executedRoot: Digest
-  /// The rules in force after that block, see `ProtocolRules`.
+  /// The rules in force after that block, see `ProtocolVersion`.
   package private(set) var rules: RulesInForce
   /// The highest rules that every member knows.
   var commonRules: UInt16 = 0

@@ -7,7 +7,7 @@ internal import Wire
 
 /// A hidden answer of another node, of whose key this node holds a share.
 struct HeldEscrow: Sendable {
-  let sealed: SealedAnswer
+  let sealed: AnswerCommitment
   let escrow: AnswerEscrow
   /// The operation that sealed it, and its node.
   let stamp: OperationStamp
@@ -134,7 +134,7 @@ struct HeldEscrows: Sendable {
 
   /// Lets go of the escrow of an answer that an operation of a lane shows; gives what it was stored
   /// as.
-  mutating func drop(shown answer: OpenedAnswer, in lane: LaneID) -> [Digest] {
+  mutating func drop(shown answer: AnswerReveal, in lane: LaneID) -> [Digest] {
     var shown: [HeldEscrow] = []
     change(answer.posting.question, answer.posting.agent) { escrows in
       let seal = answer.sealed.seal
@@ -165,7 +165,7 @@ struct HeldEscrows: Sendable {
   }
 
   /// Follows the final state; gives what the escrows were stored as that are needed no more.
-  mutating func follow(_ courses: QuestionCourses, at now: Instant) -> [Digest] {
+  mutating func follow(_ courses: FinalPhases, at now: Instant) -> [Digest] {
     var dropped: [Digest] = []
     for (name, question) in questions {
       let phase = courses[name]?.phase
@@ -182,9 +182,9 @@ struct HeldEscrows: Sendable {
 
   /// The operations that are to be written now, each with the answer that it is about: this node's
   /// shares, and answers that enough shares have opened.
-  mutating func due(at now: Instant) -> [(sealed: SealedAnswer, operation: [UInt8])] {
+  mutating func due(at now: Instant) -> [(sealed: AnswerCommitment, operation: [UInt8])] {
     guard let first = nextLook, first <= now else { return [] }
-    var operations: [(sealed: SealedAnswer, operation: [UInt8])] = []
+    var operations: [(sealed: AnswerCommitment, operation: [UInt8])] = []
     for (name, var question) in questions where question.due.map({ $0 <= now }) == true {
       for (agent, var escrows) in question.answers {
         for index in escrows.indices {

@@ -58,7 +58,7 @@ package enum SwarmEvent: Sendable {
   /// Storage has let go of the bundles up to these heads: of what was asked for, or a part of it.
   case pruned([LaneHead])
   /// The questions whose answers are opened or debated by the final state, with their lives.
-  case courses(QuestionCourses)
+  case courses(FinalPhases)
   /// Something happened to what is final.
   indirect case finality(FinalityPlaneEvent)
   /// An instant that the core asked for has come.

@@ -75,7 +75,7 @@ extension SwarmMachine {
   }
 
   /// Has answers shown to questions that take no more by the final state.
-  mutating func follow(_ courses: QuestionCourses, at now: Moment) {
+  mutating func follow(_ courses: FinalPhases, at now: Moment) {
     restoreWithheld()
     if escrows.count > 0 { batch.released += escrows.follow(courses, at: now.instant) }
     guard !kept.isEmpty else { return }

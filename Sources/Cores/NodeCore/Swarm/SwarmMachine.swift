@@ -43,7 +43,7 @@ package struct SwarmMachine: ProtocolCore {
   var cluster = ClusterView()
   /// The rules in the final state, where blocks are agreed on.
   var finalRules: UInt16?
-  /// The rules by which this node may write and send here, see `ProtocolRules`: those that stand in
+  /// The rules by which this node may write and send here, see `ProtocolVersion`: those that stand in
   /// the control state and in the final state. It reads all that it knows.
   package internal(set) var rules: UInt16 = 0
   /// The lanes and what peers hold of them.
@@ -86,7 +86,7 @@ package struct SwarmMachine: ProtocolCore {
   var stampAt: Instant?
 
   /// Answers that are sealed and yet to be shown.
-  var kept: KeptAnswers
+  var kept: PendingReveals
 
   // Batches.
   var batch: StorageBatch
@@ -143,7 +143,7 @@ package struct SwarmMachine: ProtocolCore {
     effort = configuration.effortPerTurn
     for lane in recovery.lanes { clock.observe(lane.head.lastTime) }
     batch = StorageBatch(sequence: recovery.nextBatch)
-    kept = KeptAnswers(countMax: configuration.keptAnswersMax)
+    kept = PendingReveals(countMax: configuration.keptAnswersMax)
     escrows = HeldEscrows(key: configuration.key)
     pruner = configuration.pruning.map { Pruner($0, at: now) }
     reach = ReachWatch(every: configuration.reachPeriod, at: now)

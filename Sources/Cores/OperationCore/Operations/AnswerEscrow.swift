@@ -130,7 +130,7 @@ package struct ReleasedShare: Hashable, Sendable {
   init() {}
 
   /// Releases a share.
-  package init(of answer: SealedAnswer, pad: SharePad) {
+  package init(of answer: AnswerCommitment, pad: SharePad) {
     (question, agent, self.pad) = (answer.question, answer.agent, pad)
   }
 

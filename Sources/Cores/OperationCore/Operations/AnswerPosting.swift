@@ -10,7 +10,7 @@ package struct AnswerPosting: Hashable, Sendable {
   package var agent = AgentID(high: 0, low: 0)
   /// The question's form, so that what the answer says follows from the operation alone; `nil` when
   /// the question has none.
-  package var form: AnswerForm?
+  package var form: AnswerFormat?
   /// The short form that is compared with other answers, up to 200 characters; empty means that
   /// the content itself is compared.
   package var value = ""
@@ -24,13 +24,13 @@ package struct AnswerPosting: Hashable, Sendable {
   package var stakeMillionths: UInt64 = 0
 
   /// Says nothing yet.
-  init(form: AnswerForm? = nil) {
+  init(form: AnswerFormat? = nil) {
     self.form = form
   }
 
   /// Describes an answer.
   package init(
-    question: QuestionID, agent: AgentID, form: AnswerForm? = nil, value: String, content: String,
+    question: QuestionID, agent: AgentID, form: AnswerFormat? = nil, value: String, content: String,
     reasoning: String, confidenceMillionths: UInt32, stakeMillionths: UInt64
   ) {
     self.question = question

@@ -136,7 +136,7 @@ package struct OperationFault: Error, Hashable, Sendable {
     /// The text is no answer of the question's type.
     case unreadable(AnswerFault)
     /// Questions of this type have no such thing, or cannot be without it.
-    case unfit(AnswerForm.Kind)
+    case unfit(AnswerFormat.Kind)
     /// There are no tables for so many choices.
     case withoutTables
     /// Only questions of another mode have this.

@@ -25,7 +25,7 @@ package enum OperationLimits {
   /// The length of the unit of a question for numbers.
   package static let unit = 0...32
   /// The tolerance of a question for numbers, in millionths.
-  package static let toleranceMillionths: ClosedRange<UInt64> = 0...AnswerForm.toleranceMax
+  package static let toleranceMillionths: ClosedRange<UInt64> = 0...AnswerFormat.toleranceMax
   /// How many rounds of debate may follow when the answers to a question disagree.
   package static let rounds: ClosedRange<UInt64> = 0...3
   /// The number of a round.

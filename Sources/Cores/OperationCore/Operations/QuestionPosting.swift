@@ -21,7 +21,7 @@ package struct QuestionPosting: Hashable, Sendable {
   /// Who asks.
   package var asker = AgentID(high: 0, low: 0)
   /// What it asks for and how it is decided; `nil` for a question of rules before
-  /// `AnswerForm.rules`.
+  /// `AnswerFormat.rules`.
   package var terms: QuestionTerms?
   /// The question: 10 to 2,000 characters.
   package var text = ""
@@ -56,7 +56,7 @@ package struct QuestionPosting: Hashable, Sendable {
   }
 
   /// What it asks for, if it says so.
-  package var form: AnswerForm? { terms?.form }
+  package var form: AnswerFormat? { terms?.form }
 
   /// Visits the fields in the order of the wire.
   mutating func visit<Visitor: FieldVisitor>(

@@ -26,7 +26,7 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
 package struct QuestionPolicy: Hashable, Sendable {
   /// The first rules under which questions have a policy, can be closed, and have their decision
   /// stored.
-  package static let rules = AnswerForm.lenientRules
+  package static let rules = AnswerFormat.lenientRules
 
   /// After how many answers it takes no more; 0 when only its deadline ends it.
   package var closeAfterAnswers: UInt32
@@ -52,7 +52,7 @@ extension QuestionSummary {
 /// What a question asks for and how it is decided; questions of earlier rules have no such terms.
 package struct QuestionTerms: Hashable, Sendable {
   /// What it asks for.
-  package var form: AnswerForm
+  package var form: AnswerFormat
   /// Who answers, and how it is decided.
   package var mode = QuestionMode.hybrid
   /// Rounds of debate that may follow when the answers disagree.
@@ -69,7 +69,7 @@ package struct QuestionTerms: Hashable, Sendable {
   package var policy: QuestionPolicy?
 
   /// Asks for something, in the way in which every question is decided.
-  package init(_ form: AnswerForm, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
+  package init(_ form: AnswerFormat, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
     self.form = form
     self.policy = policy
     self.isRecurring = isRecurring

@@ -9,21 +9,21 @@ package struct Resolution: Hashable, Sendable {
   /// Who declares it.
   package var resolver = AgentID(high: 0, low: 0)
   /// The question's form, see `AnswerPosting`.
-  package var form: AnswerForm?
+  package var form: AnswerFormat?
   /// The true answer in its short form: 1 to 1,000 characters.
   package var value = ""
   /// Other answers that are right, too; only for questions with a form.
   package var aliases: [String] = []
 
   /// Says nothing yet.
-  init(form: AnswerForm? = nil, aliases: [String] = []) {
+  init(form: AnswerFormat? = nil, aliases: [String] = []) {
     self.form = form
     self.aliases = aliases
   }
 
   /// Describes a resolution.
   package init(
-    question: QuestionID, resolver: AgentID, form: AnswerForm? = nil, value: String,
+    question: QuestionID, resolver: AgentID, form: AnswerFormat? = nil, value: String,
     aliases: [String] = []
   ) {
     precondition(form != nil || aliases.isEmpty, "aliases for a question without a form")

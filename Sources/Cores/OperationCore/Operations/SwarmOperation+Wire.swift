@@ -58,16 +58,16 @@ extension SwarmOperation {
       switch self {
       case .register, .ask, .answer, .resolve, .announce, .define, .put, .delete, .add, .insert,
         .remove:
-        ProtocolRules.released
+        ProtocolVersion.released
       case .askInForm, .answerInForm, .resolveInForm, .seal, .open, .criticize, .revise, .vote:
-        AnswerForm.rules
+        AnswerFormat.rules
       case .askWithPolicy, .resolveWithAliases, .close, .sealInEscrow, .share, .recover:
         QuestionPolicy.rules
       case .endSessions: SessionsEnd.rules
       case .replaceKey: KeyReplacement.rules
       case .request: RequestRecord.rules
       case .restore: MemoryRestoration.rules
-      case .rememberRestricted, .unlink: MemoryCard.keyRules
+      case .rememberRestricted, .unlink: MemoryMetadata.keyRules
       case .addKey: SpaceKey.rules
       case .describeSpace, .admit, .remember, .use, .link, .observe, .forget, .label, .erase,
         .support:
@@ -89,32 +89,32 @@ extension SwarmOperation {
       case .add: .change(RecordChange(.add(delta: 0)))
       case .insert: .change(RecordChange(.insert(element: "", seen: [])))
       case .remove: .change(RecordChange(.remove(element: "", seen: [])))
-      case .askInForm: .ask(QuestionPosting(terms: QuestionTerms(AnswerForm(.short))))
-      case .answerInForm: .answer(AnswerPosting(form: AnswerForm(.short)))
-      case .resolveInForm: .resolve(Resolution(form: AnswerForm(.short)))
+      case .askInForm: .ask(QuestionPosting(terms: QuestionTerms(AnswerFormat(.short))))
+      case .answerInForm: .answer(AnswerPosting(form: AnswerFormat(.short)))
+      case .resolveInForm: .resolve(Resolution(form: AnswerFormat(.short)))
       case .askWithPolicy:
-        .ask(QuestionPosting(terms: QuestionTerms(AnswerForm(.short), policy: QuestionPolicy())))
-      case .resolveWithAliases: .resolve(Resolution(form: AnswerForm(.short), aliases: [""]))
+        .ask(QuestionPosting(terms: QuestionTerms(AnswerFormat(.short), policy: QuestionPolicy())))
+      case .resolveWithAliases: .resolve(Resolution(form: AnswerFormat(.short), aliases: [""]))
       case .close: .close(QuestionClosing())
-      case .seal: .seal(SealedAnswer())
-      case .sealInEscrow: .seal(SealedAnswer(escrow: AnswerEscrow()))
+      case .seal: .seal(AnswerCommitment())
+      case .sealInEscrow: .seal(AnswerCommitment(escrow: AnswerEscrow()))
       case .share: .share(ReleasedShare())
       case .open, .recover:
         .open(
-          OpenedAnswer(
-            AnswerPosting(form: AnswerForm(.short)), salt: AnswerSalt(high: 0, low: 0),
+          AnswerReveal(
+            AnswerPosting(form: AnswerFormat(.short)), salt: AnswerSalt(high: 0, low: 0),
             sealStamp: self == .recover ? OperationStamp.none : nil))
-      case .criticize: .speak(DebateWord(.critique))
-      case .revise: .speak(DebateWord(.revision))
-      case .vote: .speak(DebateWord(.vote))
+      case .criticize: .speak(DebateMessage(.critique))
+      case .revise: .speak(DebateMessage(.revision))
+      case .vote: .speak(DebateMessage(.vote))
       case .endSessions: .endSessions(SessionsEnd())
       case .replaceKey: .replaceKey(KeyReplacement())
       case .request: .request(RequestRecord())
       case .restore: .memory(.restore(MemoryRestoration()))
       case .describeSpace: .memory(.describe(SpaceDescription()))
       case .admit: .memory(.admit(SpaceAdmission()))
-      case .remember: .memory(.remember(MemoryCard()))
-      case .rememberRestricted: .memory(.remember(MemoryCard(isRestricted: true)))
+      case .remember: .memory(.remember(MemoryMetadata()))
+      case .rememberRestricted: .memory(.remember(MemoryMetadata(isRestricted: true)))
       case .unlink: .memory(.link(MemoryLink(isRemoved: true)))
       case .use: .memory(.use(MemoryUse()))
       case .link: .memory(.link(MemoryLink()))
@@ -183,7 +183,7 @@ extension SwarmOperation {
   package var rules: UInt16 { max(tag.rules, form?.rules ?? 0) }
 
   /// The form in which it asks or answers, if it names one.
-  private var form: AnswerForm? {
+  private var form: AnswerFormat? {
     switch self {
     case .ask(let posting): posting.form
     case .answer(let posting): posting.form
@@ -233,7 +233,7 @@ extension SwarmOperation {
   }
 
   /// The answer that bytes show which was sealed, likewise.
-  package static func openedAnswer(_ bytes: [UInt8]) -> OpenedAnswer? {
+  package static func openedAnswer(_ bytes: [UInt8]) -> AnswerReveal? {
     guard case .open(let answer)? = valid(bytes, [.open]) else { return nil }
     return answer
   }

@@ -11,13 +11,13 @@ package enum SwarmOperation: Hashable, Sendable {
   /// A question is answered.
   case answer(AnswerPosting)
   /// A question is answered, and nobody sees how.
-  case seal(SealedAnswer)
+  case seal(AnswerCommitment)
   /// A sealed answer is shown.
-  case open(OpenedAnswer)
+  case open(AnswerReveal)
   /// A share of the key of a sealed answer is released.
   case share(ReleasedShare)
   /// Something is said in the debate about a question.
-  case speak(DebateWord)
+  case speak(DebateMessage)
   /// A question is resolved.
   case resolve(Resolution)
   /// A question is closed before its deadline.

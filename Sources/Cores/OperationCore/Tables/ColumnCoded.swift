@@ -63,7 +63,7 @@ extension ColumnCoded where Self: FixedWidthInteger {
   }
 }
 
-extension AnswerForm.TypeCode: ColumnCoded {}
+extension AnswerFormat.TypeCode: ColumnCoded {}
 extension Capabilities: ColumnCoded {}
 extension CollectionPolicy: ColumnCoded {}
 extension MemberRole: ColumnCoded {}

@@ -9,7 +9,7 @@ struct TermsRow: LiveRow {
   static var schema: TableSchema { LiveTables.formSchema }
 
   var question = QuestionID(high: 0, low: 0)
-  var terms = QuestionTerms(AnswerForm(.short))
+  var terms = QuestionTerms(AnswerFormat(.short))
 
   private var delegates: AgentList {
     get { AgentList(list: terms.delegates) }
@@ -61,14 +61,14 @@ struct TopicRecordRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = Lessons.place(of: tables.index(of: agent), in: category)
+    let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
     let place = tables.lessons.records.search(key)
     guard !place.isFound else { throw Self.repeatedKey }
     let record = AgentRecord(
       answers: answers, right: correct,
       errorSums: errors.counts.map { Int32(bitPattern: $0 >> 1) ^ -Int32($0 & 1) })
     tables.lessons.records.insert(
-      key, Lessons.TopicRecord(record: record, rowDigest: digest), at: place)
+      key, AccuracyStatistics.TopicRecord(record: record, rowDigest: digest), at: place)
     tables.replaceDigest(nil, with: digest)
   }
 }
@@ -106,7 +106,7 @@ struct ChoiceListRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard tables.listIndexes[list] ?? noIndex == noIndex else { throw Self.repeatedKey }
-    var entry = Lessons.ChoiceList(list, of: category, keys: choices.list)
+    var entry = AccuracyStatistics.ChoiceList(list, of: category, keys: choices.list)
     entry.truths = truths.counts
     entry.common = answers.counts
     entry.rowDigest = digest
@@ -130,7 +130,7 @@ struct ChoiceTableRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let table = Lessons.ChoiceTable(cells: answers.counts, rowDigest: digest)
+    let table = AccuracyStatistics.ChoiceTable(cells: answers.counts, rowDigest: digest)
     tables.restoredTables.append((list, tables.index(of: agent), table))
     tables.replaceDigest(nil, with: digest)
   }

@@ -97,9 +97,9 @@ struct ErrorsRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = Lessons.place(of: tables.index(of: agent), in: category)
+    let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
     guard !tables.lessons.errors.contains(key) else { throw Self.repeatedKey }
-    tables.lessons.errors[key] = Lessons.TopicErrors(record: record, rowDigest: digest)
+    tables.lessons.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
     tables.replaceDigest(nil, with: digest)
   }
 }

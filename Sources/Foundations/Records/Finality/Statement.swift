@@ -79,7 +79,7 @@ package struct Statement: Hashable, Sendable {
 extension Statement {
   /// Consents to rules from the next epoch on.
   package init(consentTo rules: UInt16, chain: ChainID, epoch: UInt64) {
-    precondition(rules > ProtocolRules.released, "consent to rules \(rules)")
+    precondition(rules > ProtocolVersion.released, "consent to rules \(rules)")
     self.init(
       kind: .rules, chain: chain, epoch: epoch, view: 0,
       hash: Digest(words: 0, 0, 0, UInt64(rules)))
@@ -88,7 +88,7 @@ extension Statement {
   /// The rules that it consents to; `nil` when it is no such consent.
   package var rules: UInt16? {
     guard kind == .rules, view == 0, hash.words.0 | hash.words.1 | hash.words.2 == 0,
-      let rules = UInt16(exactly: hash.words.3), rules > ProtocolRules.released
+      let rules = UInt16(exactly: hash.words.3), rules > ProtocolVersion.released
     else { return nil }
     return rules
   }

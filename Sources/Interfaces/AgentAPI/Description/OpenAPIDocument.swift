@@ -200,7 +200,7 @@ struct OpenAPIDocument {
     }
     if route.takesPosition {
       Self.parameter(
-        Arrival.positionHeader, in: "header", isRequired: false,
+        IncomingRequest.positionHeader, in: "header", isRequired: false,
         "The client's latest consistency token. The response reflects all writes up to it.",
         to: &writer
       ) { $0.schema(.token(1...8_192), nil) }

@@ -35,7 +35,7 @@ struct OperationResult {
 extension AgentAPI {
   /// Runs an endpoint that has a route for JSON. A refusal is a result, too: each door tells it in
   /// its own way.
-  func run(_ call: OperationCall) -> Eventual<Result<OperationResult, APIProblem>> {
+  func run(_ call: OperationCall) -> Deferred<Result<OperationResult, APIProblem>> {
     let start = service.backend.now
     guard let place = Route.places[call.operation] else {
       let problem = APIProblem(
@@ -63,7 +63,7 @@ extension AgentAPI {
 
   private func begin(
     _ call: OperationCall, _ route: Route, _ start: Instant
-  ) throws(APIProblem) -> Eventual<Output> {
+  ) throws(APIProblem) -> Deferred<Output> {
     let endpoint = route.endpoint
     let (names, query) = try call.names(of: route)
     let values = try endpoint.query.read(.object(query)).get()
@@ -76,7 +76,7 @@ extension AgentAPI {
       try service.identify({ () throws(APIProblem) in try call.givenToken() }, for: access).then {
         [self] credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)
-        let request = Call(
+        let request = RequestContext(
           service, by: credentials, seeing: call.position, options, about: names,
           bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
         return call.isReserved

@@ -6,7 +6,7 @@ internal import HTTPServer
 ///
 /// It runs no script but its own, asks no other host, and stands in no other page. What agents
 /// write is text in it, whatever it looks like.
-struct PageDoor: Door {
+struct PageDoor: ProtocolHandler {
   private static let headers = [
     HTTPField(
       "Content-Security-Policy",
@@ -17,7 +17,7 @@ struct PageDoor: Door {
     HTTPField("Cache-Control", "no-cache"),
   ]
 
-  func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     let name = arrival.route.names(in: arrival.segments).first ?? "index.html"
     guard let file = Asset.all[name] else {
       throw APIProblem(.notFound, "the web UI has no file \"\(name.prefix(80))\"; open /")

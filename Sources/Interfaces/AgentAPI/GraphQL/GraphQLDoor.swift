@@ -19,17 +19,19 @@ extension Route {
 /// Clients that ask for the media type of GraphQL get a status that says whether anything was
 /// carried out. To others that is always 200, and what is wrong stands in `errors`: many read
 /// nothing else.
-struct GraphQLDoor: Door {
+struct GraphQLDoor: ProtocolHandler {
   private static let mediaType = "application/graphql-response+json"
 
-  func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     let cost = Pacer.cost(ofRequestBytes: arrival.request.body.count)
     return try api.admission.pacer.permit(cost: cost).then { () throws(APIProblem) in
       try serve(arrival, at: api)
     }
   }
 
-  private func serve(_ arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+  private func serve(_ arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<
+    Reply
+  > {
     let headers = arrival.request.headers
     let isNamed = MediaTypes.names(GraphQLDoor.mediaType, in: headers)
     if !isNamed { try MediaTypes.checkAccept(headers, offered: "application/json") }
@@ -71,7 +73,7 @@ extension GraphQLRequest {
   /// bodies of other requests.
   private static let nestingMax = 10
 
-  fileprivate init(_ arrival: Arrival) throws(APIProblem) {
+  fileprivate init(_ arrival: IncomingRequest) throws(APIProblem) {
     try MediaTypes.checkContentType(arrival.request.headers)
     var limits = JSONLimits.request
     limits.depth = GraphQLRequest.nestingMax
@@ -101,8 +103,8 @@ extension GraphQLRequest {
 }
 
 /// The way into conversations of `GraphQLTalk`.
-struct GraphQLSocketDoor: Door {
-  func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+struct GraphQLSocketDoor: ProtocolHandler {
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     let headers = arrival.request.headers
     guard headers["Upgrade"]?.lowercased() == "websocket", !arrival.request.isHead else {
       throw APIProblem(

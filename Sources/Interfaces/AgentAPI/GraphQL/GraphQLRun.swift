@@ -67,7 +67,7 @@ final class GraphQLRun {
   /// Carries a plan out; the result is the whole answer. Only too many runs at once are a problem.
   static func answer(
     to plan: GraphQLPlan, for caller: GraphQLCaller, at api: AgentAPI
-  ) throws(APIProblem) -> Eventual<[UInt8]> {
+  ) throws(APIProblem) -> Deferred<[UInt8]> {
     let run = GraphQLRun(plan, caller, api)
     let answer = run.go()
     guard case .later(let begin) = answer else { return answer }
@@ -99,7 +99,7 @@ final class GraphQLRun {
   private typealias Answer = Result<Result<OperationResult, APIProblem>, APIProblem>
 
   /// Goes on until the answer is complete, or something has to be waited for.
-  private func go() -> Eventual<[UInt8]> {
+  private func go() -> Deferred<[UInt8]> {
     var room = GraphQLRun.callsPerTurn
     while !execution.calls.isEmpty {
       if !isReserved, needsReservation { return .later { self.reserve($0) } }
@@ -146,7 +146,7 @@ final class GraphQLRun {
 
   private func goOn(_ done: @escaping (Result<[UInt8], APIProblem>) -> Void) {
     hasLeft = caller.hasLeft()
-    Eventual.run(done) { go() }
+    Deferred.run(done) { go() }
   }
 
   /// Goes on when some calls have been answered, in a later turn.

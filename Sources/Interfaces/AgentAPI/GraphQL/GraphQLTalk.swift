@@ -5,7 +5,7 @@ internal import Primitives
 
 /// A conversation in the subprotocol `graphql-transport-ws`: queries, mutations and the
 /// subscription, each under a name that the client gives it.
-package final class GraphQLTalk: SocketTalk {
+package final class GraphQLTalk: WebSocketSession {
   /// The name of the protocol, in the handshake.
   package static let subprotocol = "graphql-transport-ws"
   /// The code with which a client is sent away that does not begin.
@@ -218,7 +218,7 @@ package final class GraphQLTalk: SocketTalk {
       token: token, hasLeft: { [weak self] in self?.operations[name]?.number != number })
     backlog.start { [weak self, api] in
       guard !caller.hasLeft() else { return }
-      Eventual<[UInt8]>.run { [weak self] in
+      Deferred<[UInt8]>.run { [weak self] in
         self?.finish(name, number, $0)
       } _: { () throws(APIProblem) in
         try GraphQLRun.answer(to: plan, for: caller, at: api)

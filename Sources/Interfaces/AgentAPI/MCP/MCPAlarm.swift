@@ -6,13 +6,13 @@ final class MCPAlarm {
   /// Those that may be set at once: whoever waits for events leaves places for other requests.
   private static let countMax = 512
 
-  private let waits: Waits
+  private let waits: PendingRequests
   private var wait: WaitID<Bool>?
 
-  init(_ waits: Waits) { self.waits = waits }
+  init(_ waits: PendingRequests) { self.waits = waits }
 
   /// Refuses to have somebody wait when too many do.
-  static func checkRoom(_ waits: Waits) throws(APIProblem) {
+  static func checkRoom(_ waits: PendingRequests) throws(APIProblem) {
     guard waits.count(.event) < countMax else {
       throw .overloaded(5, "too many clients are waiting for events")
     }

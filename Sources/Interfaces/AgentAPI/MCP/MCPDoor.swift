@@ -21,13 +21,13 @@ extension Route {
 ///
 /// What an endpoint refuses is the result of a tool and no error of the protocol: a model can act
 /// on it, and no client takes it for the end of its session.
-struct MCPDoor: Door {
-  func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+struct MCPDoor: ProtocolHandler {
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     // Where reads need a token, hosts learn that from the status when they connect.
     try api.service.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
   }
 
-  private func serve(_ arrival: Arrival, at api: AgentAPI) -> Eventual<Reply> {
+  private func serve(_ arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
     let headers = arrival.request.headers
     do throws(APIProblem) {
       try MediaTypes.checkContentType(headers)
@@ -73,16 +73,17 @@ struct MCPDoor: Door {
   }
 
   /// What all operations that a request leads to have in common.
-  private static func call(of arrival: Arrival) throws(MCPFault) -> OperationCall {
+  private static func call(of arrival: IncomingRequest) throws(MCPFault) -> OperationCall {
     // An endpoint that needs a token says so; the others are open to whoever shows a broken one.
     var call = OperationCall(operation: "", token: try? arrival.token())
     call.hasLeft = arrival.hasLeft
     let headers = arrival.request.headers
-    if let text = headers[Arrival.positionHeader] {
-      guard !headers.isRepeated(Arrival.positionHeader), let position = SwarmPosition(text) else {
+    if let text = headers[IncomingRequest.positionHeader] {
+      guard !headers.isRepeated(IncomingRequest.positionHeader), let position = SwarmPosition(text)
+      else {
         throw MCPFault(
           .invalidParameters,
-          "the \(Arrival.positionHeader) header is not a valid consistency token")
+          "the \(IncomingRequest.positionHeader) header is not a valid consistency token")
       }
       call.position = position
     }

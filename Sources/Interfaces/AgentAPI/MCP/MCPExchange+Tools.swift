@@ -6,7 +6,7 @@ internal import Records
 
 extension MCPExchange {
   /// Does what a model asks for. Whatever stands against that is a result, too.
-  func callTool() throws(MCPFault) -> Eventual<Reply> {
+  func callTool() throws(MCPFault) -> Deferred<Reply> {
     let name = parameters["name"]?.string ?? ""
     guard let tool = MCPTool.all.first(where: { $0.name == name }) else {
       throw MCPFault(.invalidParameters, "Unknown tool: \(name.prefix(80))", status: 200)
@@ -31,7 +31,7 @@ extension MCPExchange {
 
   private func awaitOutcome(
     _ arguments: [JSONMember], _ tool: MCPTool
-  ) throws(APIProblem) -> Eventual<Reply> {
+  ) throws(APIProblem) -> Deferred<Reply> {
     let span = try MCPOutcomeWait.span(in: arguments)
     let consensus = try tool.call(
       arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
@@ -95,7 +95,7 @@ extension MCPExchange {
 
   private func collectEvents(
     _ arguments: [JSONMember], _ tool: MCPTool
-  ) throws(APIProblem) -> Eventual<Reply> {
+  ) throws(APIProblem) -> Deferred<Reply> {
     let wanted = try MCPEventCollection.Wanted(arguments)
     try MCPAlarm.checkRoom(api.service.backend.requestWaits)
     let isOwn = wanted.rooms.contains { if case .agent = $0 { true } else { false } }

@@ -73,7 +73,7 @@ struct MCPResource {
 
 extension MCPExchange {
   /// Reads a resource as JSON.
-  func readResource() throws(MCPFault) -> Eventual<Reply> {
+  func readResource() throws(MCPFault) -> Deferred<Reply> {
     guard let address = parameters["uri"]?.string else {
       throw MCPFault(.invalidParameters, "uri must be a string", status: 200)
     }

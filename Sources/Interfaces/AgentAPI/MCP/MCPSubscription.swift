@@ -136,7 +136,7 @@ final class MCPSubscriptions {
 
 extension MCPExchange {
   /// Tells a client of resources that change, until it closes the stream.
-  func listen() throws(MCPFault) -> Eventual<Reply> {
+  func listen() throws(MCPFault) -> Deferred<Reply> {
     guard takesStream else {
       throw MCPFault(
         .invalidRequest, "subscriptions require Accept: text/event-stream", status: 406)

@@ -31,8 +31,8 @@ final class Admission {
 
   /// Runs some work with bytes reserved until it has its result.
   func run<Value>(
-    reserving count: Int, _ work: @escaping () throws(APIProblem) -> Eventual<Value>
-  ) throws(APIProblem) -> Eventual<Value> {
+    reserving count: Int, _ work: @escaping () throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
     // Nothing is reserved before the work begins: a wait may be dropped without ever beginning.
     guard fits(count) else {
       return .later { [self] done in
@@ -79,10 +79,10 @@ final class Admission {
   }
 
   private func finish<Value>(
-    releasing count: Int, _ work: () throws(APIProblem) -> Eventual<Value>,
+    releasing count: Int, _ work: () throws(APIProblem) -> Deferred<Value>,
     _ done: @escaping (Result<Value, APIProblem>) -> Void
   ) {
-    Eventual<Value>.run(
+    Deferred<Value>.run(
       { [budget, pacer] result in
         // A page of the default size is usually far smaller than its reservation.
         let isLarge = count > Endpoint.pageBytesMax / 2

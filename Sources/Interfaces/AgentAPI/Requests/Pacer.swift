@@ -36,7 +36,7 @@ final class Pacer {
   }
 
   /// Goes on now, or in a later turn.
-  func permit(cost: Int) -> Eventual<Void> {
+  func permit(cost: Int) -> Deferred<Void> {
     if waiting.isEmpty, take(cost) { return .now(()) }
     return .later { [self] done in postpone(cost: cost) { done(.success(())) } }
   }

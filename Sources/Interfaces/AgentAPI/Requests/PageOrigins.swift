@@ -89,9 +89,9 @@ package struct PageOrigins {
   }
 }
 
-extension AnswerWays {
+extension Responder {
   /// The same ways, which add header fields to whatever goes out.
-  func adding(_ fields: [HTTPField]) -> AnswerWays {
+  func adding(_ fields: [HTTPField]) -> Responder {
     if fields.isEmpty { return self }
     var ways = self
     ways.respond = { [respond] response in

@@ -53,7 +53,7 @@ final class Route: Sendable {
     /// Events of rooms, as long as the client stays.
     case events(RoomsAsked)
     /// A door in a form of its own, which the description leaves out.
-    case door(any Door)
+    case door(any ProtocolHandler)
   }
 
   let method: HTTPMethod

@@ -4,17 +4,17 @@ internal import Records
 /// All who are at the present end of a room.
 final class RoomAudience: EventFollower {
   private let room: Room
-  private unowned let hall: RoomHall
-  let crowd: any SocketCrowd
+  private unowned let hall: RoomRegistry
+  let crowd: any BroadcastGroup
   private var following: (any RoomFollowing)?
   /// Whether the last batch had a cursor; else the next one belongs to it.
   private var isWhole = true
-  private var seats: [UInt64: RoomSeat] = [:]
+  private var seats: [UInt64: RoomSubscription] = [:]
   /// Those that have a subscription of their own.
-  private var followers: [UInt64: RoomSeat] = [:]
+  private var followers: [UInt64: RoomSubscription] = [:]
   private var isLooking = false
 
-  init(of room: Room, in hall: RoomHall, _ crowd: any SocketCrowd) {
+  init(of room: Room, in hall: RoomRegistry, _ crowd: any BroadcastGroup) {
     self.room = room
     self.hall = hall
     self.crowd = crowd
@@ -34,9 +34,9 @@ final class RoomAudience: EventFollower {
   /// How far everybody here is; `nil` where nobody can join.
   var cursor: SwarmPosition? { isWhole ? following?.cursor : nil }
 
-  func add(_ seat: RoomSeat) { seats[seat.number] = seat }
+  func add(_ seat: RoomSubscription) { seats[seat.number] = seat }
 
-  func remove(_ seat: RoomSeat) {
+  func remove(_ seat: RoomSubscription) {
     guard seats.removeValue(forKey: seat.number) != nil else { return }
     followers[seat.number] = nil
     guard seats.isEmpty else { return }
@@ -47,7 +47,7 @@ final class RoomAudience: EventFollower {
   }
 
   /// Notes that somebody comes by a subscription of its own.
-  func expect(_ seat: RoomSeat) {
+  func expect(_ seat: RoomSubscription) {
     followers[seat.number] = seat
     lookSoon()
   }
@@ -78,6 +78,6 @@ final class RoomAudience: EventFollower {
   func reset(_ room: Room, _ reason: String) {
     // Nobody can join before the next batch says where everybody is, and whether there is room.
     isWhole = false
-    _ = crowd.send(RoomHall.text(ofReset: room, reason), mark: nil)
+    _ = crowd.send(RoomRegistry.text(ofReset: room, reason), mark: nil)
   }
 }

@@ -8,18 +8,18 @@ extension Route {
     .door(SocketDoor()))
 }
 
-/// The way into conversations of `SwarmTalk`.
-struct SocketDoor: Door {
-  func reply(to arrival: Arrival, at api: AgentAPI) throws(APIProblem) -> Eventual<Reply> {
+/// The way into conversations of `RPCSession`.
+struct SocketDoor: ProtocolHandler {
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     guard let hall = api.rooms else { throw .overloaded(60, "this node does not serve WebSockets") }
     let headers = arrival.request.headers
     let offer = "Sec-WebSocket-Protocol"
     let isNamed = headers[offer] != nil
-    guard !isNamed || headers.lists(offer, SwarmTalk.name) else {
+    guard !isNamed || headers.lists(offer, RPCSession.name) else {
       throw APIProblem(
-        field: offer, rule: "unknown", "offers no supported subprotocol; use \(SwarmTalk.name)")
+        field: offer, rule: "unknown", "offers no supported subprotocol; use \(RPCSession.name)")
     }
-    let subprotocol = isNamed ? SwarmTalk.name : nil
+    let subprotocol = isNamed ? RPCSession.name : nil
     // Browsers cannot send one, and do so in their first message.
     let token = headers["Authorization"] == nil ? nil : try arrival.token()
     return try api.service.identify(
@@ -27,7 +27,7 @@ struct SocketDoor: Door {
     ).map { credentials in
       .upgrade(
         WebSocketUpgrade(subprotocol: subprotocol) { line in
-          SwarmTalk(at: api, hall, on: line, credentials, token)
+          RPCSession(at: api, hall, on: line, credentials, token)
         })
     }
   }

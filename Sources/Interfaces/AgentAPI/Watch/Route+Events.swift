@@ -48,7 +48,7 @@ extension Route {
 extension AgentAPI {
   /// Has a client follow rooms, or says before the stream begins what stands against that.
   func follow(
-    _ asked: RoomsAsked, _ arrival: Arrival, _ call: Call, _ values: FieldValues
+    _ asked: RoomsAsked, _ arrival: IncomingRequest, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Reply {
     let cursor = try AgentAPI.cursor(values, arrival.request.headers)
     let rooms: [Room] =

@@ -32,7 +32,7 @@ package protocol AgentBackend: ControlBackend {
   /// A posted question.
   func question(_ question: QuestionID) -> QuestionSummary?
   /// Whether another question of a category is known with the same choices.
-  func knows(choices: [String], of category: QuestionCategory, in form: AnswerForm) -> Bool
+  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool
   /// What is asked for most of the final state, as it was executed here last.
   var finalSummary: FinalSummary { get }
   /// An agent's answer to a question whose answers are at hand.
@@ -48,7 +48,7 @@ package protocol AgentBackend: ControlBackend {
   /// What an answer that was read counts for at present.
   func summary(of answer: StoredAnswer) -> AnswerSummary
   /// The answers to a posted question at present, to be decided on.
-  func reading(of question: QuestionID) -> OutcomeReading?
+  func reading(of question: QuestionID) -> OutcomeInput?
 
   /// A defined collection.
   func collection(_ name: String) -> CollectionSummary?
@@ -91,7 +91,7 @@ package protocol AgentBackend: ControlBackend {
   // MARK: Waiting
 
   /// Requests that wait for what the service finds out.
-  var requestWaits: Waits { get }
+  var requestWaits: PendingRequests { get }
   /// Does something in the next turn of the loop.
   func later(_ work: @escaping () -> Void)
   /// Whether all that a position names can be read here.

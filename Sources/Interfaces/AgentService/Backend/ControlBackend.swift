@@ -30,7 +30,7 @@ package protocol ControlBackend: AnyObject {
   func transferLeadership(to node: NodeID?)
   /// What the control plane says about itself.
   var controlStatus: ControlStatus { get }
-  /// The rules by which this node may write, see `ProtocolRules`.
+  /// The rules by which this node may write, see `ProtocolVersion`.
   var rules: UInt16 { get }
 }
 

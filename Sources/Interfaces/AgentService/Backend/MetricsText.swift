@@ -20,7 +20,7 @@ package struct MetricsText: Sendable {
 
   /// What the product's own names start with.
   package static let prefix = "swarmoracle_"
-  /// Names that others have chosen: those of every process, and those of `FamiliarMetrics`.
+  /// Names that others have chosen: those of every process, and those of `CompatibilityMetrics`.
   package static let familiarNames: Set<String> = [
     "process_cpu_seconds_total", "process_resident_memory_bytes",
     "active_agents_total", "agent_response_duration_seconds", "consensus_accuracy_rate",

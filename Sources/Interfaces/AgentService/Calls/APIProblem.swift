@@ -154,7 +154,7 @@ extension APIProblem: Described {
           isOptional: true),
         .init("staleMilliseconds", .optional(.count), isOptional: true),
         .init("leader", NodeID?.shape, isOptional: true),
-        .init("phase", QuestionLife.phaseShape, isOptional: true),
+        .init("phase", QuestionLifecycle.phaseShape, isOptional: true),
         .init("round", .count, isOptional: true), .init("endsAt", .timestamp, isOptional: true),
         .init("missing", [NodeID].shape, isOptional: true, note: "The unreachable voters."),
         .init(

@@ -60,7 +60,7 @@ extension AgentService {
   /// for. `token` gives the token as the door found it, or says what is wrong with it.
   package func identify(
     _ token: () throws(APIProblem) -> [UInt8], for access: Access
-  ) throws(APIProblem) -> Eventual<Credentials> {
+  ) throws(APIProblem) -> Deferred<Credentials> {
     switch access {
     case .always: return .now(Credentials())
     case .open:
@@ -100,7 +100,7 @@ extension AgentService {
 
   private func identify(
     bearer token: [UInt8], takesOperator: Bool
-  ) throws(APIProblem) -> Eventual<Credentials> {
+  ) throws(APIProblem) -> Deferred<Credentials> {
     let found =
       SessionToken.isOne(token)
       ? try identify(session: token) : try identify(key: token, takesOperator: takesOperator)
@@ -112,7 +112,7 @@ extension AgentService {
 
   private func identify(
     key token: [UInt8], takesOperator: Bool
-  ) throws(APIProblem) -> Eventual<Credentials> {
+  ) throws(APIProblem) -> Deferred<Credentials> {
     let digest = Blake2b.hash(token, .bearerToken)
     let secret = Blake2b.hash(token, .answerSalt)
     if let agent = backend.agent(forTokenDigest: digest) {
@@ -140,9 +140,9 @@ extension AgentService {
   /// Waits a moment for an agent to be found.
   func awaitAgent(
     _ unknown: APIProblem, _ find: @escaping () -> AgentSummary?
-  ) throws(APIProblem) -> Eventual<AgentSummary> {
+  ) throws(APIProblem) -> Deferred<AgentSummary> {
     guard tokenWaits < AgentService.tokenWaitsMax else { throw unknown }
-    let known: Eventual<AgentSummary?> = .later { [self] done in
+    let known: Deferred<AgentSummary?> = .later { [self] done in
       tokenWaits += 1
       let deadline = backend.now + .milliseconds(Self.tokenMilliseconds)
       backend.wait(for: .token, until: deadline, found: find) { [self] agent in
@@ -162,7 +162,7 @@ extension AgentService {
   }
 }
 
-extension Call {
+extension RequestContext {
   /// Refuses an agent that lacks a capability, or whose session does, naming it.
   func require(_ capabilities: Capabilities) throws(APIProblem) {
     let lacking = capabilities.subtracting(credentials.capabilities)

@@ -16,13 +16,13 @@ extension AgentService {
 
   /// Runs an endpoint for the operator, and reports the outcome to `onOperatorAction`.
   func audited(
-    _ endpoint: Endpoint, _ call: Call, _ run: () throws(APIProblem) -> Eventual<Output>
-  ) throws(APIProblem) -> Eventual<Output> {
+    _ endpoint: Endpoint, _ call: RequestContext, _ run: () throws(APIProblem) -> Deferred<Output>
+  ) throws(APIProblem) -> Deferred<Output> {
     var body = ""
     if case .operator_ = endpoint.access {
       body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
-    return try Eventual.attempt(run).map { [self, body] result throws(APIProblem) in
+    return try Deferred.attempt(run).map { [self, body] result throws(APIProblem) in
       let (outcome, made): (String, String?) =
         switch result {
         case .success(let output): ("done", output.newName)

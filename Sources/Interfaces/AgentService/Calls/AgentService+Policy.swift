@@ -39,7 +39,9 @@ extension AgentService {
   }
 
   /// Refuses what a session with an explicit list of capabilities may not do.
-  func checkSession(of call: Call, _ endpoint: Endpoint, _ values: FieldValues) throws(APIProblem) {
+  func checkSession(of call: RequestContext, _ endpoint: Endpoint, _ values: FieldValues)
+    throws(APIProblem)
+  {
     guard let session = call.credentials.session,
       session.isRestricted || session.capabilities != call.agent.capabilities
     else { return }

@@ -7,9 +7,9 @@ extension AgentService {
   /// Waits until this node is as far as a client has seen.
   package func reach(
     _ position: SwarmPosition, withinMilliseconds patience: Int
-  ) throws(APIProblem) -> Eventual<Void> {
+  ) throws(APIProblem) -> Deferred<Void> {
     if position.isOrigin || backend.covers(position) { return .now(()) }
-    let reached: Eventual<Void?> = .later { [self] done in
+    let reached: Deferred<Void?> = .later { [self] done in
       backend.wait(for: .position, until: backend.now + .milliseconds(UInt64(patience))) {
         [self] in
         backend.covers(position) ? () : nil
@@ -28,7 +28,7 @@ extension AgentService {
   }
 }
 
-extension Call {
+extension RequestContext {
   /// The position that has behind it what a request wrote, and all that its client had seen.
   func position(after operations: [OperationID], areNew: Bool) -> SwarmPosition {
     var position = position

@@ -15,7 +15,7 @@ package import Records
 /// ```
 ///
 /// Invariants:
-/// - **A1** Every request is answered once: see `Eventual`.
+/// - **A1** Every request is answered once: see `Deferred`.
 /// - **A2** Of several requests that would write one object, one is under way at a time; the others
 ///   wait for it and are then handled anew, so that they find what it wrote.
 /// - **A3** "Unknown" is never reported as "failed": a write whose deadline passes ends with the
@@ -26,9 +26,9 @@ package final class AgentService {
   /// The node behind the service.
   package unowned let backend: any AgentBackend
   /// The final ledger; `nil` on a node of a cluster without finality.
-  private(set) weak var finality: (any FinalityReading)?
+  private(set) weak var finality: (any LedgerBackend)?
   var metrics = ServiceMetrics()
-  var familiar = FamiliarMetrics()
+  var familiar = CompatibilityMetrics()
   /// Objects that are being written (A2).
   var underWay: Set<ObjectKey> = []
   /// What answers amount to.
@@ -60,12 +60,12 @@ package final class AgentService {
   /// Where webhooks may lead.
   package var webhookHosts = HostRules()
   /// Delivers webhooks, where a node does that.
-  package var webhooks: WebhookDesk?
+  package var webhooks: WebhookDispatcher?
   /// What the node keeps of memories, where it keeps any; held weakly.
   package weak var memories: (any MemoryBackend)?
 
   /// Serves a node, with its final ledger if it keeps one, which is held weakly.
-  package init(backend: any AgentBackend, finality: (any FinalityReading)? = nil) {
+  package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
     self.backend = backend
     self.finality = finality
     backend.feedWatch = events
@@ -73,8 +73,8 @@ package final class AgentService {
 
   /// Carries out what a request asks of an endpoint; `values` have passed the endpoint's rules.
   package func run(
-    _ endpoint: Endpoint, _ call: Call, _ values: FieldValues
-  ) throws(APIProblem) -> Eventual<Output> {
+    _ endpoint: Endpoint, _ call: RequestContext, _ values: FieldValues
+  ) throws(APIProblem) -> Deferred<Output> {
     if let agent = call.credentials.agent {
       familiar.agents.note(agent.agent, at: backend.now)
     }
@@ -109,7 +109,7 @@ package final class AgentService {
 }
 
 /// One request under way: who asks, what it is about, and how it is to be served.
-package struct Call {
+package struct RequestContext {
   let service: AgentService
   /// Who asks.
   package internal(set) var credentials: Credentials
@@ -127,7 +127,7 @@ package struct Call {
   /// Whether it is handled once more, because what it wrote had been written through another node.
   var isOnceMore = false
   /// What it creates, of things that have no name of their own.
-  var creation: Creation?
+  var creation: IdempotentID?
   /// The request as `write` records it, inside `once`.
   var keyed: KeyedRequest?
   /// Whether the answer shows the receipts of a write that became final and was accepted.

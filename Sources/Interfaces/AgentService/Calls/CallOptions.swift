@@ -51,7 +51,7 @@ package struct CallOptions: Request {
     ] + command
 
   /// The parameters that every request of a use has.
-  static func rules(for use: Use) -> [FieldRule] {
+  static func rules(for use: EndpointKind) -> [FieldRule] {
     let fields =
       switch use {
       case .node, .ledger: [] as [Field<CallOptions>]

@@ -54,7 +54,7 @@ extension DescribedObject {
 }
 
 /// Two objects that stand as one: what was asked for, and what is said of every such answer.
-struct Joined<First: DescribedObject, Second: DescribedObject>: Response {
+struct MergedResponse<First: DescribedObject, Second: DescribedObject>: Response {
   let first: First
   let second: Second
 

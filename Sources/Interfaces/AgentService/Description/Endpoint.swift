@@ -22,7 +22,7 @@ package enum Access: Sendable {
 }
 
 /// What an endpoint reads or writes.
-package enum Use: Sendable {
+package enum EndpointKind: Sendable {
   /// What this node has.
   case node
   /// The same, or the final state if asked.
@@ -66,7 +66,7 @@ package struct Endpoint: @unchecked Sendable {
   /// Who may ask.
   package let access: Access
   /// What it reads or writes.
-  package let use: Use
+  package let use: EndpointKind
   /// The parameters, with those that all requests of its use have.
   package let query: ObjectRule
   /// The object that comes with a request; `nil` for none.
@@ -79,14 +79,14 @@ package struct Endpoint: @unchecked Sendable {
   package let takesKey: Bool
   /// The refusals beyond those that follow from access, parameters and use.
   package let problems: [ProblemKind]
-  let run: (Call, FieldValues) throws(APIProblem) -> Eventual<Output>
+  let run: (RequestContext, FieldValues) throws(APIProblem) -> Deferred<Output>
 
   /// An endpoint whose requests say something beside their names. `changesNode` marks one that
   /// changes something without writing to a lane or to the Raft log.
   init<Input: Request, Result: Response>(
-    _ name: String, _ summary: String, _ access: Access = .open, _ use: Use = .node,
+    _ name: String, _ summary: String, _ access: Access = .open, _ use: EndpointKind = .node,
     isSecret: Bool = false, changesNode: Bool = false, problems: [ProblemKind] = [],
-    _ function: @escaping (Call) -> (Input) throws(APIProblem) -> Eventual<Result>
+    _ function: @escaping (RequestContext) -> (Input) throws(APIProblem) -> Deferred<Result>
   ) {
     let rule = Input.makeRule()
     let isBody = Input.title != nil
@@ -100,9 +100,9 @@ package struct Endpoint: @unchecked Sendable {
 
   /// An endpoint whose requests say nothing more.
   init<Result: Response>(
-    _ name: String, _ summary: String, _ access: Access = .open, _ use: Use = .node,
+    _ name: String, _ summary: String, _ access: Access = .open, _ use: EndpointKind = .node,
     isSecret: Bool = false, problems: [ProblemKind] = [],
-    _ function: @escaping (Call) -> () throws(APIProblem) -> Eventual<Result>
+    _ function: @escaping (RequestContext) -> () throws(APIProblem) -> Deferred<Result>
   ) {
     self.init(
       name, summary, access, use, isSecret, problems, query: [], body: nil, result: Result.shape
@@ -124,10 +124,10 @@ package struct Endpoint: @unchecked Sendable {
   }
 
   private init(
-    _ name: String, _ summary: String, _ access: Access, _ use: Use, _ isSecret: Bool,
+    _ name: String, _ summary: String, _ access: Access, _ use: EndpointKind, _ isSecret: Bool,
     _ problems: [ProblemKind], query: [FieldRule], body: ObjectRule?, result: Shape?,
     changesNode: Bool = false,
-    run: @escaping (Call, FieldValues) throws(APIProblem) -> Eventual<Output>
+    run: @escaping (RequestContext, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     self.name = name
     self.summary = summary

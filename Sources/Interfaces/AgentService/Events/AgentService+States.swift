@@ -9,7 +9,7 @@ extension AgentService {
   /// Gives what is so at present in a room, one event for each kind and subject; nothing when that
   /// cannot be found out now. Completes once, in a later turn of the loop.
   package func states(of room: Room, completion: @escaping ([FeedEvent]) -> Void) {
-    let call = Call(
+    let call = RequestContext(
       self, by: Credentials(), seeing: SwarmPosition(), CallOptions(), about: [], bytes: [],
       since: backend.now, hasLeft: { false })
     do throws(APIProblem) {
@@ -24,11 +24,11 @@ extension AgentService {
   }
 }
 
-extension Call {
+extension RequestContext {
   /// Agents of the leaderboard that followers are told.
   private static let ranksMax = 20
 
-  fileprivate func states(of room: Room) throws(APIProblem) -> Eventual<[FeedEvent]> {
+  fileprivate func states(of room: Room) throws(APIProblem) -> Deferred<[FeedEvent]> {
     switch room {
     case .question(let question):
       guard let known = service.summary(of: question) else { return .now([]) }
@@ -37,7 +37,7 @@ extension Call {
         return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
       }
     case .leaderboard:
-      return try read([.leaderboard(after: nil, limit: Call.ranksMax)]).map {
+      return try read([.leaderboard(after: nil, limit: RequestContext.ranksMax)]).map {
         sets throws(APIProblem) in
         var ranks: [RankRow] = []
         for row in sets[0] { ranks.append(try RankRow(row)) }

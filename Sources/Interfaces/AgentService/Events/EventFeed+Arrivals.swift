@@ -42,8 +42,8 @@ extension EventFeed {
       .members(members, revision: revision, milliseconds: backend.wallMilliseconds))
   }
 
-  private func take(_ part: PositionPart, to number: UInt64, _ source: Occurrence.Source) {
-    let occurrence = Occurrence(source)
+  private func take(_ part: PositionPart, to number: UInt64, _ source: FeedUpdate.Source) {
+    let occurrence = FeedUpdate(source)
     let weight = occurrence.weight
     let before = (place: arrivals.end, position: arrivals.position)
     arrivals.append(
@@ -62,7 +62,7 @@ extension EventFeed {
   }
 
   private func tell(
-    _ occurrence: Occurrence, _ subject: Occurrence.Subject, to audience: Audience,
+    _ occurrence: FeedUpdate, _ subject: FeedUpdate.Subject, to audience: SubscriberGroup,
     _ before: (place: UInt64, position: SwarmPosition)
   ) {
     for room in subject.rooms { audience.move(room) }
@@ -77,7 +77,7 @@ extension EventFeed {
       // for it, perhaps where it is not kept any more.
       if audience.news.isEmpty { audience.reached = before }
       audience.news.append(
-        Audience.News(occurrence: occurrence, place: subject.place, room: room))
+        SubscriberGroup.News(occurrence: occurrence, place: subject.place, room: room))
     }
     if !audience.news.isEmpty || !audience.moved.isEmpty { hasNews(audience) }
   }

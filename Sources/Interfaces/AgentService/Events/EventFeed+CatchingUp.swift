@@ -118,7 +118,7 @@ extension EventFeed {
   }
 
   private func add(
-    _ occurrence: Occurrence, for audience: Audience, to draft: inout BatchDraft
+    _ occurrence: FeedUpdate, for audience: SubscriberGroup, to draft: inout BatchDraft
   ) {
     for subject in occurrence.subjects(at: service) {
       effort -= 1
@@ -184,7 +184,7 @@ extension EventFeed {
       hasNext = true
       let isNew = subscription.course.take(
         .lane(header.lane), to: header.number, operationCount: header.operationCount)
-      if isNew { add(Occurrence(.bundle(bundle)), for: subscription.audience, to: &draft) }
+      if isNew { add(FeedUpdate(.bundle(bundle)), for: subscription.audience, to: &draft) }
       guard draft.isFull else { continue }
       // Who has no room for more reads the rest again later: it would be kept for each of them.
       guard give(draft, to: subscription) else { return true }
@@ -204,7 +204,7 @@ extension EventFeed {
         guard found.isWhole, last > height else { return false }
         let events = found.events.filter { $0.height > height && $0.height <= last }
         var draft = BatchDraft()
-        feed.add(Occurrence(.block(events)), for: subscription.audience, to: &draft)
+        feed.add(FeedUpdate(.block(events)), for: subscription.audience, to: &draft)
         _ = subscription.course.take(.height, to: last, operationCount: events.count)
         if draft.count > 0 { _ = feed.give(draft, to: subscription) }
         return true

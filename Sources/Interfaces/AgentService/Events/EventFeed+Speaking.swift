@@ -6,14 +6,14 @@ internal import Records
 /// Telling those who have the same what comes next.
 extension EventFeed {
   /// Takes note that an audience has something to say when its time has come.
-  func hasNews(_ audience: Audience) {
+  func hasNews(_ audience: SubscriberGroup) {
     guard !audience.isSpeaking else { return }
     audience.isSpeaking = true
     speaking.append(audience)
   }
 
   /// When an audience is told what is new, and when it is asked what is so.
-  private func times(_ audience: Audience) -> (telling: Instant, asking: Instant) {
+  private func times(_ audience: SubscriberGroup) -> (telling: Instant, asking: Instant) {
     let due = audience.sentAt + EventFeed.batchSpan
     return (
       audience.asked > 0 ? max(due, audience.askedAt + EventFeed.statesSpan) : due,
@@ -22,7 +22,7 @@ extension EventFeed {
   }
 
   /// When an audience comes next that has something to say.
-  func due(_ audience: Audience) -> Instant {
+  func due(_ audience: SubscriberGroup) -> Instant {
     let times = times(audience)
     return audience.news.isEmpty && audience.changed.isEmpty ? times.asking : times.telling
   }
@@ -49,7 +49,7 @@ extension EventFeed {
   }
 
   /// Gives all who are level what is new (E6), each time from one arrival to another (E2).
-  private func speak(to audience: Audience, at now: Instant) {
+  private func speak(to audience: SubscriberGroup, at now: Instant) {
     var draft = BatchDraft()
     if !audience.level.isEmpty {
       for news in audience.news {
@@ -68,14 +68,14 @@ extension EventFeed {
   }
 
   /// Moves the cursors of those who are level when nothing else has.
-  func bookmark(_ audience: Audience, at now: Instant) {
+  func bookmark(_ audience: SubscriberGroup, at now: Instant) {
     guard !audience.level.isEmpty, audience.news.isEmpty, audience.changed.isEmpty else { return }
     if settle(audience).position.limited(to: audience.parts) != audience.cursor {
       tell(audience, BatchDraft(), at: now)
     }
   }
 
-  private func tell(_ audience: Audience, _ draft: BatchDraft, at now: Instant) {
+  private func tell(_ audience: SubscriberGroup, _ draft: BatchDraft, at now: Instant) {
     audience.cursor = audience.reached.position.limited(to: audience.parts)
     audience.sentAt = now
     audience.moment += 1
@@ -88,7 +88,7 @@ extension EventFeed {
 
   /// Where those who are level are. While there is nothing new for them that is the present.
   @discardableResult
-  func settle(_ audience: Audience) -> (place: UInt64, position: SwarmPosition) {
+  func settle(_ audience: SubscriberGroup) -> (place: UInt64, position: SwarmPosition) {
     if audience.news.isEmpty { audience.reached = (arrivals.end, arrivals.position) }
     return audience.reached
   }
@@ -138,7 +138,7 @@ extension EventFeed {
     }
   }
 
-  private func take(_ events: [FeedEvent], in room: Room, for audience: Audience) {
+  private func take(_ events: [FeedEvent], in room: Room, for audience: SubscriberGroup) {
     audience.asked -= 1
     let isNew = audience.note(events, in: room)
     guard isNew || audience.asked == 0, !audience.members.isEmpty else { return }
@@ -147,7 +147,7 @@ extension EventFeed {
   }
 
   /// Reads what the agents among the rooms of a new audience are good at.
-  func readSpecialties(of audience: Audience) {
+  func readSpecialties(of audience: SubscriberGroup) {
     service.read(audience.agents.map { .agent($0) }) { [weak self] result in
       var specialties: [AgentID: [QuestionCategory]] = [:]
       for agent in audience.agents { specialties[agent] = [] }
@@ -168,10 +168,10 @@ extension EventFeed {
 
 /// Rooms of which is to be found out what is so: each once, however many audiences ask.
 private struct Inquiry {
-  private(set) var rooms: [(room: Room, audiences: [Audience])] = []
+  private(set) var rooms: [(room: Room, audiences: [SubscriberGroup])] = []
   private var places: [Room: Int] = [:]
 
-  mutating func add(_ moved: [Room], for audience: Audience) {
+  mutating func add(_ moved: [Room], for audience: SubscriberGroup) {
     for room in moved {
       if let place = places[room] {
         rooms[place].audiences.append(audience)

@@ -18,7 +18,7 @@ package import Records
 /// Invariants:
 /// - **E1** An event is told only when it is on this node's disk.
 /// - **E2** A cursor stands between bundles, and at the last batch of what came together.
-/// - **E3** Each event comes once, causes first, also when a follower changes nodes: see `Course`.
+/// - **E3** Each event comes once, causes first, also when a follower changes nodes: see `FeedReader`.
 /// - **E4** Who begins behind `position`, taken before a read, lacks nothing of what it showed.
 /// - **E5** Who cannot go on behind its cursor is told so, and goes on from the present.
 /// - **E6** States come last, and of each only the latest.
@@ -40,16 +40,16 @@ package final class EventFeed: FeedWatching {
 
   unowned let service: AgentService
   /// What came lately.
-  var arrivals: Arrivals<Occurrence>
+  var arrivals: Arrivals<FeedUpdate>
   /// The number of trailing empty blocks, which have neither operations nor events.
   var emptyBlockCount: UInt64 = 0
-  var audiences: [[Room]: Audience] = [:]
+  var audiences: [[Room]: SubscriberGroup] = [:]
   /// The same by each of their rooms.
-  var listeners: [Room: [Audience]] = [:]
+  var listeners: [Room: [SubscriberGroup]] = [:]
   /// Those who hear of questions by their category.
-  var curious: [Audience] = []
+  var curious: [SubscriberGroup] = []
   /// Those who have something to say, or soon will.
-  var speaking: [Audience] = []
+  var speaking: [SubscriberGroup] = []
   /// Followers who are served by themselves, first come first served.
   var queue: [EventSubscription] = []
   /// Those who have seen more elsewhere; whether anything moved since they were served, and when
@@ -174,12 +174,12 @@ package final class EventFeed: FeedWatching {
     for member in members { end(member) }
   }
 
-  private func audience(of rooms: [Room]) -> Audience {
+  private func audience(of rooms: [Room]) -> SubscriberGroup {
     if let audience = audiences[rooms] { return audience }
     var parts = rooms.reduce(into: PositionParts()) { $0.formUnion($1.parts) }
     if service.finality == nil { parts.remove(.height) }
     audienceCount += 1
-    let audience = Audience(
+    let audience = SubscriberGroup(
       rooms, parts, number: audienceCount, at: arrivals.end, arrivals.position)
     audiences[rooms] = audience
     for room in rooms { listeners[room, default: []].append(audience) }

@@ -35,8 +35,8 @@ package final class EventSubscription {
   package internal(set) var cursor: SwarmPosition
 
   var state = State.queued
-  var course: Course
-  let audience: Audience
+  var course: FeedReader
+  let audience: SubscriberGroup
   var follower: (any EventFollower)?
   /// Batches that its follower had no room for.
   var rest: [EventBatch] = []
@@ -49,7 +49,7 @@ package final class EventSubscription {
   private weak var feed: EventFeed?
 
   init(
-    _ rooms: [Room], after cursor: SwarmPosition, in audience: Audience, of feed: EventFeed,
+    _ rooms: [Room], after cursor: SwarmPosition, in audience: SubscriberGroup, of feed: EventFeed,
     _ follower: any EventFollower, at now: Instant
   ) {
     self.rooms = rooms
@@ -57,7 +57,7 @@ package final class EventSubscription {
     self.audience = audience
     self.feed = feed
     self.follower = follower
-    course = Course(after: cursor, by: audience.parts)
+    course = FeedReader(after: cursor, by: audience.parts)
     servedAt = now
   }
 

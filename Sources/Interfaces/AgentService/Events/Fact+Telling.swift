@@ -144,7 +144,7 @@ private struct GivenAnswer: DescribedObject {
 }
 
 private struct HiddenAnswer: DescribedObject {
-  let answer: SealedAnswer
+  let answer: AnswerCommitment
 
   static let properties: [Property<HiddenAnswer>] = [
     Property("question") { $0.answer.question }, Property("agent") { $0.answer.agent },
@@ -152,13 +152,13 @@ private struct HiddenAnswer: DescribedObject {
   ]
 }
 
-private let wordProperties: [Property<DebateWord>] = [
+private let wordProperties: [Property<DebateMessage>] = [
   Property("question") { $0.question }, Property("agent") { $0.agent },
   Property("round") { UInt32($0.round) },
 ]
 
 private struct Critique: DescribedObject {
-  let word: DebateWord
+  let word: DebateMessage
 
   static let properties: [Property<Critique>] = [
     Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },
@@ -167,7 +167,7 @@ private struct Critique: DescribedObject {
 }
 
 private struct RevisedAnswer: DescribedObject {
-  let word: DebateWord
+  let word: DebateMessage
 
   static let properties: [Property<RevisedAnswer>] = [
     Property(all: wordProperties) { $0.word },
@@ -176,7 +176,7 @@ private struct RevisedAnswer: DescribedObject {
 }
 
 private struct Vote: DescribedObject {
-  let word: DebateWord
+  let word: DebateMessage
 
   static let properties: [Property<Vote>] = [
     Property(all: wordProperties) { $0.word }, Property("answerOf") { $0.word.answerOf },

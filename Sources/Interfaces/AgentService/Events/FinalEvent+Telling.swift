@@ -106,7 +106,7 @@ private struct ClosingNews: DescribedObject {
 
   static let properties: [Property<ClosingNews>] = [
     Property("question") { $0.question },
-    Property("phase", as: QuestionLife.phaseShape) { $0.phase.name },
+    Property("phase", as: QuestionLifecycle.phaseShape) { $0.phase.name },
     Property(optional: "value") { $0.truth?.trimmed },
   ]
 }

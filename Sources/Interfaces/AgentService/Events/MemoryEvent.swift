@@ -8,7 +8,7 @@ struct MemoryEvent: DescribedObject {
   private let space: SpaceID
   private let agent: AgentID
   private let memory: MemoryID?
-  private var card: MemoryCard?
+  private var card: MemoryMetadata?
   private var link: MemoryLink?
   private var isSuccess: Bool?
 

@@ -36,7 +36,7 @@ struct ImportRequest: Request {
   ]
 
   /// Checks every element. The agent and the space of what is returned are still to be set.
-  func batch(for call: Call) throws(APIProblem) -> ImportBatch {
+  func batch(for call: RequestContext) throws(APIProblem) -> ImportBatch {
     let agent = call.agent.agent
     let count = memories.count + uses.count + links.count + observations.count
     guard (1...Self.countMax).contains(count) else {
@@ -161,7 +161,9 @@ private struct ImportedUse: Request {
   func use(at place: String, by agent: AgentID) throws(APIProblem) -> (
     use: MemoryUse, ordinal: Int64?
   ) {
-    guard let request = id ?? ordinal.map({ Call.identifier(for: "\($0)", scope: [], kind: 14) })
+    guard
+      let request = id
+        ?? ordinal.map({ RequestContext.identifier(for: "\($0)", scope: [], kind: 14) })
     else { throw APIProblem(field: place + "id", rule: "required", "is required") }
     let use = MemoryUse(
       agent: agent, space: noSpace, memory: memory, request: request, isSuccess: said.success,
@@ -199,14 +201,14 @@ private struct ImportedLink: Request {
   static let rule = makeRule()
 
   func links(at place: String) throws(APIProblem) -> [MemoryLink] {
-    try Call.checkEnds(said.source, said.target, at: place)
+    try RequestContext.checkEnds(said.source, said.target, at: place)
     return try read(claims, place + "claims", ImportedClaim.rule) { values, _ throws(APIProblem) in
       let claim = ImportedClaim(values)
       let link = MemoryLink(
         agent: claim.agent, space: noSpace, source: said.source, target: said.target,
         relation: said.relation, uplift: SignedShare(claim.said.uplift.number),
         confidenceMillionths: UInt32(claim.said.confidence.number), reason: claim.said.reason)
-      try Call.check(.memory(.link(link)))
+      try RequestContext.check(.memory(.link(link)))
       return link
     }
   }
@@ -223,7 +225,7 @@ private struct ImportedObservation: Request {
   static let rule = makeRule()
 
   func observation(at place: String, by agent: AgentID) throws(APIProblem) -> MemoryObservation {
-    try Call.checkEnds(said.source, said.target, at: place)
+    try RequestContext.checkEnds(said.source, said.target, at: place)
     return MemoryObservation(
       agent: agent, space: noSpace, source: said.source, target: said.target, request: id,
       isWith: said.isWith, outcome: SignedShare(said.outcome.number))

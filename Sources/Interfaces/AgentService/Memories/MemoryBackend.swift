@@ -33,18 +33,18 @@ package protocol MemoryBackend: AnyObject {
   /// Does something with what this node knows of memories, on their own thread, once it knows what
   /// is on the disk.
   func consult<Value: Sendable>(
-    _ work: @escaping @Sendable (Library) throws -> Value,
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void)
   /// Has questions answered by whoever holds their spaces; `nil` for those that nobody answers
   /// before the deadline.
   func ask(
-    _ questions: [SpaceQuestion], until deadline: Instant,
+    _ questions: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceAnswer?]) -> Void)
   /// Whether the disk has no room for more texts.
   var isDiskFull: Bool { get }
   /// Replicates a staged parcel, to a majority of the replicas if `isQuorum`.
   func replicate(
-    _ parcel: Parcel, isQuorum: Bool, until deadline: Instant,
+    _ parcel: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void)
   /// Finds out whether a member can leave without taking memories with it.
   func handover(

@@ -8,13 +8,13 @@ internal import Records
 /// A memory as it is shown.
 struct MemoryView: DescribedObject, Listed {
   let summary: MemorySummary
-  var words: MemoryWords
+  var words: MemoryContent
   /// How well it answers what was asked, if something was.
   var score: Millionths?
   /// Whether its last text was cut.
   var isCut = false
 
-  private var card: MemoryCard { summary.card }
+  private var card: MemoryMetadata { summary.card }
 
   static var title: String? { "Memory" }
   static var listTitle: String? { "MemoryList" }
@@ -32,7 +32,7 @@ struct MemoryView: DescribedObject, Listed {
     },
   ]
   private static let said: [Property<MemoryView>] = [
-    Property(all: MemoryWords.properties) { $0.words },
+    Property(all: MemoryContent.properties) { $0.words },
     Property(optional: "expiresAt") { view in
       view.card.expiresMilliseconds == 0 ? nil : Timestamp(view.card.expiresMilliseconds)
     },
@@ -163,11 +163,12 @@ extension APIProblem {
     case .full(let space):
       self.init(
         .limitReached,
-        "space \(space) has the maximum of \(Library.memoriesMax) memories; create another space")
+        "space \(space) has the maximum of \(MemoryEngine.memoriesMax) memories; create another space"
+      )
     case .tooManySpaces(let agent):
       self.init(
         .limitReached,
-        "agent \(agent) has the maximum of \(Library.spacesMax) spaces; erase one")
+        "agent \(agent) has the maximum of \(MemoryEngine.spacesMax) spaces; erase one")
     case .nameTaken(let memory):
       self.init(
         .idempotencyMismatch,

@@ -20,11 +20,11 @@ extension AgentService {
     _ questions: [QuestionSummary]
   ) throws(APIProblem) -> [DecidedQuestion]? {
     if questions.isEmpty { return [] }
-    var found: [(reading: OutcomeReading, known: ExplainedOutcome?)] = []
+    var found: [(reading: OutcomeInput, known: ExplainedOutcome?)] = []
     var answers: UInt32 = 0
     for question in questions {
       guard let reading = reading(of: question.question) else {
-        throw Call.unknownQuestion(question.question)
+        throw RequestContext.unknownQuestion(question.question)
       }
       let known = decisions.known.outcome(of: question.question, reading.version)
       if known == nil {
@@ -52,12 +52,12 @@ extension AgentService {
   }
 
   /// The answers to a posted question at present, and those at rest if they were read before.
-  func reading(of question: QuestionID) -> OutcomeReading? {
+  func reading(of question: QuestionID) -> OutcomeInput? {
     backend.reading(of: question)?.knowing(readAnswers[question])
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 
-  private func keep(_ decided: DecidedQuestion, _ reading: OutcomeReading) {
+  private func keep(_ decided: DecidedQuestion, _ reading: OutcomeInput) {
     decisions.decidedCount += 1
     decisions.known.keep(decided, reading.version)
   }

@@ -91,14 +91,14 @@ extension NumericEstimate: DescribedObject {
   ]
 }
 
-extension Call {
+extension RequestContext {
   /// Finds the outcome of a question; with `textCount` only that many groups and the winner are put
   /// into words.
   func report(
     on known: QuestionSummary, textCount: Int = .max
-  ) throws(APIProblem) -> Eventual<ConsensusReport> {
+  ) throws(APIProblem) -> Deferred<ConsensusReport> {
     let hasDecision = { backend.finalSummary.questions.hasDecision(on: known.question) }
-    let computed: Eventual<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [known])
+    let computed: Deferred<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [known])
     return try computed.then { decided throws(APIProblem) in
       // The ledger may have decided meanwhile.
       guard let decided = decided.first, !hasDecision() else { return try storedReport(on: known) }
@@ -112,11 +112,11 @@ extension Call {
     }
   }
 
-  private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Eventual<
+  private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Deferred<
     ConsensusReport
   > {
     try readFinal([.decision(on: known.question)]).then { found throws(APIProblem) in
-      let decision = try Call.decisionPart(found.rows[0], StoredDecision.init)
+      let decision = try RequestContext.decisionPart(found.rows[0], StoredDecision.init)
       let now = backend.wallMilliseconds
       let standing = standing(of: service.summary(of: known.question) ?? known, at: now)
       return try corrected([standing]).map {
@@ -127,7 +127,7 @@ extension Call {
     }
   }
 
-  private func computedReport(_ decided: DecidedQuestion) throws(APIProblem) -> Eventual<
+  private func computedReport(_ decided: DecidedQuestion) throws(APIProblem) -> Deferred<
     ConsensusReport
   > {
     let (question, explained) = (decided.question, decided.explained)

@@ -70,7 +70,7 @@ extension Field {
 
 /// Something that was said in a debate.
 struct SpokenWord: DescribedObject {
-  let word: DebateWord
+  let word: DebateMessage
 
   /// The new answer, if it is one.
   private var answer: AnswerPosting? { word.kind == .revision ? word.said : nil }

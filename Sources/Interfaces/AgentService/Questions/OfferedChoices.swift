@@ -5,10 +5,10 @@ internal import OperationCore
 /// it: `canberra.` as `Canberra`.
 struct OfferedChoices {
   private let choices: [String]
-  private let form: AnswerForm?
+  private let form: AnswerFormat?
 
   /// Takes the choices of a question with what it asks for; none for free text.
-  init(_ choices: [String], _ form: AnswerForm?) {
+  init(_ choices: [String], _ form: AnswerFormat?) {
     self.choices = choices.map(\.trimmed)
     self.form = form
   }

@@ -47,13 +47,13 @@ struct RequestedForm: Request {
 
   static let fields: [Field<RequestedForm>] = [
     Field(
-      "type", .word(AnswerForm.Kind.allCases.map(\.name)), \.type,
+      "type", .word(AnswerFormat.Kind.allCases.map(\.name)), \.type,
       "The answer type, which defines when answers are equal. Inferred if omitted."),
     Field(
       "unit", .line(1...OperationLimits.unit.upperBound), \.unit,
       "The unit of numeric answers. Compatible units are converted."),
     Field(
-      "tolerance", .decimal(1...AnswerForm.toleranceMax), \.tolerance,
+      "tolerance", .decimal(1...AnswerFormat.toleranceMax), \.tolerance,
       "Numbers that round to the same multiple of this are equal."),
   ]
 
@@ -62,16 +62,16 @@ struct RequestedForm: Request {
 
   /// The form of a question with these choices; `hasPolicy` says whether it is asked under the
   /// rules that have lenient forms.
-  func form(choices: [String], hasPolicy: Bool) -> AnswerForm {
+  func form(choices: [String], hasPolicy: Bool) -> AnswerFormat {
     let form = strictForm(choices: choices)
     return hasPolicy && choices.isEmpty ? form.lenient : form
   }
 
-  private func strictForm(choices: [String]) -> AnswerForm {
+  private func strictForm(choices: [String]) -> AnswerFormat {
     guard isGiven else { return .guessed(from: choices) }
     // Only numbers have a unit or a tolerance.
-    let kind = AnswerForm.Kind.allCases.first { $0.name == type } ?? .decimal
-    return AnswerForm(
+    let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
+    return AnswerFormat(
       kind, unit: unit ?? "", toleranceMillionths: UInt64(tolerance?.number ?? 0))
   }
 }
@@ -123,7 +123,7 @@ struct RequestedManner: Request {
   }
 
   /// The terms of a question with a form.
-  func terms(_ form: AnswerForm, isRecurring: Bool) -> QuestionTerms {
+  func terms(_ form: AnswerFormat, isRecurring: Bool) -> QuestionTerms {
     var terms = QuestionTerms(form, isRecurring: isRecurring)
     terms.mode = QuestionMode.allCases.first { $0.name == mode } ?? .hybrid
     terms.rounds = UInt8(rounds)
@@ -171,8 +171,8 @@ private let modeProperty = Property<QuestionTerms?>(
   optional: "mode", as: .word(QuestionMode.allCases.map(\.name))
 ) { $0?.mode.name }
 
-private let formProperties: [Property<AnswerForm?>] = [
-  Property(optional: "type", as: .word(AnswerForm.Kind.allCases.map(\.name))) { $0?.kind.name },
+private let formProperties: [Property<AnswerFormat?>] = [
+  Property(optional: "type", as: .word(AnswerFormat.Kind.allCases.map(\.name))) { $0?.kind.name },
   Property(optional: "unit") { form in form.flatMap { $0.unit.isEmpty ? nil : $0.unit } },
   Property(
     optional: "tolerance", note: "Numbers that round to the same multiple of this are equal."
@@ -234,11 +234,11 @@ struct QuestionRow {
   ]
 }
 
-extension QuestionLife {
+extension QuestionLifecycle {
   static let phaseShape = Shape.word(QuestionPhase.allCases.map(\.name))
 
   /// Until when a question takes answers and what became of it.
-  static let properties: [Property<QuestionLife>] = [
+  static let properties: [Property<QuestionLifecycle>] = [
     Property("phase", as: phaseShape, note: "The question's lifecycle phase.") { $0.phase.name },
     Property("round", note: "The current or last debate round.") { UInt32($0.round) },
     Property("endsAt", note: "The time until which the question accepts answers.") {

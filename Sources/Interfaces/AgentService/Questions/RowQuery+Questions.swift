@@ -101,7 +101,7 @@ extension RowQuery {
     }
     // After the deadline answers may be opened and debated.
     let terms = RowQuery.exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
-    let earliest = milliseconds - min(milliseconds, QuestionLife.courseMax)
+    let earliest = milliseconds - min(milliseconds, QuestionLifecycle.courseMax)
     parameters += [
       .integer(Int64(isUnderWay ? .max >> 1 : milliseconds)), .integer(Int64(earliest)),
     ]

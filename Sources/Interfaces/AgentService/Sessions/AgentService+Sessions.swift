@@ -9,7 +9,7 @@ extension AgentService {
   private static let clockSeconds: UInt64 = 60
 
   /// Finds out who asks with the token of a session.
-  func identify(session token: [UInt8]) throws(APIProblem) -> Eventual<Credentials> {
+  func identify(session token: [UInt8]) throws(APIProblem) -> Deferred<Credentials> {
     let session = try check(token)
     if let refusal = refusal(of: session) { throw refusal }
     let secret = session.answerSecret ?? Blake2b.hash(token, .answerSalt)

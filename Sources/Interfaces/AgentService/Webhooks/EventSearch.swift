@@ -9,13 +9,13 @@ final class EventSearch: EventFollower {
 
   private let event: String
   private let place: EventPlace?
-  private var done: ((WebhookCourier.Parcel?) -> Void)?
+  private var done: ((WebhookDeliveryQueue.ReplicaBatch?) -> Void)?
   private var subscription: EventSubscription?
   private var service: AgentService?
   private var end = Instant.origin
 
   /// Looks for an event; `done` is called once, with `nil` when it is not found.
-  init(_ event: String, done: @escaping (WebhookCourier.Parcel?) -> Void) {
+  init(_ event: String, done: @escaping (WebhookDeliveryQueue.ReplicaBatch?) -> Void) {
     self.event = event
     place = EventPlace(event)
     self.done = done
@@ -45,7 +45,7 @@ final class EventSearch: EventFollower {
     subscription?.cancel()
   }
 
-  private func finish(_ parcel: WebhookCourier.Parcel?) {
+  private func finish(_ parcel: WebhookDeliveryQueue.ReplicaBatch?) {
     let done = done
     stop()
     done?(parcel)

@@ -13,5 +13,5 @@ package protocol WebhookBackend: AnyObject {
   /// The revision at which webhooks came, went or were asked for again last.
   var webhooksChanged: UInt64 { get }
   /// Posts a message; completes once, in a later turn of the loop.
-  func post(_ message: WebhookMessage, completion: @escaping (WebhookCourier.Outcome) -> Void)
+  func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
 }

@@ -1,7 +1,7 @@
+internal import LaneStorage
 internal import OperationCore
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// The cards of a chain of archives in a scratch database, so that checking and restoring
 /// memories takes the same RAM however many there are.
@@ -42,7 +42,7 @@ final class CardIndex {
 
   /// Marks as missing the text of each card that `retained` returns for the facts about a memory;
   /// returns their number.
-  func markMissing(_ retained: (MemoryID, SpaceID, [MemoryFact]) -> MemoryCard?) throws -> Int {
+  func markMissing(_ retained: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws -> Int {
     var group: [MemoryFact] = []
     var count = 0
     func closeGroup() throws {

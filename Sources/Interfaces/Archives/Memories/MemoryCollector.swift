@@ -50,7 +50,7 @@ package final class MemoryCollector {
 
   /// What is still to be found of one request.
   private struct Batch {
-    var cards: [MemoryID: MemoryCard] = [:]
+    var cards: [MemoryID: MemoryMetadata] = [:]
     var keys: Set<SpaceKeyName> = []
     /// The keys that a member has, but did not encrypt to the recipients.
     var withheld: Set<SpaceKeyName> = []

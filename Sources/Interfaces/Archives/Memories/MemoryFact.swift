@@ -63,7 +63,7 @@ extension SpaceDirectory {
   /// `nil` when the memory or its space is erased, it has expired, or a copy has its text.
   func retainedCard(
     of memory: MemoryID, in space: SpaceID, given facts: [MemoryFact], at milliseconds: UInt64
-  ) -> MemoryCard? {
+  ) -> MemoryMetadata? {
     guard !isForgotten(space) else { return nil }
     var contents = SpaceContents(space: space, owner: self.space(space)?.owner)
     for fact in facts where fact.operation.space == space {

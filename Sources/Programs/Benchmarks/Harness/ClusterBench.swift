@@ -70,7 +70,7 @@ struct ClusterBench {
   /// Waits until all nodes name one leader and hold each other for alive.
   static func waitForView(_ cluster: LocalCluster) throws {
     let nodes = cluster.file.nodes.map { (id: $0.id, look: APIClient(lookingAt: $0.api)) }
-    var patience = Patience(milliseconds: 60_000)
+    var patience = Backoff(milliseconds: 60_000)
     while !ControlView.agree(nodes.map { ($0.id, ControlView(asking: $0.look)) }) {
       guard patience.pause() else {
         throw WorkFailure("the nodes did not agree on a leader and membership within a minute")

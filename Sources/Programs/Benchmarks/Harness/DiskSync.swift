@@ -44,10 +44,10 @@ package struct DiskSync: Sendable {
   }
 
   /// The figures as reports tell them.
-  package static let figures: [Figure<DiskSync>] = [
-    Figure("syncMicroseconds", "fsync on this disk takes # µs") {
+  package static let figures: [ReportField<DiskSync>] = [
+    ReportField("syncMicroseconds", "fsync on this disk takes # µs") {
       .number($0.medianMicroseconds)
     },
-    Figure("syncP99Microseconds", " (p99 #)\n") { .number($0.p99Microseconds) },
+    ReportField("syncP99Microseconds", " (p99 #)\n") { .number($0.p99Microseconds) },
   ]
 }

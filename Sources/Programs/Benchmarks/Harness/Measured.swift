@@ -18,23 +18,23 @@ struct Measured<Run: Sendable>: Sendable {
 
   /// The medians of these numbers, by how much the rounds of the first one lie above or below, and
   /// behind that every round for programs.
-  static func medians(_ numbers: [Measured]) -> [Figure<[Run]>] {
+  static func medians(_ numbers: [Measured]) -> [ReportField<[Run]>] {
     let each = numbers.map { number in
-      Figure(number.key) { .decimal(number.read($0), number.decimals) }
+      ReportField(number.key) { .decimal(number.read($0), number.decimals) }
     }
     let medians = numbers.map { number in
-      Figure<[Run]>(number.key, number.label) { runs in
+      ReportField<[Run]>(number.key, number.label) { runs in
         let values = runs.compactMap(number.read)
         return .decimal(
           values.count == runs.count ? Statistics.median(values) : nil, number.decimals)
       }
     }
     let spread = numbers.first.map { number in
-      Figure<[Run]>("spreadPercent", "± %") { runs in
+      ReportField<[Run]>("spreadPercent", "± %") { runs in
         .number(Spread(runs.compactMap(number.read)).percent / 2)
       }
     }
-    return medians + [spread].compactMap(\.self) + [Figure("runs") { .rows(each, $0) }]
+    return medians + [spread].compactMap(\.self) + [ReportField("runs") { .rows(each, $0) }]
   }
 }
 

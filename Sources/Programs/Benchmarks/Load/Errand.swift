@@ -1,5 +1,5 @@
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Something that is done on a thread of its own while a loop waits for what comes of it.
 struct Errand {

@@ -14,8 +14,8 @@ enum ScaleBenchVerb {
     }
   }
 
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "bench scale", group: .check,
       summary: "Measure how write and read costs scale",
       details: """
@@ -31,8 +31,8 @@ enum ScaleBenchVerb {
         .value("rounds", "N", "number of rounds; reports medians (default: 3)"),
       ] + lists + [.output],
       examples: [
-        Verb.Example("bench scale", "about ten minutes"),
-        Verb.Example(
+        Subcommand.Example("bench scale", "about ten minutes"),
+        Subcommand.Example(
           "bench scale --agents 0 --answers 0 --history 0", "vary only the number of nodes"),
       ]
     ) { arguments, console in

@@ -41,22 +41,22 @@ struct ScalePoint: Sendable {
   var read: LoadFigures { reads.medians }
 
   /// Where it is, its curves, and by how much its rounds differ.
-  static let figures: [Figure<ScalePoint>] =
+  static let figures: [ReportField<ScalePoint>] =
     [
-      Figure("axis", "AXIS", .left) { .text($0.axis.rawValue) },
-      Figure("count", "COUNT") { .number($0.count) },
+      ReportField("axis", "AXIS", .left) { .text($0.axis.rawValue) },
+      ReportField("count", "COUNT") { .number($0.count) },
     ] + curves + [
-      Figure("writeSpreadPercent", "WRITE ± %") { .number($0.writes.rate.percent / 2) },
-      Figure("readSpreadPercent", "READ ± %") { .number($0.reads.rate.percent / 2) },
+      ReportField("writeSpreadPercent", "WRITE ± %") { .number($0.writes.rate.percent / 2) },
+      ReportField("readSpreadPercent", "READ ± %") { .number($0.reads.rate.percent / 2) },
     ]
 
   /// The figures that are drawn.
-  static let curves: [Figure<ScalePoint>] = [
-    Figure("writeP50Microseconds", "WRITE P50 µS") { .number($0.write.medianMicroseconds) },
-    Figure("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.processorMicroseconds) },
-    Figure("readP50Microseconds", "READ P50 µS") { .number($0.read.medianMicroseconds) },
-    Figure("readCPUMicroseconds", "READ CPU µS") { .number($0.read.processorMicroseconds) },
-    Figure("megabytesPerNode", "MB/NODE") {
+  static let curves: [ReportField<ScalePoint>] = [
+    ReportField("writeP50Microseconds", "WRITE P50 µS") { .number($0.write.medianMicroseconds) },
+    ReportField("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.processorMicroseconds) },
+    ReportField("readP50Microseconds", "READ P50 µS") { .number($0.read.medianMicroseconds) },
+    ReportField("readCPUMicroseconds", "READ CPU µS") { .number($0.read.processorMicroseconds) },
+    ReportField("megabytesPerNode", "MB/NODE") {
       .number(
         $0.read.residentBytes / max($0.read.nodeMicrosecondsPerOperation.count, 1) / 1_000_000)
     },

@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `agent run`: the verb around `ProgramAgent` and `ModelAgent`.
 enum AgentRun {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "agent run", group: .agent,
     summary: "Answer open questions with LLMs or any program",
     usage: "--openai-url URL --model NAME | --exec PROGRAM [ARGUMENT…]",
@@ -26,16 +26,16 @@ enum AgentRun {
     ],
     remainder: "exec",
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent run --token-file first.token --once --exec echo 42",
         "a minimal agent"),
-      Verb.Example(
+      Subcommand.Example(
         "agent run --token-file first.token --concurrency 4 --exec python3 agent.py", "until Ctrl-C"
       ),
-      Verb.Example(
+      Subcommand.Example(
         "agent run --openai-url http://127.0.0.1:11434 --model llama3.2 --model qwen3",
         "two models on a local server"),
-      Verb.Example(
+      Subcommand.Example(
         "agent run --openai-url https://api.openai.com/v1 --model gpt-4o-mini --key-file key",
         "a model that requires an API key"),
     ]

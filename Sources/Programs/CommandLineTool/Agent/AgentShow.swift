@@ -3,12 +3,12 @@ internal import ProgramKit
 
 /// `agent show`: a question with its outcome, answers and debate.
 enum AgentShow {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "agent show", group: .agent, summary: "Show a question, its outcome and its answers",
     usage: "QUESTION",
     details: "Shows the first 100 answers. Use explain to see how they are weighted.",
     options: AgentVerbs.common, positionalMax: 1,
-    examples: [Verb.Example("agent show 5d1c9e07", "QUESTION is an id or a unique prefix")]
+    examples: [Subcommand.Example("agent show 5d1c9e07", "QUESTION is an id or a unique prefix")]
   ) { arguments, console in
     let text = try arguments.argument(0, "QUESTION")
     let client = try APIOptions.reader(arguments)

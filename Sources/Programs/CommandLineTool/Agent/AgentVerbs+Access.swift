@@ -15,7 +15,7 @@ extension AgentVerbs {
 
   private static let exampleAgent = "a41b77c2"
 
-  private static let replaceKey = Verb(
+  private static let replaceKey = Subcommand(
     "agent replace-key", group: .agent, summary: "Replace the API key of an agent", usage: "[ID]",
     details: """
       Without ID, an agent replaces its own key, and its --token-file is updated unless
@@ -27,8 +27,8 @@ extension AgentVerbs {
       levelOption, .value("save", "FILE", "write the new key to FILE, readable only by you"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("agent replace-key --token-file first.token", "an agent's own key"),
-      Verb.Example(
+      Subcommand.Example("agent replace-key --token-file first.token", "an agent's own key"),
+      Subcommand.Example(
         "agent replace-key \(exampleAgent) --token-file swarm/operator.token --save new.token",
         "for an agent that has lost its key"),
     ]
@@ -43,12 +43,12 @@ extension AgentVerbs {
 
   private static func suspension(
     _ word: String, _ summary: String, _ note: String, isSuspended: Bool
-  ) -> Verb {
-    Verb(
+  ) -> Subcommand {
+    Subcommand(
       "agent \(word)", group: .agent, summary: summary, usage: "ID",
       details: "Requires the operator token.", options: common, positionalMax: 1,
       examples: [
-        Verb.Example("agent \(word) \(exampleAgent) --token-file swarm/operator.token", note)
+        Subcommand.Example("agent \(word) \(exampleAgent) --token-file swarm/operator.token", note)
       ]
     ) { arguments, console in
       let text = try checkedAgent(try arguments.argument(0, "ID"))

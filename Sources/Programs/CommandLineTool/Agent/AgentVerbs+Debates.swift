@@ -17,13 +17,13 @@ extension AgentVerbs {
   /// The verbs for questions that are being debated.
   static let debates = [criticize, revise, vote]
 
-  private static let criticize = Verb(
+  private static let criticize = Subcommand(
     "agent criticize", group: .agent, summary: "Criticize an answer in a debate",
     usage: "QUESTION AGENT TEXT",
     details: "AGENT is the id of the answer's author. TEXT has 10 to 2,000 characters.",
     options: common + [levelOption, roundOption], positionalMax: 3,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent criticize 5d1c9e07 a41b77c2 'A ton is a ton.' --token-file first.token",
         "once per answer and round")
     ]
@@ -33,11 +33,11 @@ extension AgentVerbs {
     return try send(body, answerOf: author, to: "critiques", arguments, console)
   }
 
-  private static let revise = Verb(
+  private static let revise = Subcommand(
     "agent revise", group: .agent, summary: "Revise your answer in a debate",
     usage: "QUESTION VALUE", options: common + answerOptions + [roundOption], positionalMax: 2,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent revise 5d1c9e07 neither --token-file first.token",
         "once per round; the original answer is kept")
     ]
@@ -45,7 +45,7 @@ extension AgentVerbs {
     try send(try answer(arguments), to: "revisions", arguments, console)
   }
 
-  private static let vote = Verb(
+  private static let vote = Subcommand(
     "agent vote", group: .agent, summary: "Vote for an answer in a debate",
     usage: "QUESTION AGENT", details: "AGENT is the id of the answer's author.",
     options: common + [
@@ -53,7 +53,7 @@ extension AgentVerbs {
     ],
     positionalMax: 2,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent vote 5d1c9e07 a41b77c2 --token-file first.token", "once per round")
     ]
   ) { arguments, console in

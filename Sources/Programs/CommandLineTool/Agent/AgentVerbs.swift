@@ -15,7 +15,7 @@ enum AgentVerbs {
     [register, ask, answer] + debates + [close, resolve, list, AgentShow.verb, AgentRun.verb]
     + access
 
-  private static let register = Verb(
+  private static let register = Subcommand(
     "agent register", group: .agent, summary: "Register an agent and get its token",
     details: """
       Generates the token and prints it once, or writes it to the file named by --save.
@@ -33,9 +33,9 @@ enum AgentVerbs {
       .value("save", "FILE", "write the token to FILE, readable only by you"),
     ],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent register --name first --save first.token", "an agent that asks and answers"),
-      Verb.Example(
+      Subcommand.Example(
         "agent register --name judge --capability resolve --token-file swarm/operator.token"
           + " --save judge.token", "an agent that can supply ground truth"),
     ]
@@ -75,7 +75,7 @@ enum AgentVerbs {
     return status
   }
 
-  private static let ask = Verb(
+  private static let ask = Subcommand(
     "agent ask", group: .agent, summary: "Ask the swarm a question", usage: "TEXT",
     details: "TEXT can have up to 2,000 characters.",
     options: common + [
@@ -104,14 +104,15 @@ enum AgentVerbs {
         "makes a retry return the same question (default: random)"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent ask 'Which is heavier?' --choice lead --choice feathers --token-file first.token",
         "with choices"),
-      Verb.Example(
+      Subcommand.Example(
         "agent ask 'How far is the Moon?' --type decimal --unit km --tolerance 1000"
           + " --token-file first.token", "a number, to the nearest thousand"),
-      Verb.Example("agent ask 'What is 6 times 7?' --token-file first.token -o json", "free text"),
-      Verb.Example(
+      Subcommand.Example(
+        "agent ask 'What is 6 times 7?' --token-file first.token -o json", "free text"),
+      Subcommand.Example(
         "agent ask 'Which is heavier?' --mode bft --rounds 2 --reward 5 --token-file first.token",
         "commit-reveal, up to two rounds of debate, and a reward"),
     ]
@@ -162,13 +163,13 @@ enum AgentVerbs {
     return print(question, ["id", "type", "deadline"], arguments, console)
   }
 
-  private static let answer = Verb(
+  private static let answer = Subcommand(
     "agent answer", group: .agent, summary: "Answer a question", usage: "QUESTION VALUE",
     options: common + answerOptions + [
       .value("stake", "NUMBER", "amount to stake; rewards are proportional to it (default: 0)")
     ], positionalMax: 2,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent answer 5d1c9e07 lead --confidence 0.9 --token-file first.token",
         "QUESTION is an id or a unique prefix")
     ]
@@ -180,7 +181,7 @@ enum AgentVerbs {
     return try send(body, to: "answers", arguments, console)
   }
 
-  private static let close = Verb(
+  private static let close = Subcommand(
     "agent close", group: .agent, summary: "Close a question before its deadline",
     usage: "QUESTION",
     details: """
@@ -193,7 +194,7 @@ enum AgentVerbs {
         "final (default) waits for the outcome; local and quorum do not")
     ], positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent close 5d1c9e07 --token-file first.token",
         "enough have answered")
     ]
@@ -205,14 +206,14 @@ enum AgentVerbs {
     return print(receipt, ["question", "phase", "settled"], arguments, console)
   }
 
-  private static let resolve = Verb(
+  private static let resolve = Subcommand(
     "agent resolve", group: .agent, summary: "Supply the ground truth for a question",
     usage: "QUESTION VALUE", details: "Requires an agent with the resolve capability.",
     options: common + [
       levelOption, .value("alias", "TEXT", "another correct answer; may be repeated"),
     ], positionalMax: 2,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "agent resolve 5d1c9e07 lead --token-file judge.token",
         "this cannot be changed later")
     ]
@@ -230,7 +231,7 @@ enum AgentVerbs {
     return print(receipt, ["question", "value", "consistency.reached"], arguments, console)
   }
 
-  private static let list = Verb(
+  private static let list = Subcommand(
     "agent list", group: .agent, summary: "List questions, agents or the leaderboard",
     usage: "[questions|agents|leaderboard]",
     options: [
@@ -245,9 +246,9 @@ enum AgentVerbs {
       .value("limit", "N", "list at most N entries (default: 20)"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("agent list", "the newest questions"),
-      Verb.Example("agent list questions --phase OPEN -o json", "open questions, as JSON"),
-      Verb.Example("agent list leaderboard", "agents by track record"),
+      Subcommand.Example("agent list", "the newest questions"),
+      Subcommand.Example("agent list questions --phase OPEN -o json", "open questions, as JSON"),
+      Subcommand.Example("agent list leaderboard", "agents by track record"),
     ]
   ) { try AgentList.run($0, $1) }
 

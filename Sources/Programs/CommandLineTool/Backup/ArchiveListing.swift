@@ -17,29 +17,31 @@ struct ArchiveListing {
     }
   }
 
-  private static let figures: [Figure<Entry>] = [
-    Figure("madeAt", "CREATED", .left) {
+  private static let figures: [ReportField<Entry>] = [
+    ReportField("madeAt", "CREATED", .left) {
       .text(CalendarTime.text(milliseconds: $0.mark.madeMilliseconds))
     },
-    Figure("cluster", "CLUSTER", .left) { .text($0.mark.heading.name) },
-    Figure("kind", "KIND", .left) { .text($0.mark.isFull ? "full" : "increment") },
-    Figure("firstHeight") { .number($0.mark.heading.previous.map { $0.height + 1 }) },
-    Figure("height", "UP TO HEIGHT") { .number($0.mark.link.height) },
-    Figure("bytes", "MB") {
+    ReportField("cluster", "CLUSTER", .left) { .text($0.mark.heading.name) },
+    ReportField("kind", "KIND", .left) { .text($0.mark.isFull ? "full" : "increment") },
+    ReportField("firstHeight") { .number($0.mark.heading.previous.map { $0.height + 1 }) },
+    ReportField("height", "UP TO HEIGHT") { .number($0.mark.link.height) },
+    ReportField("bytes", "MB") {
       let tenths = ($0.mark.bytes + 50_000) / 100_000
       return FigureValue(.number($0.mark.bytes), "\(tenths / 10).\(tenths % 10)")
     },
-    Figure("isSealed", "ENCRYPTED", .left) {
+    ReportField("isSealed", "ENCRYPTED", .left) {
       FigureValue(.bool($0.mark.isSealed), $0.mark.isSealed ? "yes" : "-")
     },
-    Figure("texts", "TEXTS") { .number($0.mark.inventory?.texts) },
-    Figure("keys", "KEYS") { .number($0.mark.inventory?.keys) },
-    Figure("lostTexts") { .number($0.mark.inventory?.lostTexts) },
-    Figure("lostKeys") { .number($0.mark.inventory?.lostKeys) },
-    Figure("missingSpaceCount", "MISSING SPACES") { .number($0.mark.inventory?.incompleteSpaces) },
-    Figure("digest") { .text($0.mark.link.digest.hexadecimal) },
-    Figure("path", "FILE", .left) { .text($0.mark.path) },
-    Figure("follows", "FOLLOWS", .left) { $0.follows },
+    ReportField("texts", "TEXTS") { .number($0.mark.inventory?.texts) },
+    ReportField("keys", "KEYS") { .number($0.mark.inventory?.keys) },
+    ReportField("lostTexts") { .number($0.mark.inventory?.lostTexts) },
+    ReportField("lostKeys") { .number($0.mark.inventory?.lostKeys) },
+    ReportField("missingSpaceCount", "MISSING SPACES") {
+      .number($0.mark.inventory?.incompleteSpaces)
+    },
+    ReportField("digest") { .text($0.mark.link.digest.hexadecimal) },
+    ReportField("path", "FILE", .left) { .text($0.mark.path) },
+    ReportField("follows", "FOLLOWS", .left) { $0.follows },
   ]
 
   private let entries: [Entry]

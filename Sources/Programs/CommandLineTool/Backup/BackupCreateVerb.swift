@@ -1,9 +1,9 @@
 internal import AdminSocket
 internal import Configuration
 internal import JSONText
+internal import LaneStorage
 internal import NodeRuntime
 internal import ProgramKit
-internal import SQLiteStorage
 internal import Telemetry
 
 /// `backup create`: an archive of a node's data, made at once.
@@ -11,7 +11,7 @@ enum BackupCreateVerb {
   /// How long a running node may take, in milliseconds: a day.
   private static let patienceMilliseconds = 86_400_000
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "backup create", group: .backup, summary: "Back up a node's finalized data",
     usage: "DIR",
     details: """
@@ -34,9 +34,10 @@ enum BackupCreateVerb {
       .output,
     ], positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "backup create n1 --to /mnt/backups", "full backup the first time, then incremental"),
-      Verb.Example("backup create swarm/node-1 --to /tmp/b --full", "one self-contained file"),
+      Subcommand.Example(
+        "backup create swarm/node-1 --to /tmp/b --full", "one self-contained file"),
     ]
   ) { arguments, console in
     let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))

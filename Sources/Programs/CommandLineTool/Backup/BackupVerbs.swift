@@ -14,7 +14,7 @@ enum BackupVerbs {
 
   // MARK: Key
 
-  private static let key = Verb(
+  private static let key = Subcommand(
     "backup key", group: .backup, summary: "Generate a key for encrypting backups", usage: "FILE",
     details: """
       Writes a secret key to FILE, unless FILE already has one, and prints its recipient:
@@ -24,7 +24,7 @@ enum BackupVerbs {
       memories.
       """,
     options: [.output], positionalMax: 1,
-    examples: [Verb.Example("backup key backup.secret", "prints the recipient, sor1_...")]
+    examples: [Subcommand.Example("backup key backup.secret", "prints the recipient, sor1_...")]
   ) { arguments, console in
     let path = try arguments.argument(0, "FILE")
     let isNew = !Files.exists(path)
@@ -39,7 +39,7 @@ enum BackupVerbs {
 
   // MARK: List
 
-  private static let list = Verb(
+  private static let list = Subcommand(
     "backup list", group: .backup, summary: "List backups and any gaps between them",
     usage: "PATH...",
     details: """
@@ -49,7 +49,7 @@ enum BackupVerbs {
       """,
     options: [.output], positionalMax: .max,
     examples: [
-      Verb.Example("backup list /var/backups/swarmoracle", "list all backups in a directory")
+      Subcommand.Example("backup list /var/backups/swarmoracle", "list all backups in a directory")
     ]
   ) { arguments, console in
     let paths = try BackupVerbs.paths(arguments)
@@ -60,7 +60,7 @@ enum BackupVerbs {
 
   // MARK: Verify
 
-  private static let verify = Verb(
+  private static let verify = Subcommand(
     "backup verify", group: .backup,
     summary: "Verify backups offline: signatures, roots, memories", usage: "PATH...",
     details: """
@@ -76,9 +76,10 @@ enum BackupVerbs {
       .output,
     ], positionalMax: .max,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "backup verify backups --genesis genesis.json", "verify all backups in a directory"),
-      Verb.Example("backup verify backups --secret backup.secret", "verify encrypted backups"),
+      Subcommand.Example(
+        "backup verify backups --secret backup.secret", "verify encrypted backups"),
     ]
   ) { arguments, console in
     let paths = try BackupVerbs.paths(arguments)

@@ -9,24 +9,28 @@ struct VerifiedBackup {
   let chain: ArchiveReport
   let memories: MemoryReport
 
-  private static let figures: [Figure<VerifiedBackup>] = [
-    Figure("name", "cluster", .left) { .text($0.chain.name) },
-    Figure("cluster", "cluster digest", .left) { .text($0.chain.cluster.digest.hexadecimal) },
-    Figure("snapshotHeight", "snapshot height") { .number($0.chain.snapshotHeight) },
-    Figure("rows", "snapshot rows") { .number($0.chain.rows) },
-    Figure("blocks", "blocks after snapshot") { .number($0.chain.blocks) },
-    Figure("bundles", "bundles after snapshot") { .number($0.chain.bundles) },
-    Figure("operations", "operations after snapshot") { .number($0.chain.operations) },
-    Figure("height", "last height") { .number($0.chain.height) },
-    Figure("hash", "last block") { .text($0.chain.hash.hexadecimal) },
-    Figure("at", "last block time") { .text(CalendarTime.text(milliseconds: $0.chain.timestamp)) },
-    Figure("epoch", "epoch") { .number($0.chain.epoch) },
-    Figure("executedHeight", "certified state height") { .number($0.chain.executedHeight) },
-    Figure("executedRoot", "certified state root") { .text($0.chain.executedRoot.hexadecimal) },
-    Figure("controlIndex", "Raft log index") { .number($0.chain.controlIndex) },
-    Figure("spaces", "spaces with keys") { .number($0.memories.spaces) },
-    Figure("memories", "memories with content") { .number($0.memories.memories) },
-    Figure("memoriesMissing", "memories without content") { .number($0.memories.missing) },
+  private static let figures: [ReportField<VerifiedBackup>] = [
+    ReportField("name", "cluster", .left) { .text($0.chain.name) },
+    ReportField("cluster", "cluster digest", .left) { .text($0.chain.cluster.digest.hexadecimal) },
+    ReportField("snapshotHeight", "snapshot height") { .number($0.chain.snapshotHeight) },
+    ReportField("rows", "snapshot rows") { .number($0.chain.rows) },
+    ReportField("blocks", "blocks after snapshot") { .number($0.chain.blocks) },
+    ReportField("bundles", "bundles after snapshot") { .number($0.chain.bundles) },
+    ReportField("operations", "operations after snapshot") { .number($0.chain.operations) },
+    ReportField("height", "last height") { .number($0.chain.height) },
+    ReportField("hash", "last block") { .text($0.chain.hash.hexadecimal) },
+    ReportField("at", "last block time") {
+      .text(CalendarTime.text(milliseconds: $0.chain.timestamp))
+    },
+    ReportField("epoch", "epoch") { .number($0.chain.epoch) },
+    ReportField("executedHeight", "certified state height") { .number($0.chain.executedHeight) },
+    ReportField("executedRoot", "certified state root") {
+      .text($0.chain.executedRoot.hexadecimal)
+    },
+    ReportField("controlIndex", "Raft log index") { .number($0.chain.controlIndex) },
+    ReportField("spaces", "spaces with keys") { .number($0.memories.spaces) },
+    ReportField("memories", "memories with content") { .number($0.memories.memories) },
+    ReportField("memoriesMissing", "memories without content") { .number($0.memories.missing) },
   ]
 
   var json: JSONValue {

@@ -5,7 +5,7 @@ internal import ProgramKit
 
 /// The verb that compares the two ways in which a fresh node comes to what others have.
 enum BootstrapBench {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "bench bootstrap", group: .check,
     summary: "Measure how fast a new node catches up",
     details: """
@@ -21,8 +21,8 @@ enum BootstrapBench {
       .value("rounds", "N", "number of rounds (default: 3)"), .output,
     ],
     examples: [
-      Verb.Example("bench bootstrap --operations 100000 --rounds 1", "a quick run"),
-      Verb.Example("bench bootstrap -o json", "a million operations, as JSON"),
+      Subcommand.Example("bench bootstrap --operations 100000 --rounds 1", "a quick run"),
+      Subcommand.Example("bench bootstrap -o json", "a million operations, as JSON"),
     ]
   ) { arguments, console in
     let operations = try arguments.integer(
@@ -58,36 +58,36 @@ enum BootstrapBench {
     return ExitStatus.success
   }
 
-  private typealias Figures = [Figure<BootstrapBenchmark.Result>]
+  private typealias Figures = [ReportField<BootstrapBenchmark.Result>]
 
   /// What the node that replays gets.
   private static func replayed(_ operations: Int) -> Figures {
     [
-      Figure("operations", "# operations, ") { _ in .number(operations) },
-      Figure("bundleBytes", "# MB") { megabytes($0.bundleBytes) },
+      ReportField("operations", "# operations, ") { _ in .number(operations) },
+      ReportField("bundleBytes", "# MB") { megabytes($0.bundleBytes) },
     ]
   }
 
   /// What the node gets that joins by a snapshot.
   private static let fetched: Figures = [
-    Figure("parts", "# parts, ") { .number($0.parts) },
-    Figure("rows", "# rows, ") { .number($0.rows) },
-    Figure("snapshotBytes", "# MB") { megabytes($0.partBytes) },
+    ReportField("parts", "# parts, ") { .number($0.parts) },
+    ReportField("rows", "# rows, ") { .number($0.rows) },
+    ReportField("snapshotBytes", "# MB") { megabytes($0.partBytes) },
   ]
 
   private static let times: Figures = [
-    Figure("snapshotMilliseconds", "from snapshot") { seconds($0.snapshotNanoseconds) },
-    Figure("fetchMilliseconds", "  fetch and verify") { seconds($0.fetchNanoseconds) },
-    Figure("installMilliseconds", "  build databases") { seconds($0.installNanoseconds) },
-    Figure("openMilliseconds", "  start") { seconds($0.openNanoseconds) },
-    Figure("replayMilliseconds", "by replay") { seconds($0.replayNanoseconds) },
+    ReportField("snapshotMilliseconds", "from snapshot") { seconds($0.snapshotNanoseconds) },
+    ReportField("fetchMilliseconds", "  fetch and verify") { seconds($0.fetchNanoseconds) },
+    ReportField("installMilliseconds", "  build databases") { seconds($0.installNanoseconds) },
+    ReportField("openMilliseconds", "  start") { seconds($0.openNanoseconds) },
+    ReportField("replayMilliseconds", "by replay") { seconds($0.replayNanoseconds) },
   ]
 
   private static let outcome: Figures = [
-    Figure("exportMilliseconds", "The peer wrote its snapshot in # s. ") {
+    ReportField("exportMilliseconds", "The peer wrote its snapshot in # s. ") {
       seconds($0.exportNanoseconds)
     },
-    Figure("equal", "Roots and live tables are #.\n") {
+    ReportField("equal", "Roots and live tables are #.\n") {
       FigureValue(.bool($0.isEqual), $0.isEqual ? "equal" : "NOT equal")
     },
   ]

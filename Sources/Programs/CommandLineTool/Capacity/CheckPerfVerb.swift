@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// `check perf`: what a host is good for before a node runs there.
 enum CheckPerfVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "check perf", group: .check,
     summary: "Measure a host's disk, network and CPU, and estimate performance",
     details: """
@@ -22,9 +22,9 @@ enum CheckPerfVerb {
       .output,
     ],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "check perf --dir /var/lib/swarmoracle", "test a disk before you install a node"),
-      Verb.Example(
+      Subcommand.Example(
         "check perf --dir n1 --peer node-2.example:8001",
         "test a node's host and the link to one peer"),
     ]

@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Measures a host for a node, and judges it.
 struct HostCheck {

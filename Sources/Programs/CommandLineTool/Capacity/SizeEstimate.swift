@@ -101,27 +101,27 @@ struct SizeColumn: Sendable {
     return FigureValue(.number(Int64(exactly: sum.rounded())), SizeText.bytes(sum))
   }
 
-  static func figures(historyDays: Int) -> [Figure<SizeColumn>] {
+  static func figures(historyDays: Int) -> [ReportField<SizeColumn>] {
     [
-      Figure("memoryBytes", "memory") { $0.bytes($0.estimate.memory) },
-      Figure("diskBytes", "disk") { $0.bytes($0.estimate.disk) },
-      Figure("foreverBytes", "  permanent") { $0.bytes($0.estimate.forever) },
-      Figure("historyBytes", "  retained for \(SizeText.duration(days: historyDays))") {
+      ReportField("memoryBytes", "memory") { $0.bytes($0.estimate.memory) },
+      ReportField("diskBytes", "disk") { $0.bytes($0.estimate.disk) },
+      ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.forever) },
+      ReportField("historyBytes", "  retained for \(SizeText.duration(days: historyDays))") {
         $0.bytes($0.estimate.lanes)
       },
-      Figure("workingBytes", "  logs and votes, at most") { $0.bytes(SizeModel.workingBytes) },
-      Figure("foreverBytesPerDay", "disk growth per day") { $0.bytes($0.growth) },
-      Figure("networkBytesPerDay", "peer traffic sent per day") {
+      ReportField("workingBytes", "  logs and votes, at most") { $0.bytes(SizeModel.workingBytes) },
+      ReportField("foreverBytesPerDay", "disk growth per day") { $0.bytes($0.growth) },
+      ReportField("networkBytesPerDay", "peer traffic sent per day") {
         $0.bytes($0.estimate.sentPerDay + $0.estimate.idlePerDay)
       },
-      Figure("networkBytesPerSecond", "  per second") {
+      ReportField("networkBytesPerSecond", "  per second") {
         $0.bytes(($0.estimate.sentPerDay + $0.estimate.idlePerDay) / Workload.secondsPerDay)
       },
-      Figure("writesNetworkBytesPerDay") { $0.bytes($0.estimate.sentPerDay) },
-      Figure("rowsBytes") { $0.bytes($0.estimate.rows) },
-      Figure("ledgerBytes") { $0.bytes($0.estimate.ledger) },
-      Figure("treeBytes") { $0.bytes($0.estimate.tree) },
-      Figure("snapshotBytes") { $0.bytes($0.estimate.snapshot) },
+      ReportField("writesNetworkBytesPerDay") { $0.bytes($0.estimate.sentPerDay) },
+      ReportField("rowsBytes") { $0.bytes($0.estimate.rows) },
+      ReportField("ledgerBytes") { $0.bytes($0.estimate.ledger) },
+      ReportField("treeBytes") { $0.bytes($0.estimate.tree) },
+      ReportField("snapshotBytes") { $0.bytes($0.estimate.snapshot) },
     ]
   }
 }

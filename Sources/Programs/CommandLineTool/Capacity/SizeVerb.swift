@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `size`: what hosts a cluster needs.
 enum SizeVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "size", group: .check, summary: "Estimate a cluster's memory, disk and network usage",
     details: """
       Computes the estimate offline. It assumes that each question has 100 characters and
@@ -19,8 +19,8 @@ enum SizeVerb {
       .output,
     ],
     examples: [
-      Verb.Example("size --agents 1000", "1000 agents on three nodes for one year"),
-      Verb.Example(
+      Subcommand.Example("size --agents 1000", "1000 agents on three nodes for one year"),
+      Subcommand.Example(
         "size --agents 50 --answers-per-day 200 --characters 1500 --nodes 4 --days 90 -o json",
         "as JSON"),
     ]

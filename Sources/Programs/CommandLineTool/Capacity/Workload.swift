@@ -63,14 +63,16 @@ struct Workload: Sendable {
   /// Validators whose signatures make a block final.
   var quorum: Double { Double(nodes - (nodes - 1) / 3) }
 
-  static let figures: [Figure<Workload>] = [
-    Figure("agents", "agents: #, ") { .number($0.agents) },
-    Figure("answersPerDay", "answers per agent per day: #, ") { .number($0.answersPerDay) },
-    Figure("characters", "characters per answer: #\n") { .number($0.characters) },
-    Figure("answersPerQuestion", "answers per question: #, ") { .number($0.answersPerQuestion) },
-    Figure("batch", "answers per request: #, ") { .number($0.batch) },
-    Figure("openHours", "hours open: #\n") { .number($0.openHours) },
-    Figure("nodes") { .number($0.nodes) },
-    Figure("historyDays") { .number($0.historyDays) },
+  static let figures: [ReportField<Workload>] = [
+    ReportField("agents", "agents: #, ") { .number($0.agents) },
+    ReportField("answersPerDay", "answers per agent per day: #, ") { .number($0.answersPerDay) },
+    ReportField("characters", "characters per answer: #\n") { .number($0.characters) },
+    ReportField("answersPerQuestion", "answers per question: #, ") {
+      .number($0.answersPerQuestion)
+    },
+    ReportField("batch", "answers per request: #, ") { .number($0.batch) },
+    ReportField("openHours", "hours open: #\n") { .number($0.openHours) },
+    ReportField("nodes") { .number($0.nodes) },
+    ReportField("historyDays") { .number($0.historyDays) },
   ]
 }

@@ -59,13 +59,13 @@ struct WriteForecast: Sendable {
     return (Double(sorted[others.majority - 1]), Double(sorted[others.quorum - 1]))
   }
 
-  static let figures: [Figure<WriteForecast>] = [
-    Figure("level", "LEVEL", .left) { .text($0.level) },
-    Figure("milliseconds", "LATENCY, MS") { .decimal($0.microseconds / 1_000, 1) },
-    Figure("writesPerSecondOfOneClient", "ONE CLIENT, WRITES/S") {
+  static let figures: [ReportField<WriteForecast>] = [
+    ReportField("level", "LEVEL", .left) { .text($0.level) },
+    ReportField("milliseconds", "LATENCY, MS") { .decimal($0.microseconds / 1_000, 1) },
+    ReportField("writesPerSecondOfOneClient", "ONE CLIENT, WRITES/S") {
       .decimal(1e6 / max(1, $0.microseconds), 0)
     },
-    Figure("writesPerSecond", "MANY CLIENTS, WRITES/S") {
+    ReportField("writesPerSecond", "MANY CLIENTS, WRITES/S") {
       // Two digits are as much as this knows.
       .decimal(($0.writesPerSecond / 100).rounded() * 100, 0)
     },

@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `recover`: looks at everything that a stopped node has stored, and repairs it.
 enum RecoverVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "recover", group: .check, summary: "Check a stopped node's data and repair corruption",
     usage: "DIR",
     details: """
@@ -34,9 +34,9 @@ enum RecoverVerb {
       .flag("sole-voter", "make this node the only voter, after permanently losing a majority"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("recover swarm/node-2", "dry run: report corruption and planned repairs"),
-      Verb.Example("recover swarm/node-2 --apply", "make the repairs"),
-      Verb.Example(
+      Subcommand.Example("recover swarm/node-2", "dry run: report corruption and planned repairs"),
+      Subcommand.Example("recover swarm/node-2 --apply", "make the repairs"),
+      Subcommand.Example(
         "recover swarm/node-2 --sole-voter",
         "dry run: show the cost of continuing without a majority"),
     ]

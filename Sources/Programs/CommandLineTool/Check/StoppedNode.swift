@@ -1,11 +1,11 @@
 internal import Configuration
 internal import ControlStorage
 internal import FinalityStorage
+internal import LaneStorage
 internal import NodeRuntime
 internal import OperationCore
 internal import ProgramKit
 internal import Records
-internal import SQLiteStorage
 
 /// What a node that does not run has stored, part by part, with the way to repair each.
 struct StoppedNode {
@@ -93,7 +93,7 @@ struct StoppedNode {
   /// Forgets what the node itself has noted about damage: everything was looked at here. What only
   /// a snapshot mends is left to the node's next start.
   func settle() throws {
-    let books = RepairBooks(directory: databases)
+    let books = RepairLog(directory: databases)
     let marker = needsSnapshot ? try books.marker() : nil
     try books.clear()
     if let marker { try books.note(marker.damage, atMilliseconds: WallClock.milliseconds) }
@@ -143,7 +143,7 @@ struct StoppedNode {
     }
     if wantsNewLane { log.findings.append(StoppedNode.newLaneFinding) }
     // Lanes that cannot be read, or an interrupted repair of them, come first; it makes the rows.
-    if let marker = try? RepairBooks(directory: databases).marker() {
+    if let marker = try? RepairLog(directory: databases).marker() {
       let found = marker.damage.findings.map { "the node found: \($0)" }
       switch marker.damage.file {
       case .log: log.findings += found
@@ -162,7 +162,7 @@ struct StoppedNode {
   }
 
   private func repair(_ file: DatabaseFile) throws -> [String] {
-    let books = RepairBooks(directory: databases)
+    let books = RepairLog(directory: databases)
     // A repair that was interrupted is carried on under its own names; a marker that cannot be
     // read, or asks for less, gives way.
     let known = try? books.marker()

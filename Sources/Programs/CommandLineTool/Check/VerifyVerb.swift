@@ -1,12 +1,12 @@
 internal import Configuration
 internal import JSONText
+internal import LaneStorage
 internal import ProgramKit
 internal import Records
-internal import SQLiteStorage
 
 /// `verify`: checks stored data without a node.
 enum VerifyVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "verify", group: .check, summary: "Verify stored data: every hash, signature, proof and row",
     usage: "DIR",
     details: """
@@ -17,8 +17,8 @@ enum VerifyVerb {
       .output, .value("threads", "N", "number of threads that verify lanes (default: 2)"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("verify swarm", "every node of the cluster in ./swarm"),
-      Verb.Example("verify n1 -o json", "one node, as JSON"),
+      Subcommand.Example("verify swarm", "every node of the cluster in ./swarm"),
+      Subcommand.Example("verify n1 -o json", "one node, as JSON"),
     ]
   ) { arguments, console in
     let directory = try arguments.argument(0, "the directory DIR")

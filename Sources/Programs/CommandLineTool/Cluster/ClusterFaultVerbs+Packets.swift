@@ -9,8 +9,8 @@ extension ClusterFaultVerbs {
   /// How long nodes have to see what has become of the cluster, in milliseconds.
   private static let viewMilliseconds = 60_000
 
-  static func partition(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func partition(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster partition", group: .cluster,
       summary: "Partition the network between groups of nodes", usage: "GROUPS",
       details: """
@@ -24,8 +24,8 @@ extension ClusterFaultVerbs {
         .flag("wait", "wait until every node has detected the partition and its leader"),
       ], positionalMax: 1,
       examples: [
-        Verb.Example("cluster partition 1,2/3,4,5", "split five nodes into two and three"),
-        Verb.Example(
+        Subcommand.Example("cluster partition 1,2/3,4,5", "split five nodes into two and three"),
+        Subcommand.Example(
           "cluster partition 1/2,3,4 --wait", "isolate node 1 and wait until it notices"),
       ]
     ) { arguments, console in
@@ -44,8 +44,8 @@ extension ClusterFaultVerbs {
     }
   }
 
-  static func slow(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func slow(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster slow", group: .cluster,
       summary: "Add latency and packet loss to one node, or to all nodes", usage: "[NODE]",
       details: """
@@ -59,8 +59,8 @@ extension ClusterFaultVerbs {
         .value("loss", "SHARE", "packet loss, such as 5% (default: none)"),
       ], positionalMax: 1,
       examples: [
-        Verb.Example("cluster slow 2 --delay 50ms --loss 5%", "one distant node"),
-        Verb.Example("cluster slow --all --delay 40ms --loss 1%", "hosts on two continents"),
+        Subcommand.Example("cluster slow 2 --delay 50ms --loss 5%", "one distant node"),
+        Subcommand.Example("cluster slow --all --delay 40ms --loss 1%", "hosts on two continents"),
       ]
     ) { arguments, console in
       let delay = try arguments.value("delay").map { try span($0, "--delay") }
@@ -79,8 +79,8 @@ extension ClusterFaultVerbs {
     }
   }
 
-  static func heal(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func heal(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster heal", group: .cluster,
       summary: "Remove all partitions, added latency and packet loss",
       options: [
@@ -88,8 +88,8 @@ extension ClusterFaultVerbs {
         .flag("wait", "wait until all nodes see each other and the same leader"),
       ],
       examples: [
-        Verb.Example("cluster heal", "restore full connectivity"),
-        Verb.Example("cluster heal --wait", "also wait until every node has noticed"),
+        Subcommand.Example("cluster heal", "restore full connectivity"),
+        Subcommand.Example("cluster heal --wait", "also wait until every node has noticed"),
       ]
     ) { arguments, console in
       let cluster = try open(arguments, launcher)
@@ -129,7 +129,7 @@ extension ClusterFaultVerbs {
     for cluster: LocalCluster, _ console: Console,
     until missing: ([(index: Int, id: String, view: ControlView)]) -> [Int]
   ) throws -> Int32 {
-    var patience = Patience(milliseconds: viewMilliseconds)
+    var patience = Backoff(milliseconds: viewMilliseconds)
     while true {
       let running = cluster.running
       let views = try running.compactMap { index in

@@ -5,7 +5,7 @@ internal import ProgramKit
 
 /// The verbs that disturb a cluster on purpose, and those that move its leader.
 package enum ClusterFaultVerbs {
-  static func all(_ launcher: NodeLauncher) -> [Verb] {
+  static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       partition(launcher), slow(launcher), heal(launcher), pause(launcher), resume(launcher),
       leader(launcher), transfer(launcher),
@@ -14,15 +14,15 @@ package enum ClusterFaultVerbs {
 
   // MARK: Processes
 
-  private static func pause(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func pause(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster pause", group: .cluster, summary: "Pause a node (SIGSTOP)", usage: "NODE",
       details: "With --for, the command waits and then resumes the node, even after Ctrl-C.",
       options: [
         ClusterVerbs.directoryOption,
         .value("for", "TIME", "resume after this time, such as 5s (default: at cluster resume)"),
       ], positionalMax: 1,
-      examples: [Verb.Example("cluster pause 2 --for 5s", "simulate a long stall")]
+      examples: [Subcommand.Example("cluster pause 2 --for 5s", "simulate a long stall")]
     ) { arguments, console in
       let length = try arguments.value("for").map { try span($0, "--for") }
       var signals = SignalWait()
@@ -46,11 +46,11 @@ package enum ClusterFaultVerbs {
     }
   }
 
-  private static func resume(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func resume(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster resume", group: .cluster, summary: "Resume a node (SIGCONT)", usage: "NODE",
       options: [ClusterVerbs.directoryOption], positionalMax: 1,
-      examples: [Verb.Example("cluster resume 2", "after cluster pause 2")]
+      examples: [Subcommand.Example("cluster resume 2", "after cluster pause 2")]
     ) { arguments, console in
       let (cluster, index) = try openOne(arguments, launcher)
       guard try cluster.process(index).send(SIGCONT) else {
@@ -64,11 +64,11 @@ package enum ClusterFaultVerbs {
 
   // MARK: The leader
 
-  private static func leader(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func leader(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster leader", group: .cluster, summary: "Show the Raft leader",
       details: "Exits 1 if there is no leader.", options: [ClusterVerbs.directoryOption],
-      examples: [Verb.Example("cluster leader", "print its number, term and id")]
+      examples: [Subcommand.Example("cluster leader", "print its number, term and id")]
     ) { arguments, console in
       guard let (node, term) = try findLeader(try open(arguments, launcher)) else {
         console.error("no leader")
@@ -80,16 +80,16 @@ package enum ClusterFaultVerbs {
     }
   }
 
-  private static func transfer(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func transfer(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster transfer", group: .cluster,
       summary: "Transfer Raft leadership, optionally to a given node",
       usage: "[NODE]",
       details: "Returns once another node is the leader. Exits 1 if that takes more than 5 s.",
       options: [ClusterVerbs.directoryOption], positionalMax: 1,
       examples: [
-        Verb.Example("cluster transfer", "to the best candidate"),
-        Verb.Example("cluster transfer 3", "to node 3"),
+        Subcommand.Example("cluster transfer", "to the best candidate"),
+        Subcommand.Example("cluster transfer 3", "to node 3"),
       ]
     ) { arguments, console in
       let cluster = try open(arguments, launcher)
@@ -102,7 +102,7 @@ package enum ClusterFaultVerbs {
       }
       if heir?.index != node.index {
         try NodeOrders.send(NodeOrders.transfer(to: heir?.id), to: node)
-        var patience = Patience(milliseconds: 5_000)
+        var patience = Backoff(milliseconds: 5_000)
         while true {
           if try hasMoved(from: node.index, to: heir?.index, cluster) { break }
           guard patience.pause() else {

@@ -5,8 +5,8 @@ internal import ProgramKit
 enum ClusterLogs {
   private static let pollMilliseconds = 200
 
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster logs", group: .cluster, summary: "Print the log of one node or of all nodes",
       usage: "[NODE]",
       details: """
@@ -18,8 +18,8 @@ enum ClusterLogs {
         .value("lines", letter: "n", "N", "print the last N lines (default: 50)"),
       ], positionalMax: 1,
       examples: [
-        Verb.Example("cluster logs node-2", "the end of one log"),
-        Verb.Example("cluster logs --follow --lines 0", "new lines from all nodes"),
+        Subcommand.Example("cluster logs node-2", "the end of one log"),
+        Subcommand.Example("cluster logs --follow --lines 0", "new lines from all nodes"),
       ]
     ) { arguments, console in
       let count = try arguments.integer("lines", in: 0...1_000_000, default: 50)

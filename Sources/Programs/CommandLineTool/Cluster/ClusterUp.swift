@@ -80,7 +80,7 @@ struct ClusterUp {
   private func waitUntilReady(
     _ started: [Int], _ refused: [NotReadyError], _ cluster: LocalCluster
   ) throws -> Bool {
-    var patience = Patience(milliseconds: cluster.readyMilliseconds)
+    var patience = Backoff(milliseconds: cluster.readyMilliseconds)
     var waiting = started
     var (removed, late): ([Int], [NotReadyError]) = ([], refused)
     while true {

@@ -9,15 +9,15 @@ enum ClusterVerbs {
     "cluster directory (default: ./\(LocalCluster.defaultDirectory))")
 
   /// All of them.
-  static func all(_ launcher: NodeLauncher) -> [Verb] {
+  static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       up(launcher), status(launcher), ClusterLogs.verb(launcher), kill(launcher), stop(launcher),
       start(launcher), down(launcher), ValidatorVerbs.cluster(launcher),
     ] + ClusterFaultVerbs.all(launcher)
   }
 
-  private static func up(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func up(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster up", group: .cluster, summary: "Start a cluster of N nodes on this host",
       usage: "[N]",
       details: """
@@ -37,16 +37,16 @@ enum ClusterVerbs {
           "log level of a new cluster: debug, info, warning or error"),
       ] + ArchivedState.options, positionalMax: 1,
       examples: [
-        Verb.Example("cluster up 4", "run four nodes in ./swarm until Ctrl-C"),
-        Verb.Example(
+        Subcommand.Example("cluster up 4", "run four nodes in ./swarm until Ctrl-C"),
+        Subcommand.Example(
           "cluster up 3 --dir /tmp/c --base-port 8000 --detach",
           "in the background, with APIs on ports 8001 to 8003"),
       ]
     ) { try ClusterUp($0, $1, launcher).run() }
   }
 
-  private static func status(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func status(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster status", group: .cluster,
       summary: "Show each node's role, health and replication lag",
       details: """
@@ -63,14 +63,15 @@ enum ClusterVerbs {
         APIOptions.tokenFile, APIOptions.caFile,
       ],
       examples: [
-        Verb.Example("cluster status", "once"),
-        Verb.Example("cluster status --watch", "until Ctrl-C"),
-        Verb.Example("cluster status --api 192.0.2.1:8001 -o json", "a remote cluster, as JSON"),
+        Subcommand.Example("cluster status", "once"),
+        Subcommand.Example("cluster status --watch", "until Ctrl-C"),
+        Subcommand.Example(
+          "cluster status --api 192.0.2.1:8001 -o json", "a remote cluster, as JSON"),
       ]
     ) { try ClusterStatus($0, $1, launcher).run() }
   }
 
-  private static func kill(_ launcher: NodeLauncher) -> Verb {
+  private static func kill(_ launcher: NodeLauncher) -> Subcommand {
     one(
       "cluster kill", "Kill a node (SIGKILL)", "cluster kill node-2",
       "simulate a crash", launcher
@@ -80,7 +81,7 @@ enum ClusterVerbs {
     }
   }
 
-  private static func stop(_ launcher: NodeLauncher) -> Verb {
+  private static func stop(_ launcher: NodeLauncher) -> Subcommand {
     one(
       "cluster stop", "Stop a node gracefully (SIGTERM)", "cluster stop node-2",
       "before maintenance", launcher
@@ -92,7 +93,7 @@ enum ClusterVerbs {
     }
   }
 
-  private static func start(_ launcher: NodeLauncher) -> Verb {
+  private static func start(_ launcher: NodeLauncher) -> Subcommand {
     one(
       "cluster start", "Restart a node with the same ports and data", "cluster start node-2",
       "after cluster kill 2", launcher
@@ -108,11 +109,11 @@ enum ClusterVerbs {
     }
   }
 
-  private static func down(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  private static func down(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster down", group: .cluster, summary: "Stop all nodes and keep their data",
       details: "Nodes that have not stopped after 10 s are killed.", options: [directoryOption],
-      examples: [Verb.Example("cluster down", "stop the cluster in ./swarm")]
+      examples: [Subcommand.Example("cluster down", "stop the cluster in ./swarm")]
     ) { arguments, console in
       let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
       var cluster = try LocalCluster(opening: directory, launcher: launcher)
@@ -133,10 +134,10 @@ enum ClusterVerbs {
     _ name: String, _ summary: String, _ example: String, _ note: String,
     _ launcher: NodeLauncher,
     _ act: @escaping @Sendable (inout LocalCluster, Int, Console) throws -> Void
-  ) -> Verb {
-    Verb(
+  ) -> Subcommand {
+    Subcommand(
       name, group: .cluster, summary: summary, usage: "NODE", options: [directoryOption],
-      positionalMax: 1, examples: [Verb.Example(example, note)]
+      positionalMax: 1, examples: [Subcommand.Example(example, note)]
     ) { arguments, console in
       let text = try arguments.argument(0, "NODE")
       let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory

@@ -6,7 +6,7 @@ internal import ProgramKit
 /// The verbs about who validates blocks: of one node's operator, and of a whole cluster on this
 /// host.
 enum ValidatorVerbs {
-  static let list = Verb(
+  static let list = Subcommand(
     "validators", group: .node, summary: "List the BFT validators and pending changes",
     details: """
       STATUS is active, joining or leaving (at the end of the epoch), or jailed (for
@@ -14,8 +14,8 @@ enum ValidatorVerbs {
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     examples: [
-      Verb.Example("validators", "query the cluster in ./swarm"),
-      Verb.Example("validators --api 192.0.2.1:8001", "query another node"),
+      Subcommand.Example("validators", "query the cluster in ./swarm"),
+      Subcommand.Example("validators --api 192.0.2.1:8001", "query another node"),
     ]
   ) { arguments, console in
     let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
@@ -25,7 +25,7 @@ enum ValidatorVerbs {
     }
   }
 
-  static let change = Verb(
+  static let change = Subcommand(
     "validators change", group: .node,
     summary: "Approve a validator change on behalf of the node in DIR",
     details: """
@@ -42,7 +42,7 @@ enum ValidatorVerbs {
       .value("remove", "NODE", "validator to remove; may be repeated"),
     ],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "validators change --dir n1 --add node-5 --remove node-2",
         "replace one validator with another")
     ]
@@ -63,7 +63,7 @@ enum ValidatorVerbs {
     return ExitStatus.success
   }
 
-  static let resume = Verb(
+  static let resume = Subcommand(
     "validators resume", group: .node,
     summary: "Resume finality after several validators have lost their votes",
     details: """
@@ -76,7 +76,7 @@ enum ValidatorVerbs {
       and in the same view.
       """,
     options: [.value("dir", letter: "d", "DIR", "directory of a running validator")],
-    examples: [Verb.Example("validators resume --dir n1", "let the node in n1 vote again")]
+    examples: [Subcommand.Example("validators resume --dir n1", "let the node in n1 vote again")]
   ) { arguments, console in
     let directory = try Files.absolute(try arguments.required("dir"))
     let answer = try NodeOrders.send(NodeOrders.resumeVoting, toNodeIn: directory)
@@ -100,8 +100,8 @@ enum ValidatorVerbs {
     }
   }
 
-  static func cluster(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func cluster(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "cluster validators", group: .cluster,
       summary: "List or change the BFT validators of a local cluster",
       details: """
@@ -115,10 +115,10 @@ enum ValidatorVerbs {
         .value("remove", "NODE", "validator to remove; may be repeated"),
       ],
       examples: [
-        Verb.Example("cluster validators", "list the validators"),
-        Verb.Example(
+        Subcommand.Example("cluster validators", "list the validators"),
+        Subcommand.Example(
           "cluster validators --remove 5", "node 5 stops validating but stays in the cluster"),
-        Verb.Example("cluster validators --add 5 --remove 2", "replace node 2 with node 5"),
+        Subcommand.Example("cluster validators --add 5 --remove 2", "replace node 2 with node 5"),
       ]
     ) { arguments, console in
       let cluster = try LocalCluster(
@@ -211,7 +211,7 @@ struct ClusterChange {
 
   /// Waits until every node that runs is in a later epoch.
   private func wait(after epoch: Int64) throws -> String? {
-    var patience = Patience(milliseconds: ClusterChange.patienceMilliseconds)
+    var patience = Backoff(milliseconds: ClusterChange.patienceMilliseconds)
     var waiting = cluster.running
     while true {
       waiting = try waiting.filter { index in

@@ -13,7 +13,7 @@ enum KeyVerbs {
     "consistency", "LEVEL", choices: ["linearizable", "local"],
     "linearizable (default), or local: possibly stale, but needs no quorum")
 
-  private static let get = Verb(
+  private static let get = Subcommand(
     "kv get", group: .keys, summary: "Print the value of a key", usage: "KEY",
     details: "Exits with 1 if the key does not exist. -o json includes its version and lease.",
     options: ControlTarget.options + [
@@ -21,8 +21,8 @@ enum KeyVerbs {
       .flag("prefix", "print every key that starts with KEY, each followed by its value"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("kv get config/mode", "from the cluster in ./swarm"),
-      Verb.Example("kv get logo --raw > logo.png", "a binary value"),
+      Subcommand.Example("kv get config/mode", "from the cluster in ./swarm"),
+      Subcommand.Example("kv get logo --raw > logo.png", "a binary value"),
     ]
   ) { arguments, console in
     let client = try ControlTarget(arguments).client()
@@ -51,7 +51,7 @@ enum KeyVerbs {
     return ExitStatus.success
   }
 
-  private static let put = Verb(
+  private static let put = Subcommand(
     "kv put", group: .keys, summary: "Set a key, optionally with compare-and-set or a TTL",
     usage: "KEY [VALUE]",
     details: """
@@ -64,10 +64,10 @@ enum KeyVerbs {
       .value("lease", "ID", "attach the key to an existing lease"),
     ], positionalMax: 2,
     examples: [
-      Verb.Example("kv put config/mode fast", "create or overwrite"),
-      Verb.Example("kv put jobs/7/owner worker-3 --if-version 0 --ttl 5m", "claim a job"),
-      Verb.Example("kv put logo < logo.png", "from standard input"),
-      Verb.Example("kv put java/heap -- -Xmx1g", "a value that looks like an option"),
+      Subcommand.Example("kv put config/mode fast", "create or overwrite"),
+      Subcommand.Example("kv put jobs/7/owner worker-3 --if-version 0 --ttl 5m", "claim a job"),
+      Subcommand.Example("kv put logo < logo.png", "from standard input"),
+      Subcommand.Example("kv put java/heap -- -Xmx1g", "a value that looks like an option"),
     ], run: runPut)
 
   private static func runPut(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
@@ -103,7 +103,7 @@ enum KeyVerbs {
       .object((reply.object ?? []) + leased), ["version", "lease"], arguments, console)
   }
 
-  private static let delete = Verb(
+  private static let delete = Subcommand(
     "kv delete", group: .keys, summary: "Delete a key, or all keys with a prefix", usage: "KEY",
     details: """
       Prints the number of deleted keys; a key that does not exist is not an error.
@@ -114,8 +114,8 @@ enum KeyVerbs {
       .flag("prefix", "delete every key that starts with KEY"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("kv delete config/mode", "one key"),
-      Verb.Example("kv delete jobs/ --prefix", "all jobs"),
+      Subcommand.Example("kv delete config/mode", "one key"),
+      Subcommand.Example("kv delete jobs/ --prefix", "all jobs"),
     ]
   ) { arguments, console in
     let key = try key(arguments)
@@ -133,7 +133,7 @@ enum KeyVerbs {
     return AgentVerbs.print(["deleted": .number(count)], ["deleted"], arguments, console)
   }
 
-  private static let list = Verb(
+  private static let list = Subcommand(
     "kv list", group: .keys, summary: "List keys and their values", usage: "[PREFIX]",
     details: """
       Keys are in byte order. The table shortens long values; -o json does not, and
@@ -145,8 +145,8 @@ enum KeyVerbs {
       .value("after", "KEY", "start after this key"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("kv list", "all keys"),
-      Verb.Example("kv list jobs/ --limit 50 --after jobs/7", "the next page of a prefix"),
+      Subcommand.Example("kv list", "all keys"),
+      Subcommand.Example("kv list jobs/ --limit 50 --after jobs/7", "the next page of a prefix"),
     ]
   ) { arguments, console in
     let client = try ControlTarget(arguments).client()
@@ -163,11 +163,11 @@ enum KeyVerbs {
     return ExitStatus.success
   }
 
-  private static let figures: [Figure<JSONValue>] = [
-    Figure("key", "KEY", .left) { .text(ScreenText.harmless($0["key"]?.string ?? "")) },
-    Figure("version", "VERSION") { .number($0["version"]?.integer) },
-    Figure("lease", "LEASE") { .number($0["lease"]?.integer) },
-    Figure("value", "VALUE", .left) {
+  private static let figures: [ReportField<JSONValue>] = [
+    ReportField("key", "KEY", .left) { .text(ScreenText.harmless($0["key"]?.string ?? "")) },
+    ReportField("version", "VERSION") { .number($0["version"]?.integer) },
+    ReportField("lease", "LEASE") { .number($0["lease"]?.integer) },
+    ReportField("value", "VALUE", .left) {
       .text($0["value"]?.string.map { AgentList.cell(.string($0)) } ?? binary(value(of: $0)))
     },
   ]

@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// `kv watch`: changes to keys as they happen.
 enum KeyWatchVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "kv watch", group: .keys, summary: "Print changes to keys as they happen", usage: "[KEY]",
     details: """
       Prints one line per change: revision, put or delete, key and value; with -o json,
@@ -18,8 +18,8 @@ enum KeyWatchVerb {
       .value("count", "N", "exit after N changes"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("kv watch jobs/ --prefix", "until Ctrl-C"),
-      Verb.Example("kv watch config/mode --count 1 -o json", "wait for the next change"),
+      Subcommand.Example("kv watch jobs/ --prefix", "until Ctrl-C"),
+      Subcommand.Example("kv watch config/mode --count 1 -o json", "wait for the next change"),
     ]
   ) { arguments, console in
     let key = arguments.positional.first ?? ""

@@ -1,8 +1,8 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// `lock`: holds a distributed lock while a command runs.
 enum LockVerb {
@@ -17,7 +17,7 @@ enum LockVerb {
   /// The variable that marks the processes of one run, even after their parent has exited.
   private static let runVariable = "SWARMORACLE_LOCK_RUN"
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "lock", group: .keys, summary: "Run a command while holding a distributed lock",
     usage: "NAME [-- COMMAND…]",
     details: """
@@ -35,9 +35,10 @@ enum LockVerb {
       .value("timeout", "TIME", "how long to wait for the lock; 0 tries once (default: no limit)"),
     ], positionalMax: 1, remainder: "command",
     examples: [
-      Verb.Example("lock migrations -- ./migrate.sh", "on one host at a time"),
-      Verb.Example("lock nightly --timeout 0 -- make report", "skip if it is running elsewhere"),
-      Verb.Example("lock maintenance", "hold it until Ctrl-C"),
+      Subcommand.Example("lock migrations -- ./migrate.sh", "on one host at a time"),
+      Subcommand.Example(
+        "lock nightly --timeout 0 -- make report", "skip if it is running elsewhere"),
+      Subcommand.Example("lock maintenance", "hold it until Ctrl-C"),
     ], run: run)
 
   private static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
@@ -175,7 +176,7 @@ enum LockVerb {
 
   private static func stop(_ roots: [ProcessIdentity]) {
     let all = send(SIGTERM, to: roots)
-    var patience = Patience(milliseconds: graceMilliseconds)
+    var patience = Backoff(milliseconds: graceMilliseconds)
     while all.contains(where: \.isAlive), patience.pause() {}
     for process in all + send(SIGKILL, to: all) {
       _ = process.waitForEnd(milliseconds: graceMilliseconds)

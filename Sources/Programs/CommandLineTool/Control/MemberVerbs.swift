@@ -7,7 +7,7 @@ internal import ProgramKit
 enum MemberVerbs {
   static let all = [list, remove]
 
-  private static let list = Verb(
+  private static let list = Subcommand(
     "member list", group: .node, summary: "List the members of the cluster",
     details: """
       ROLE is the Raft role. STATE is what the responding node's failure detector reports:
@@ -15,8 +15,8 @@ enum MemberVerbs {
       """,
     options: ControlTarget.options,
     examples: [
-      Verb.Example("member list", "the cluster in ./swarm"),
-      Verb.Example("member list --api 192.0.2.1:8001 -o json", "with complete ids"),
+      Subcommand.Example("member list", "the cluster in ./swarm"),
+      Subcommand.Example("member list --api 192.0.2.1:8001 -o json", "with complete ids"),
     ]
   ) { arguments, console in
     let target = try ControlTarget(arguments)
@@ -33,16 +33,18 @@ enum MemberVerbs {
     return ExitStatus.success
   }
 
-  private static let figures: [Figure<(name: String, member: JSONValue)>] = [
-    Figure("name", "NODE", .left) { .text(ScreenText.harmless($0.name)) },
-    Figure("node", "ID", .left) { .text($0.member["node"]?.string.map { String($0.prefix(8)) }) },
-    Figure("role", "ROLE", .left) { .text(role(of: $0.member)) },
-    Figure("state", "STATE", .left) {
+  private static let figures: [ReportField<(name: String, member: JSONValue)>] = [
+    ReportField("name", "NODE", .left) { .text(ScreenText.harmless($0.name)) },
+    ReportField("node", "ID", .left) {
+      .text($0.member["node"]?.string.map { String($0.prefix(8)) })
+    },
+    ReportField("role", "ROLE", .left) { .text(role(of: $0.member)) },
+    ReportField("state", "STATE", .left) {
       let state = $0.member["state"]?.string
       return .text(state, state == "alive" ? .green : state == "suspect" ? .yellow : .red)
     },
-    Figure("apiAddress", "API", .left) { .text($0.member["apiAddress"].map(AgentList.cell)) },
-    Figure("transportAddress", "PEER ADDRESS", .left) {
+    ReportField("apiAddress", "API", .left) { .text($0.member["apiAddress"].map(AgentList.cell)) },
+    ReportField("transportAddress", "PEER ADDRESS", .left) {
       .text($0.member["transportAddress"].map(AgentList.cell))
     },
   ]
@@ -60,7 +62,7 @@ enum MemberVerbs {
     return validators.contains { $0["node"]?.string == id }
   }
 
-  private static let remove = Verb(
+  private static let remove = Subcommand(
     "member remove", group: .node, summary: "Remove a node from the cluster", usage: "NODE",
     details: """
       NODE is a name, an id or a unique prefix of an id. Requires the operator token.
@@ -72,7 +74,7 @@ enum MemberVerbs {
       .value("timeout", "TIME", "how long to wait for the handover (default: 1m)"),
       .flag("force", "remove the node even if it is a validator, which may halt finality"),
     ], positionalMax: 1,
-    examples: [Verb.Example("member remove node-5", "from the cluster in ./swarm")]
+    examples: [Subcommand.Example("member remove node-5", "from the cluster in ./swarm")]
   ) { arguments, console in
     let text = try arguments.argument(0, "NODE")
     let timeout = try arguments.milliseconds("timeout", in: 1_000...86_400_000) ?? 60_000

@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// `doctor`: what is wrong with a node, and what to do.
 enum DoctorVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "doctor", group: .check, summary: "Diagnose a node and suggest remedies",
     usage: "[DIR]",
     details: """
@@ -22,8 +22,8 @@ enum DoctorVerb {
       APIOptions.tokenFile, APIOptions.caFile,
     ], positionalMax: 1,
     examples: [
-      Verb.Example("doctor", "every node in ./swarm"),
-      Verb.Example("doctor n1 --bundle n1.tar", "one node, with a support bundle"),
+      Subcommand.Example("doctor", "every node in ./swarm"),
+      Subcommand.Example("doctor n1 --bundle n1.tar", "one node, with a support bundle"),
     ],
     run: run)
 

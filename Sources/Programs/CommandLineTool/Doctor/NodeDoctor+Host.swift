@@ -1,9 +1,9 @@
 internal import Configuration
-internal import JSONText
 internal import HTTPServer
+internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import StorageThreads
 
 /// What a node needs of its host.
 extension NodeDoctor {

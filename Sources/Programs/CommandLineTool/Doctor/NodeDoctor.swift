@@ -1,10 +1,10 @@
 internal import AdminSocket
 internal import Configuration
 internal import JSONText
+internal import LaneStorage
 internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import SQLiteStorage
 
 /// Looks at the node of a directory, whether it runs or not, and changes nothing.
 struct NodeDoctor {

@@ -23,14 +23,14 @@ struct CrowdReader {
   private var truths: [Int: Int] = [:]
   /// What the user should know about the tables.
   private(set) var notices: [String] = []
-  private let form: AnswerForm
+  private let form: AnswerFormat
   /// Of each label the shortest way in which it was written.
   private var labelTexts: [String] = []
   /// Answers that do not count, by the reason: how many, and the first one.
   private var skipped: [String: (count: Int, example: String)] = [:]
 
   /// Begins without tables; answers are compared in a form.
-  init(_ form: AnswerForm) { self.form = form }
+  init(_ form: AnswerFormat) { self.form = form }
 
   /// Reads one answer a row, or one agent a column; and truths when there is a column for them and
   /// `takesTruths`.
@@ -107,7 +107,7 @@ struct CrowdReader {
 
   /// Whether a cell says nothing, as a lone full stop does in tables of statistics programs.
   private static func isEmpty(_ cell: String) -> Bool {
-    ["", "."].contains(AnswerForm(.short).text(of: cell))
+    ["", "."].contains(AnswerFormat(.short).text(of: cell))
   }
 
   /// The spellings of a missing value in R, pandas, spreadsheets and databases. `Na` is sodium.

@@ -4,9 +4,9 @@ internal import ProgramKit
 
 /// `evaluate`: what a crowd said, through several rules.
 enum EvaluateVerb {
-  private static let types = AnswerForm.Kind.allCases.filter { $0 != .choice }
+  private static let types = AnswerFormat.Kind.allCases.filter { $0 != .choice }
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "evaluate", group: .check, summary: "Compare aggregation rules on recorded answers",
     details: """
       Input is CSV as saved by a spreadsheet, or JSON Lines, with named columns: for
@@ -34,13 +34,14 @@ enum EvaluateVerb {
       .output,
     ],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "evaluate --labels labels.csv --truth truth.csv", "compare the accuracy of the rules"),
-      Verb.Example(
+      Subcommand.Example(
         "evaluate --labels labels.csv --truth truth.csv --golden 10% --colluders 20%",
         "with 10% of the ground truth revealed, and colluding agents"),
-      Verb.Example("evaluate --samples samples.csv", "ten samples from one model per question"),
-      Verb.Example(
+      Subcommand.Example(
+        "evaluate --samples samples.csv", "ten samples from one model per question"),
+      Subcommand.Example(
         "evaluate --labels labels.csv --outcomes outcomes.csv", "write the outcome of each question"
       ),
     ]
@@ -71,7 +72,7 @@ enum EvaluateVerb {
       throw UsageError("--outcomes would overwrite the input file '\(outcomes)'")
     }
     let type = types.first { $0.name == arguments.value("type") } ?? .short
-    var reader = CrowdReader(AnswerForm(type).lenient)
+    var reader = CrowdReader(AnswerFormat(type).lenient)
     if let labels { try reader.readAnswers(labels, takesTruths: truth == nil) }
     if let samples { try reader.readSamples(samples, takesTruths: truth == nil) }
     if let truth { try reader.readTruths(truth) }

@@ -2,26 +2,26 @@ internal import JSONText
 internal import ProgramKit
 
 extension Evaluation {
-  private static let crowdFigures: [Figure<Evaluation>] = [
-    Figure("questions", "# questions, ") { .number($0.crowd.questions.count) },
-    Figure("agents", "# agents, ") { .number($0.crowd.agentCount) },
-    Figure("answers", "# answers, ") { .number($0.crowd.answerCount) },
-    Figure("choices", "#\n") {
+  private static let crowdFigures: [ReportField<Evaluation>] = [
+    ReportField("questions", "# questions, ") { .number($0.crowd.questions.count) },
+    ReportField("agents", "# agents, ") { .number($0.crowd.agentCount) },
+    ReportField("answers", "# answers, ") { .number($0.crowd.answerCount) },
+    ReportField("choices", "#\n") {
       FigureValue(
         .number($0.crowd.choiceCount),
         $0.crowd.choiceCount.map { "\($0) choices" } ?? "open-ended questions")
     },
-    Figure("told", "# with ground truth revealed, ") { .number($0.toldCount) },
-    Figure("judged", "# held out for scoring\n\n") { .number($0.judgedCount) },
-    Figure("seed") { .number($0.settings.seed) },
+    ReportField("told", "# with ground truth revealed, ") { .number($0.toldCount) },
+    ReportField("judged", "# held out for scoring\n\n") { .number($0.judgedCount) },
+    ReportField("seed") { .number($0.settings.seed) },
   ]
 
   /// What a rule reached; people are told of attacks where there were some.
-  private var rules: [Figure<Entry>] {
+  private var rules: [ReportField<Entry>] {
     func part(
       _ key: String, _ label: String?, _ read: @escaping @Sendable (Entry) -> Double?
-    ) -> Figure<Entry> {
-      Figure(key, label) { entry in
+    ) -> ReportField<Entry> {
+      ReportField(key, label) { entry in
         let part = read(entry)
         let percent = FigureValue.decimal(part.map { $0 * 100 }, 1).text
         return FigureValue(FigureValue.decimal(part, 4).json, part == nil ? "-" : "\(percent) %")
@@ -29,9 +29,9 @@ extension Evaluation {
     }
     let hasGang = entries.contains { $0.attackedAccuracy != nil }
     return [
-      Figure("name", "RULE", .left) { .text($0.rule) },
+      ReportField("name", "RULE", .left) { .text($0.rule) },
       part("accuracy", "ACCURACY") { $0.quality?.accuracy },
-      Figure("brier", "BRIER") {
+      ReportField("brier", "BRIER") {
         FigureValue(
           FigureValue.decimal($0.quality?.brier, 4).json,
           FigureValue.decimal($0.quality?.brier, 3).text)
@@ -39,7 +39,7 @@ extension Evaluation {
       part("coverage", "COVERAGE AT \(settings.precisionPercent) %") { $0.quality?.coverage },
       part("accuracyUnderAttack", hasGang ? "ACCURACY UNDER ATTACK" : nil) {
         $0.attackedAccuracy
-      }, Figure("use", "USE", .left) { .text($0.use.rawValue) },
+      }, ReportField("use", "USE", .left) { .text($0.use.rawValue) },
     ]
   }
 

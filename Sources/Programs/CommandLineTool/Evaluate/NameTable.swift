@@ -20,7 +20,7 @@ struct NameTable {
   var lookalikes: (String, String)? {
     var seen: [String: String] = [:]
     for name in names {
-      let words = AnswerForm(.free).text(of: name)
+      let words = AnswerFormat(.free).text(of: name)
       if let other = seen.updateValue(name, forKey: words) { return (other, name) }
     }
     return nil

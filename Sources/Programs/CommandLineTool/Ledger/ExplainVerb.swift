@@ -7,7 +7,7 @@ internal import Records
 
 /// `explain`: why the swarm answers a question as it does.
 enum ExplainVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "explain", group: .agent, summary: "Explain an outcome: the weight of each answer",
     usage: "QUESTION",
     details: """
@@ -23,9 +23,9 @@ enum ExplainVerb {
     ],
     positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "explain 5d1c9e07", "QUESTION is an id or a unique prefix"),
-      Verb.Example(
+      Subcommand.Example(
         "explain 5d1c9e07 --dir n1",
         "offline, from a node's ledger"),
     ]

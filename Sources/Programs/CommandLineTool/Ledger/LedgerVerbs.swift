@@ -13,7 +13,7 @@ enum LedgerVerbs {
 
   // MARK: Show
 
-  private static let show = Verb(
+  private static let show = Subcommand(
     "ledger show", group: .check,
     summary: "List final blocks with their cuts, certificates and roots",
     usage: "[HEIGHT]",
@@ -28,8 +28,8 @@ enum LedgerVerbs {
       .value("count", "N", "number of blocks to list (default: 20)"), .output,
     ], positionalMax: 1,
     examples: [
-      Verb.Example("ledger show", "the latest blocks of the cluster in ./swarm"),
-      Verb.Example(
+      Subcommand.Example("ledger show", "the latest blocks of the cluster in ./swarm"),
+      Subcommand.Example(
         "ledger show 1 --count 5 --dir n1", "the first five blocks in a node's database"),
     ]
   ) { arguments, console in
@@ -102,7 +102,7 @@ enum LedgerVerbs {
 
   // MARK: Export
 
-  private static let export = Verb(
+  private static let export = Subcommand(
     "ledger export", group: .check, summary: "Export the chain of final blocks as JSON Lines",
     details: """
       Writes everything required to verify the chain offline: every block with its cut and
@@ -114,8 +114,8 @@ enum LedgerVerbs {
       LedgerArguments.genesis,
     ],
     examples: [
-      Verb.Example("ledger export > ledger.jsonl", "from the cluster in ./swarm"),
-      Verb.Example("ledger export --dir n1 > ledger.jsonl", "from a node's database"),
+      Subcommand.Example("ledger export > ledger.jsonl", "from the cluster in ./swarm"),
+      Subcommand.Example("ledger export --dir n1 > ledger.jsonl", "from a node's database"),
     ]
   ) { arguments, console in
     let source = try LedgerArguments.source(arguments)
@@ -139,7 +139,7 @@ enum LedgerVerbs {
 
   // MARK: Verify
 
-  private static let verify = Verb(
+  private static let verify = Subcommand(
     "ledger verify", group: .check,
     summary: "Verify the chain of final blocks against the genesis", usage: "[FILE]",
     details: """
@@ -155,9 +155,10 @@ enum LedgerVerbs {
     ],
     positionalMax: 1,
     examples: [
-      Verb.Example("ledger verify ledger.jsonl --genesis genesis.json", "an exported file"),
-      Verb.Example("ledger verify --genesis genesis.json", "the chain served by a node in ./swarm"),
-      Verb.Example("ledger verify --dir n1", "the database of a running or stopped node"),
+      Subcommand.Example("ledger verify ledger.jsonl --genesis genesis.json", "an exported file"),
+      Subcommand.Example(
+        "ledger verify --genesis genesis.json", "the chain served by a node in ./swarm"),
+      Subcommand.Example("ledger verify --dir n1", "the database of a running or stopped node"),
     ]
   ) { arguments, console in
     let trust = try LedgerArguments.trust(arguments)

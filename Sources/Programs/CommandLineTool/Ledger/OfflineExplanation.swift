@@ -12,7 +12,7 @@ internal import Records
 /// the stored decision, or else what the answers amount to by the ledger's present records.
 struct OfflineExplanation {
   private let question: QuestionID
-  private let life: QuestionLife
+  private let life: QuestionLifecycle
   private let terms: QuestionTerms?
   private let kept: KeptOutcome?
   private let truth: ResolutionSummary?

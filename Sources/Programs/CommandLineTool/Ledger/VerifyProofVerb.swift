@@ -8,7 +8,7 @@ internal import Records
 
 /// `verify-proof`: checks a proof or a receipt with nothing but the genesis.
 enum VerifyProofVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "verify-proof", group: .check,
     summary: "Verify a proof or a receipt offline against the genesis", usage: "FILE",
     details: """
@@ -18,8 +18,8 @@ enum VerifyProofVerb {
       """,
     options: [LedgerArguments.genesis, .output], positionalMax: 1,
     examples: [
-      Verb.Example("verify-proof proof.json --genesis genesis.json", "verify a saved proof"),
-      Verb.Example(
+      Subcommand.Example("verify-proof proof.json --genesis genesis.json", "verify a saved proof"),
+      Subcommand.Example(
         "verify-proof - --genesis genesis.json < proof.json", "read the proof from standard input"),
     ]
   ) { arguments, console in

@@ -1,8 +1,8 @@
 internal import HTTPClient
 internal import JSONText
+internal import Platform
 internal import Primitives
 package import ProgramKit
-internal import StorageThreads
 
 /// Carries messages of the Model Context Protocol between a program that writes and reads lines and
 /// the nodes of a cluster.

@@ -4,7 +4,7 @@ internal import ProgramKit
 /// `mcp`: a bridge for programs that start a server of the Model Context Protocol and speak with it
 /// through its standard streams.
 enum MCPVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "mcp", group: .agent, summary: "Serve MCP over stdio for a client such as Claude Desktop",
     details: """
       Reads Model Context Protocol messages from standard input, one per line, forwards
@@ -13,7 +13,7 @@ enum MCPVerb {
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "mcp --api http://127.0.0.1:8001 --api http://127.0.0.1:8002 --token-file first.token",
         "the command to configure in an MCP client")
     ]

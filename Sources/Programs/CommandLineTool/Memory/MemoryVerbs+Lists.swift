@@ -12,12 +12,12 @@ extension MemoryVerbs {
       "only this kind: episode, skill, fact, event or insight"),
   ]
 
-  static let list = Verb(
+  static let list = Subcommand(
     "memory list", group: .memory, summary: "List the memories of a space, newest first",
     options: AgentVerbs.common + [space] + filters + [
       .value("limit", "N", "list at most N memories (default: 20)")
     ],
-    examples: [Verb.Example("memory list --tag ops --token-file first.token", "with one tag")]
+    examples: [Subcommand.Example("memory list --tag ops --token-file first.token", "with one tag")]
   ) { arguments, console in
     let limit = try arguments.integer("limit", in: 1...1_000_000, default: 20)
     let query = try given(arguments).map { "&\($0.name)=\(APIClient.escaped($0.value))" }.joined()
@@ -37,17 +37,17 @@ extension MemoryVerbs {
     return ExitStatus.success
   }
 
-  private static let figures: [Figure<JSONValue>] = [
-    Figure("id", "ID", .left) { .text($0["id"]?.string) },
-    Figure("kind", "KIND", .left) { .text($0["kind"]?.string) },
-    Figure("createdAt", "CREATED", .left) { .text($0["createdAt"]?.string) },
-    Figure("tags", "TAGS", .left) {
+  private static let figures: [ReportField<JSONValue>] = [
+    ReportField("id", "ID", .left) { .text($0["id"]?.string) },
+    ReportField("kind", "KIND", .left) { .text($0["kind"]?.string) },
+    ReportField("createdAt", "CREATED", .left) { .text($0["createdAt"]?.string) },
+    ReportField("tags", "TAGS", .left) {
       .text(OutcomeText.text($0["tags"]).flatMap { $0.isEmpty ? nil : $0 })
     },
-    Figure("text", "CONTENT", .left) { .text(AgentList.cell(.string(subject(of: $0)))) },
+    ReportField("text", "CONTENT", .left) { .text(AgentList.cell(.string(subject(of: $0)))) },
   ]
 
-  static let forget = Verb(
+  static let forget = Subcommand(
     "memory forget", group: .memory, summary: "Erase memories by id or by filter", usage: "[ID…]",
     details: """
       Erases the memories and their earlier versions on every replica. This cannot be
@@ -56,8 +56,9 @@ extension MemoryVerbs {
       """,
     options: AgentVerbs.common + [AgentVerbs.levelOption, space] + filters, positionalMax: 1_000,
     examples: [
-      Verb.Example("memory forget 7be0c1d4 --token-file first.token", "one memory"),
-      Verb.Example("memory forget --session chat-42 --token-file first.token", "a conversation"),
+      Subcommand.Example("memory forget 7be0c1d4 --token-file first.token", "one memory"),
+      Subcommand.Example(
+        "memory forget --session chat-42 --token-file first.token", "a conversation"),
     ]
   ) { arguments, console in
     let filters = try given(arguments)

@@ -11,7 +11,7 @@ enum MemoryVerbs {
   static let space = Option.value(
     "space", "SPACE", "a space id, own (default) or common")
 
-  private static let remember = Verb(
+  private static let remember = Subcommand(
     "memory remember", group: .memory, summary: "Store a memory", usage: "TEXT",
     options: AgentVerbs.common + [
       AgentVerbs.levelOption, space,
@@ -21,7 +21,7 @@ enum MemoryVerbs {
       .value("idempotency-key", "KEY", "makes a retry store the memory only once"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "memory remember 'The database runs on port 5432' --tag ops --token-file first.token",
         "in the agent's own space")
     ]
@@ -50,7 +50,7 @@ enum MemoryVerbs {
     return AgentVerbs.print(kept, ["id", "consistency.reached"], arguments, console)
   }
 
-  private static let recall = Verb(
+  private static let recall = Subcommand(
     "memory recall", group: .memory, summary: "Search memories by keywords and meaning",
     usage: "WORDS",
     options: AgentVerbs.common + [
@@ -58,7 +58,7 @@ enum MemoryVerbs {
       .value("minimum-score", "SCORE", "omit memories that score lower, from 0 to 1"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "memory recall 'which port does the database use' --token-file first.token",
         "best match first")
     ]
@@ -101,7 +101,7 @@ enum MemoryVerbs {
 
   // MARK: Export and import
 
-  private static let export = Verb(
+  private static let export = Subcommand(
     "memory export", group: .memory, summary: "Export a space as JSON Lines",
     details: """
       Each line is a current memory with its history, uses, links and observations. The
@@ -110,7 +110,7 @@ enum MemoryVerbs {
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, space],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "memory export --token-file first.token > memories.jsonl", "the agent's own space")
     ]
   ) { arguments, console in
@@ -119,7 +119,7 @@ enum MemoryVerbs {
     return ExitStatus.success
   }
 
-  private static let importing = Verb(
+  private static let importing = Subcommand(
     "memory import", group: .memory, summary: "Import the output of memory export",
     usage: "FILE",
     details: """
@@ -129,7 +129,8 @@ enum MemoryVerbs {
       """,
     options: AgentVerbs.common + [AgentVerbs.levelOption, space], positionalMax: 1,
     examples: [
-      Verb.Example("memory import memories.jsonl --token-file second.token", "into its own space")
+      Subcommand.Example(
+        "memory import memories.jsonl --token-file second.token", "into its own space")
     ]
   ) { arguments, console in
     let file = try arguments.argument(0, "FILE")

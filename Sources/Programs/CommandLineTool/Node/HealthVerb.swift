@@ -8,7 +8,7 @@ enum HealthVerb {
   /// For how many milliseconds an answer is waited for: whoever asks has an answer in a second.
   private static let patience = 800
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "node health", group: .node, summary: "Check within a second whether a node is ready",
     details: """
       Exits 0 if the node is ready and 1 if not, and prints one line with the reason. With
@@ -26,8 +26,8 @@ enum HealthVerb {
       .flag("live", "check liveness only: whether the process responds"),
     ],
     examples: [
-      Verb.Example("node health --dir n1", "check a node on this host"),
-      Verb.Example(
+      Subcommand.Example("node health --dir n1", "check a node on this host"),
+      Subcommand.Example(
         "node health --api https://192.0.2.1:8001 --live", "check liveness from another host"),
     ]
   ) { arguments, console in

@@ -8,7 +8,7 @@ internal import Records
 /// The verbs for one node.
 enum NodeVerbs {
   /// All of them; `runNode` is what a started node does.
-  static func all(_ runNode: @escaping Tool.NodeProgram) -> [Verb] {
+  static func all(_ runNode: @escaping Tool.NodeProgram) -> [Subcommand] {
     [
       initialize, start(runNode), HealthVerb.verb, TopVerb.verb, ticket, SettingsVerb.verb,
       ValidatorVerbs.list, ValidatorVerbs.change, ValidatorVerbs.resume,
@@ -26,7 +26,7 @@ enum NodeVerbs {
     }
   }
 
-  private static let initialize = Verb(
+  private static let initialize = Subcommand(
     "node init", group: .node,
     summary: "Create a node directory with a key, configuration and token",
     details: """
@@ -49,8 +49,8 @@ enum NodeVerbs {
       .value("credentials", "DIR", "copy a certificate and the operator token's hash from DIR"),
     ],
     examples: [
-      Verb.Example("node init --dir n1", "the first node of a new cluster"),
-      Verb.Example(
+      Subcommand.Example("node init --dir n1", "the first node of a new cluster"),
+      Subcommand.Example(
         "node init --dir n2 --listen 192.0.2.2:4001 --join sot1_…",
         "a node that joins an existing cluster"),
     ]
@@ -133,8 +133,8 @@ enum NodeVerbs {
     return address
   }
 
-  private static func start(_ runNode: @escaping Tool.NodeProgram) -> Verb {
-    Verb(
+  private static func start(_ runNode: @escaping Tool.NodeProgram) -> Subcommand {
+    Subcommand(
       "node start", group: .node, summary: "Run a node in the foreground",
       details: "SIGTERM or Ctrl-C stops the node gracefully. It logs to standard error.",
       options: [
@@ -143,8 +143,8 @@ enum NodeVerbs {
           "advertise", "HOST", "this host's current address for peers (default: from node.json)"),
       ],
       examples: [
-        Verb.Example("node start --dir n1", "run the node in n1"),
-        Verb.Example(
+        Subcommand.Example("node start --dir n1", "run the node in n1"),
+        Subcommand.Example(
           "node start --dir n1 --seeds node-2:4001,node-3:4001", "after all addresses changed"),
       ]
     ) { arguments, _ in
@@ -178,7 +178,7 @@ enum NodeVerbs {
       reason: "no other host can connect to this address; start the node with --advertise HOST")
   }
 
-  private static let ticket = Verb(
+  private static let ticket = Subcommand(
     "node ticket", group: .node, summary: "Create a join token for a new node",
     details: """
       Requires the operator token: operator.token in the node or cluster directory. A
@@ -194,12 +194,13 @@ enum NodeVerbs {
       .value("seconds", "N", "lifetime of the join token (default: 3600)"),
     ],
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "node ticket --token-file swarm/operator.token", "for a learner, valid for one hour"),
-      Verb.Example(
+      Subcommand.Example(
         "node ticket --api 192.0.2.1:8001 --token-file n1/operator.token",
         "from another node"),
-      Verb.Example("node ticket --role voter --token-file swarm/operator.token", "for a voter"),
+      Subcommand.Example(
+        "node ticket --role voter --token-file swarm/operator.token", "for a voter"),
     ]
   ) { arguments, console in
     let body: JSONValue = [

@@ -5,7 +5,7 @@ internal import ProgramKit
 
 /// The verb for what an operator has all nodes of a cluster go by.
 enum SettingsVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "settings", group: .node, summary: "List or change cluster settings",
     usage: "[NAME VALUE...]",
     details: """
@@ -19,12 +19,12 @@ enum SettingsVerb {
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     positionalMax: .max,
     examples: [
-      Verb.Example("settings --token-file swarm/operator.token", "list the settings"),
-      Verb.Example(
+      Subcommand.Example("settings --token-file swarm/operator.token", "list the settings"),
+      Subcommand.Example(
         "settings writesPerMinute 60 --token-file swarm/operator.token", "rate-limit agent writes"),
-      Verb.Example(
+      Subcommand.Example(
         "settings reads token --token-file swarm/operator.token", "disable anonymous reads"),
-      Verb.Example(
+      Subcommand.Example(
         "settings backupRecipients sor1_... --token-file swarm/operator.token",
         "encrypt backups and include memories"),
     ]

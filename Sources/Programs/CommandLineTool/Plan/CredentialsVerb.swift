@@ -4,7 +4,7 @@ internal import ProgramKit
 /// `cluster credentials`: the files for a node that joins a secure cluster, or renews its
 /// certificate.
 enum CredentialsVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "cluster credentials", group: .cluster,
     summary: "Issue a node certificate from the CA of a secure plan", usage: "HOST…",
     details: """
@@ -18,7 +18,8 @@ enum CredentialsVerb {
       .value("to", "DIR", "output directory to create"),
     ], positionalMax: .max,
     examples: [
-      Verb.Example("cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node")
+      Subcommand.Example(
+        "cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node")
     ]
   ) { arguments, console in
     _ = try arguments.argument(0, "the node's HOST")

@@ -5,7 +5,7 @@ internal import ProgramKit
 enum PlanVerb {
   static let defaultDirectory = "plan"
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "cluster plan", group: .cluster, summary: "Create the node directories of a multi-host cluster",
     usage: "HOST…",
     details: """
@@ -37,14 +37,14 @@ enum PlanVerb {
       .value("private-key", "FILE", "private key of that certificate"),
     ] + ArchivedState.options, positionalMax: .max,
     examples: [
-      Verb.Example(
+      Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four initial members, in ./plan"),
-      Verb.Example(
+      Subcommand.Example(
         "cluster plan --secure 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "the same, locked down"),
-      Verb.Example(
+      Subcommand.Example(
         "cluster plan --by-name --archives swarm-0.peers swarm-1.peers swarm-2.peers",
         "for containers"),
-      Verb.Example(
+      Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 --from backups",
         "restore a lost cluster from backups"),
     ]

@@ -5,7 +5,7 @@ internal import ProgramKit
 
 /// `describe`: the interface for machines, as a document or as code of clients.
 enum DescribeVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "describe", group: .program, summary: "Print the OpenAPI description or generated SDK code",
     details: """
       Prints the OpenAPI description that nodes of this version serve, or the part of an
@@ -15,8 +15,8 @@ enum DescribeVerb {
       Option.flag(language.rawValue, "print \(language.summary)")
     },
     examples: [
-      Verb.Example("describe", "the OpenAPI description"),
-      Verb.Example("describe --python", "types, errors and methods of the Python SDK"),
+      Subcommand.Example("describe", "the OpenAPI description"),
+      Subcommand.Example("describe --python", "types, errors and methods of the Python SDK"),
     ]
   ) { arguments, console in
     let wanted = ClientLanguage.allCases.filter { arguments.has($0.rawValue) }

@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `simulate-finality`: validators that agree on blocks, in virtual time, some of them liars.
 enum SimulateFinalityVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "simulate-finality", group: .check,
     summary: "Simulate BFT consensus with Byzantine validators",
     usage: "[WHAT]",
@@ -24,10 +24,10 @@ enum SimulateFinalityVerb {
       .value("threads", "N", "number of parallel runs (default: 2)"),
     ], positionalMax: 1,
     examples: [
-      Verb.Example("simulate-finality --seeds 1..100", "every kind of Byzantine fault"),
-      Verb.Example("simulate-finality mutants --validators 7", "every planted bug"),
-      Verb.Example("simulate-finality twins --rounds 3", "every schedule of three views"),
-      Verb.Example(
+      Subcommand.Example("simulate-finality --seeds 1..100", "every kind of Byzantine fault"),
+      Subcommand.Example("simulate-finality mutants --validators 7", "every planted bug"),
+      Subcommand.Example("simulate-finality twins --rounds 3", "every schedule of three views"),
+      Subcommand.Example(
         "simulate-finality twins --validators 7 --seeds 1..500", "randomly sampled schedules"),
     ]
   ) { arguments, console in

@@ -5,7 +5,7 @@ internal import Simulator
 
 /// `simulate`: whole clusters in virtual time, from seeds.
 enum SimulateVerb {
-  static let verb = Verb(
+  static let verb = Subcommand(
     "simulate", group: .check,
     summary: "Simulate clusters in virtual time and check all invariants",
     usage: "[SCENARIO | operations]",
@@ -42,14 +42,15 @@ enum SimulateVerb {
       .output,
     ], positionalMax: 1,
     examples: [
-      Verb.Example("simulate partition-heals --seeds 1..200", "200 runs of a partition scenario"),
-      Verb.Example("simulate chaos --seed 7 --trace", "one run, event by event"),
-      Verb.Example(
+      Subcommand.Example(
+        "simulate partition-heals --seeds 1..200", "200 runs of a partition scenario"),
+      Subcommand.Example("simulate chaos --seed 7 --trace", "one run, event by event"),
+      Subcommand.Example(
         "simulate leader-crash --seed 3 --history run.jsonl --picture run.html",
         "export a run for external checkers and for viewing"),
-      Verb.Example("simulate operations --seeds 1..500", "random sequences of procedures"),
-      Verb.Example("simulate --all", "every scenario"),
-      Verb.Example("simulate --nightly", "every long campaign"),
+      Subcommand.Example("simulate operations --seeds 1..500", "random sequences of procedures"),
+      Subcommand.Example("simulate --all", "every scenario"),
+      Subcommand.Example("simulate --nightly", "every long campaign"),
     ]
   ) { arguments, console in
     let subjects = try subjects(arguments)

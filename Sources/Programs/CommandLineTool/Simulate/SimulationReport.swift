@@ -29,36 +29,36 @@ struct SimulationReport: Sendable {
 
   // MARK: Figures
 
-  private static let figures: [Figure<SimulationReport>] = [
-    Figure("scenario", " #: ") { .text($0.subject.name) },
-    Figure("passed") { .bool($0.isPassed) },
-    Figure("seeds", "#, ") {
+  private static let figures: [ReportField<SimulationReport>] = [
+    ReportField("scenario", " #: ") { .text($0.subject.name) },
+    ReportField("passed") { .bool($0.isPassed) },
+    ReportField("seeds", "#, ") {
       let count = $0.verdicts.count
       return FigureValue(.number(count), count == 1 ? "1 seed" : "\(count) seeds")
     },
-    Figure("violations", "# violations\n") { .number($0.broken.count) },
-    Figure("virtualMilliseconds", "     # virtual seconds ") {
+    ReportField("violations", "# violations\n") { .number($0.broken.count) },
+    ReportField("virtualMilliseconds", "     # virtual seconds ") {
       FigureValue(
         .number($0.simulatedNanoseconds / 1_000_000),
         "\($0.simulatedNanoseconds / 1_000_000_000)")
     },
-    Figure("wallMilliseconds", "in # s: ") { time($0.wallNanoseconds) },
-    Figure("virtualSecondsPerSecond", "# times real time\n") {
+    ReportField("wallMilliseconds", "in # s: ") { time($0.wallNanoseconds) },
+    ReportField("virtualSecondsPerSecond", "# times real time\n") {
       .number($0.simulatedNanoseconds / max(1, $0.wallNanoseconds))
     },
-    Figure("probes") { report in
+    ReportField("probes") { report in
       let probes = report.probes
       return FigureValue(
         .object(Probe.allCases.map { JSONMember(key: $0.rawValue, value: .number(probes[$0])) }))
     },
-    Figure("runs") { report in FigureValue(.array(report.verdicts.map(report.json))) },
+    ReportField("runs") { report in FigureValue(.array(report.verdicts.map(report.json))) },
   ]
 
   /// A count of one run or the sum over several.
   private static func sum(
     _ key: String, _ label: String, _ read: @escaping @Sendable (Verdict) -> Int
-  ) -> Figure<[Verdict]> {
-    Figure(key, label) { .number($0.reduce(0) { $0 + read($1) }) }
+  ) -> ReportField<[Verdict]> {
+    ReportField(key, label) { .number($0.reduce(0) { $0 + read($1) }) }
   }
 
   private static let writes = [
@@ -77,7 +77,7 @@ struct SimulationReport: Sendable {
       sum("commandsUnknown", "# unknown, ") { $0.commands.unknown },
       sum("commandsRefused", "# rejected; ") { $0.commands.refused },
     ] + [
-      Figure<[Verdict]>("longestGapMilliseconds", "longest gap between confirmations # s\n") {
+      ReportField<[Verdict]>("longestGapMilliseconds", "longest gap between confirmations # s\n") {
         time($0.map(\.commands.longestGap.nanoseconds).max() ?? 0)
       }
     ]

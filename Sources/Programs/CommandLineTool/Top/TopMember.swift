@@ -60,23 +60,23 @@ struct TopMember {
 
   var isWell: Bool { state == "alive" }
 
-  static let figures: [Figure<TopMember>] = [
-    Figure("id") { .text($0.node) },
-    Figure("node", "NODE", .left) { .text($0.name) },
-    Figure("apiAddress") { .text($0.address) },
-    Figure("state", "STATE", .left) {
+  static let figures: [ReportField<TopMember>] = [
+    ReportField("id") { .text($0.node) },
+    ReportField("node", "NODE", .left) { .text($0.name) },
+    ReportField("apiAddress") { .text($0.address) },
+    ReportField("state", "STATE", .left) {
       FigureValue(
         .string($0.state), $0.state == "cut off" ? "unreachable" : $0.state,
         $0.isWell ? .green : .red)
     },
-    Figure("role", "ROLE", .left) { .text($0.role) },
-    Figure("behindBundles", "LAG") { .number($0.behind) },
-    Figure("finalHeight", "HEIGHT") {
+    ReportField("role", "ROLE", .left) { .text($0.role) },
+    ReportField("behindBundles", "LAG") { .number($0.behind) },
+    ReportField("finalHeight", "HEIGHT") {
       .number($0.look?.metrics["swarmoracle_finality_height"].flatMap { Int64(exactly: $0) })
     },
-    Figure("requestsPerSecond", "REQ/S") { .decimal($0.progress?.requests, 0) },
-    Figure("writesPerSecond", "WRITE/S") { .decimal($0.progress?.writes, 0) },
-    Figure("p99Milliseconds", "P99 MS") {
+    ReportField("requestsPerSecond", "REQ/S") { .decimal($0.progress?.requests, 0) },
+    ReportField("writesPerSecond", "WRITE/S") { .decimal($0.progress?.writes, 0) },
+    ReportField("p99Milliseconds", "P99 MS") {
       .decimal($0.progress?.latencies.quantile(0.99).map { $0 * 1_000 }, 1)
     },
   ]

@@ -79,42 +79,46 @@ package struct TopReport {
   }
 
   /// Line by line.
-  private static let figures: [[Figure<TopReport>]] = [
+  private static let figures: [[ReportField<TopReport>]] = [
     [
-      Figure("leader", "leader #") { .text($0.leader, none: "unknown") },
-      Figure("term", " in term #") { .number($0.now.view.status["control"]?["term"]?.integer) },
-      Figure("votersReachable", ", #") { .number($0.now.view.status["votersReachable"]?.integer) },
-      Figure("voters", " of # voters reachable") {
+      ReportField("leader", "leader #") { .text($0.leader, none: "unknown") },
+      ReportField("term", " in term #") {
+        .number($0.now.view.status["control"]?["term"]?.integer)
+      },
+      ReportField("votersReachable", ", #") {
+        .number($0.now.view.status["votersReachable"]?.integer)
+      },
+      ReportField("voters", " of # voters reachable") {
         .number($0.now.view.status["voters"]?.integer)
       },
     ],
     [
-      Figure("finalHeight", "final height #") {
+      ReportField("finalHeight", "final height #") {
         .number($0.greatest("swarmoracle_finality_height"))
       },
-      Figure("blocksPerSecond", ", # blocks/s") { report in
+      ReportField("blocksPerSecond", ", # blocks/s") { report in
         .decimal(
           report.progress.compactMap { $0.rate("swarmoracle_finality_blocks_total") }.max(), 1)
       },
-      Figure("secondsToFinality", ", time to finality # s") { report in
+      ReportField("secondsToFinality", ", time to finality # s") { report in
         let delays = report.progress.reduce(into: MeasuredDurations()) { $0.add($1.delays) }
         return .decimal(delays.quantile(0.5), 2)
       },
     ],
     [
-      Figure("requestsPerSecond", "# requests/s") { .decimal($0.sum(\.requests), 0) },
-      Figure("writesPerSecond", ", # writes/s") { .decimal($0.sum(\.writes), 0) },
-      Figure("p50Milliseconds", ", p50 # ms") { .decimal($0.milliseconds(0.5), 1) },
-      Figure("p99Milliseconds", ", p99 # ms") { .decimal($0.milliseconds(0.99), 1) },
+      ReportField("requestsPerSecond", "# requests/s") { .decimal($0.sum(\.requests), 0) },
+      ReportField("writesPerSecond", ", # writes/s") { .decimal($0.sum(\.writes), 0) },
+      ReportField("p50Milliseconds", ", p50 # ms") { .decimal($0.milliseconds(0.5), 1) },
+      ReportField("p99Milliseconds", ", p99 # ms") { .decimal($0.milliseconds(0.99), 1) },
     ],
     [
-      Figure("openQuestions", "# open questions from the last hour") { report in
+      ReportField("openQuestions", "# open questions from the last hour") { report in
         let list = report.now.questions
         guard let count = list?["questions"]?.array?.count else { return .text(nil) }
         return FigureValue(.number(count), list?["next"]?.string == nil ? "\(count)" : "\(count)+")
       },
-      Figure("activeAgents", ", # active agents") { .number($0.total("active_agents_total")) },
-      Figure("sockets", ", # WebSockets") { .number($0.total("swarmoracle_sockets")) },
+      ReportField("activeAgents", ", # active agents") { .number($0.total("active_agents_total")) },
+      ReportField("sockets", ", # WebSockets") { .number($0.total("swarmoracle_sockets")) },
     ],
   ]
 

@@ -7,7 +7,7 @@ enum TopVerb {
   /// Looks over which rates are told.
   private static let looksMax = 6
 
-  static let verb = Verb(
+  static let verb = Subcommand(
     "top", group: .node, summary: "Monitor a cluster live in the terminal",
     details: """
       Shows the nodes, the Raft leader, replication lag (LAG, in bundles), the final block
@@ -17,9 +17,9 @@ enum TopVerb {
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     examples: [
-      Verb.Example("top", "the cluster in ./swarm"),
-      Verb.Example("top --api 192.0.2.1:8001,192.0.2.2:8001", "a remote cluster"),
-      Verb.Example("top -o json", "one sample, as JSON"),
+      Subcommand.Example("top", "the cluster in ./swarm"),
+      Subcommand.Example("top --api 192.0.2.1:8001,192.0.2.2:8001", "a remote cluster"),
+      Subcommand.Example("top -o json", "one sample, as JSON"),
     ]
   ) { arguments, console in
     var watch = ClusterWatch(

@@ -4,7 +4,7 @@ package import ProgramKit
 /// The verb that turns spelling checkers into agents' programs.
 package enum SpellingVerb {
   /// `agent spell`.
-  package static let spell = Verb(
+  package static let spell = Subcommand(
     "agent spell", group: .agent, summary: "Answer one question with a spelling checker",
     usage: "CHECKER [MODE]",
     details: """
@@ -18,8 +18,8 @@ package enum SpellingVerb {
       """,
     positionalMax: 2,
     examples: [
-      Verb.Example("agent spell aspell fast", "answer the question on standard input"),
-      Verb.Example("agent spell hunspell en_GB", "use British spelling"),
+      Subcommand.Example("agent spell aspell fast", "answer the question on standard input"),
+      Subcommand.Example("agent spell hunspell en_GB", "use British spelling"),
     ], run: run)
 
   private static func line(_ checker: SpellingProgram.Checker) -> String {

@@ -1,6 +1,6 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// Clients that ask questions with `final`, each its next one when the last is final.
 struct FinalClients {

@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// What a drill of finality does.
 package struct FinalityDrillPlan {

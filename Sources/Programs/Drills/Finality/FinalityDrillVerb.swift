@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// `drill finality`: validators die while clients wait for `final`.
 enum FinalityDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill finality", group: .check,
       summary: "Kill validators and check that final writes stay final",
       details: """
@@ -22,8 +22,8 @@ enum FinalityDrillVerb {
         .value("gap", "MS", "longest gap allowed with one node down (default: 10000)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill finality", "four nodes, about half a minute"),
-        Verb.Example(
+        Subcommand.Example("drill finality", "four nodes, about half a minute"),
+        Subcommand.Example(
           "drill finality --nodes 7 --json verdict.json",
           "seven nodes; finality stops with three down"),
       ]

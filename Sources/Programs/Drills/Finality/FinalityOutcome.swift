@@ -47,19 +47,19 @@ struct FinalityOutcome {
   }
 
   /// How much the clients wrote.
-  static let writes: [Figure<FinalityOutcome>] = [
-    Figure("confirmed", "acknowledged as final") { .number($0.books.confirmed.count) }
+  static let writes: [ReportField<FinalityOutcome>] = [
+    ReportField("confirmed", "acknowledged as final") { .number($0.books.confirmed.count) }
   ]
 
   /// What is left of it.
-  static let end: [Figure<FinalityOutcome>] = [
-    Figure("lost", "lost") { .faults($0.missing.reduce(0, +)) },
-    Figure("executedHeight", "height on every node") {
+  static let end: [ReportField<FinalityOutcome>] = [
+    ReportField("lost", "lost") { .faults($0.missing.reduce(0, +)) },
+    ReportField("executedHeight", "height on every node") {
       .number($0.settlement?.views.first?.executedHeight, none: "differs")
     },
-    Figure("executedRoot", "root on every node") {
+    ReportField("executedRoot", "root on every node") {
       .text($0.settlement?.views.first?.rootText, none: "differs")
     },
-    Figure("directoriesVerified", "directories verified") { .number($0.ending.verified) },
+    ReportField("directoriesVerified", "directories verified") { .number($0.ending.verified) },
   ]
 }

@@ -47,35 +47,36 @@ struct FinalityVerdict: DrillVerdict {
     return failures + finals.failures(nodes: plan.nodes)
   }
 
-  private static let kills: [Figure<Kill>] = [
-    Figure("node", "KILLED") { .number($0.node) },
-    Figure("longestGapMilliseconds", "LONGEST GAP, MS") { .number($0.gapMilliseconds) },
-    Figure("catchUpMilliseconds", "CAUGHT UP, MS") { .number($0.catchUpMilliseconds) },
+  private static let kills: [ReportField<Kill>] = [
+    ReportField("node", "KILLED") { .number($0.node) },
+    ReportField("longestGapMilliseconds", "LONGEST GAP, MS") { .number($0.gapMilliseconds) },
+    ReportField("catchUpMilliseconds", "CAUGHT UP, MS") { .number($0.catchUpMilliseconds) },
   ]
 
   var table: Table { FinalityVerdict.kills.table(of: kills) }
 
-  var figures: [Figure<FinalityVerdict>] {
+  var figures: [ReportField<FinalityVerdict>] {
     let names = stopped.map { "\($0)" }.joined(separator: ", ")
-    let course: [Figure<FinalityVerdict>] = [
-      Figure("retriedRequests", "retried requests") { .number($0.finals.books.retried) },
-      Figure("unknownOutcomes", "unknown outcomes") { .number($0.finals.books.unknown) },
-      Figure("longestGapMilliseconds", "longest gap with one node down, ms") {
+    let course: [ReportField<FinalityVerdict>] = [
+      ReportField("retriedRequests", "retried requests") { .number($0.finals.books.retried) },
+      ReportField("unknownOutcomes", "unknown outcomes") { .number($0.finals.books.unknown) },
+      ReportField("longestGapMilliseconds", "longest gap with one node down, ms") {
         .number($0.longestGapMilliseconds)
       },
-      Figure("stoppedMilliseconds", "finality stalled without nodes \(names), ms") {
+      ReportField("stoppedMilliseconds", "finality stalled without nodes \(names), ms") {
         .number($0.stoppedMilliseconds)
       },
-      Figure("confirmedWhileStopped", "acknowledged meanwhile") {
+      ReportField("confirmedWhileStopped", "acknowledged meanwhile") {
         .faults($0.finals.books.impossible)
       },
-      Figure("resumedMilliseconds", "finality resumed after restart, ms") {
+      ReportField("resumedMilliseconds", "finality resumed after restart, ms") {
         .number($0.resumedMilliseconds)
       },
     ]
     return [
-      Figure("nodes") { .number($0.plan.nodes) }, Figure("clients") { .number($0.plan.clients) },
-      Figure("kills") { .rows(FinalityVerdict.kills, $0.kills) },
+      ReportField("nodes") { .number($0.plan.nodes) },
+      ReportField("clients") { .number($0.plan.clients) },
+      ReportField("kills") { .rows(FinalityVerdict.kills, $0.kills) },
     ] + FinalityOutcome.writes.map { $0.of(\.finals) } + course
       + FinalityOutcome.end.map { $0.of(\.finals) }
   }

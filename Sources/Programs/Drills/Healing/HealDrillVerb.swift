@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// `drill heal-storm`: cuts, kills and a busy host, and all must soon be well again.
 enum HealDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill heal-storm", group: .check,
       summary: "Partition, kill and heal a busy cluster, and measure recovery",
       details: """
@@ -25,8 +25,8 @@ enum HealDrillVerb {
         .value("limit", "MS", "time limit for recovery (default: 5000)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill heal-storm", "four nodes, about two minutes"),
-        Verb.Example("drill heal-storm --rounds 2", "a shorter run"),
+        Subcommand.Example("drill heal-storm", "four nodes, about two minutes"),
+        Subcommand.Example("drill heal-storm --rounds 2", "a shorter run"),
       ]
     ) { arguments, console in
       let plan = HealDrillPlan(

@@ -1,7 +1,7 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
 internal import Simulator
-internal import StorageThreads
 
 /// What keeps a cluster and its host busy while it is harmed: writes of every level through every
 /// node, and threads that take the processors from all of them.

@@ -68,36 +68,38 @@ struct HealVerdict: DrillVerdict {
 
   var table: Table { HealVerdict.rounds.table(of: Array(rounds.enumerated())) }
 
-  private static let rounds: [Figure<(offset: Int, element: Round)>] = [
-    Figure("round", "ROUND") { .number($0.offset + 1) },
-    Figure("killed", "KILLED") { .number($0.element.victim) },
-    Figure("levelMilliseconds", "CONVERGED, MS") {
+  private static let rounds: [ReportField<(offset: Int, element: Round)>] = [
+    ReportField("round", "ROUND") { .number($0.offset + 1) },
+    ReportField("killed", "KILLED") { .number($0.element.victim) },
+    ReportField("levelMilliseconds", "CONVERGED, MS") {
       .number($0.element.levelMilliseconds, none: "never")
     },
-    Figure("finalMilliseconds", "FINAL, MS") {
+    ReportField("finalMilliseconds", "FINAL, MS") {
       .number($0.element.finalMilliseconds, none: "never")
     },
   ]
 
-  var figures: [Figure<HealVerdict>] {
-    let course: [Figure<HealVerdict>] = [
-      Figure("nodes") { .number($0.plan.nodes) },
-      Figure("busyThreads") { .number($0.plan.busyThreads) },
-      Figure("rounds") { .rows(HealVerdict.rounds, Array($0.rounds.enumerated())) },
-      Figure("worstLevelMilliseconds", "worst time to converge, ms") {
+  var figures: [ReportField<HealVerdict>] {
+    let course: [ReportField<HealVerdict>] = [
+      ReportField("nodes") { .number($0.plan.nodes) },
+      ReportField("busyThreads") { .number($0.plan.busyThreads) },
+      ReportField("rounds") { .rows(HealVerdict.rounds, Array($0.rounds.enumerated())) },
+      ReportField("worstLevelMilliseconds", "worst time to converge, ms") {
         .number($0.worstLevelMilliseconds, none: "never")
       },
-      Figure("worstFinalMilliseconds", "worst time to finality, ms") {
+      ReportField("worstFinalMilliseconds", "worst time to finality, ms") {
         .number($0.worstFinalMilliseconds, none: "never")
       },
-      Figure("longestTurnMicroseconds", "longest event loop iteration, ms") {
+      ReportField("longestTurnMicroseconds", "longest event loop iteration, ms") {
         FigureValue(
           .number($0.longestTurnMicroseconds), "\($0.longestTurnMicroseconds / 1_000)")
       },
     ]
     return course + FinalityOutcome.writes.map { $0.of(\.finals) }
       + [
-        Figure("confirmedAtOtherLevels", "acknowledged at other levels") { .number($0.otherWrites) }
+        ReportField("confirmedAtOtherLevels", "acknowledged at other levels") {
+          .number($0.otherWrites)
+        }
       ]
       + FinalityOutcome.end.map { $0.of(\.finals) }
   }

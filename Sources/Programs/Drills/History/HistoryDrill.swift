@@ -1,7 +1,7 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// What a drill of history does.
 struct HistoryDrillPlan {

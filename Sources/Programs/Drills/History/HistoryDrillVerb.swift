@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// `drill history`: nodes delete old bundles, and one comes back that missed them.
 enum HistoryDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill history", group: .check,
       summary: "Check that a node rejoins after missing deleted history",
       details: """
@@ -22,7 +22,7 @@ enum HistoryDrillVerb {
         .value("history", "S", "retention of final history (default: 3)"),
         .value("absence", "S", "extra retention of history that a node is missing (default: 5)"),
       ] + DrillGround.options,
-      examples: [Verb.Example("drill history", "four nodes, about twenty seconds")]
+      examples: [Subcommand.Example("drill history", "four nodes, about twenty seconds")]
     ) { arguments, console in
       let plan = HistoryDrillPlan(
         nodes: try arguments.integer("nodes", in: 4...ClusterFile.nodesMax, default: 4),

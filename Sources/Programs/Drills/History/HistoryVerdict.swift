@@ -34,25 +34,26 @@ struct HistoryVerdict: DrillVerdict {
     return failures + finals.failures(nodes: plan.nodes)
   }
 
-  private static let nodes: [Figure<(offset: Int, element: Held)>] = [
-    Figure("node", "NODE") { .number($0.offset + 1) },
-    Figure("bundlesHeld", "BUNDLES HELD") { .number($0.element.held) },
-    Figure("bundlesWritten", "OF") { .number($0.element.written) },
+  private static let nodes: [ReportField<(offset: Int, element: Held)>] = [
+    ReportField("node", "NODE") { .number($0.offset + 1) },
+    ReportField("bundlesHeld", "BUNDLES HELD") { .number($0.element.held) },
+    ReportField("bundlesWritten", "OF") { .number($0.element.written) },
   ]
 
   var table: Table { HistoryVerdict.nodes.table(of: Array(held.enumerated())) }
 
-  var figures: [Figure<HistoryVerdict>] {
-    let course: [Figure<HistoryVerdict>] = [
-      Figure("awayMilliseconds", "node \(plan.nodes) down until its missed history was deleted, ms")
-      {
+  var figures: [ReportField<HistoryVerdict>] {
+    let course: [ReportField<HistoryVerdict>] = [
+      ReportField(
+        "awayMilliseconds", "node \(plan.nodes) down until its missed history was deleted, ms"
+      ) {
         .number($0.awayMilliseconds)
       },
-      Figure("returnMilliseconds", "rejoined from a snapshot and caught up, ms") {
+      ReportField("returnMilliseconds", "rejoined from a snapshot and caught up, ms") {
         .number($0.returnMilliseconds, none: "never")
       },
     ]
-    return [Figure("nodes") { .rows(HistoryVerdict.nodes, Array($0.held.enumerated())) }]
+    return [ReportField("nodes") { .rows(HistoryVerdict.nodes, Array($0.held.enumerated())) }]
       + FinalityOutcome.writes.map { $0.of(\.finals) } + course
       + FinalityOutcome.end.map { $0.of(\.finals) }
   }

@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// `drill snapshot-join`: a fresh node joins by a snapshot, and another one by replay.
 enum JoinDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill snapshot-join", group: .check,
       summary: "Check that a new node joins correctly, and faster, from a snapshot",
       details: """
@@ -21,8 +21,8 @@ enum JoinDrillVerb {
         .value("clients", "N", "number of concurrent clients (default: 64)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill snapshot-join", "four nodes, 500,000 operations"),
-        Verb.Example("drill snapshot-join --operations 1000000", "about ten minutes"),
+        Subcommand.Example("drill snapshot-join", "four nodes, 500,000 operations"),
+        Subcommand.Example("drill snapshot-join --operations 1000000", "about ten minutes"),
       ]
     ) { arguments, console in
       let plan = JoinDrillPlan(

@@ -57,12 +57,12 @@ struct JoinVerdict: DrillVerdict {
 
   var isPassed: Bool { joins.count == 2 && failures.isEmpty }
 
-  private static let joins: [Figure<Join>] = [
-    Figure("way", "NEW NODE", .left) {
+  private static let joins: [ReportField<Join>] = [
+    ReportField("way", "NEW NODE", .left) {
       FigureValue(.string($0.way.rawValue), "by \($0.way.rawValue)")
     },
-    Figure("milliseconds", "CONVERGED, ms") { .number($0.milliseconds, none: "never") },
-    Figure("snapshotHeight", "FROM", .left) {
+    ReportField("milliseconds", "CONVERGED, ms") { .number($0.milliseconds, none: "never") },
+    ReportField("snapshotHeight", "FROM", .left) {
       FigureValue(
         .number($0.snapshotHeight),
         $0.snapshotHeight.map { "a snapshot at height \($0), and later blocks" }
@@ -72,16 +72,16 @@ struct JoinVerdict: DrillVerdict {
 
   var table: Table { JoinVerdict.joins.table(of: joins) }
 
-  var figures: [Figure<JoinVerdict>] {
+  var figures: [ReportField<JoinVerdict>] {
     [
-      Figure("nodes", "# nodes, ") { .number($0.plan.nodes) },
-      Figure("operations", "# operations final ") { .number($0.operations) },
-      Figure("height", "at height #, ") { .number($0.height) },
-      Figure("root", "root #, ") { .text($0.root) },
-      Figure("loadMilliseconds", "loaded in # s\n") {
+      ReportField("nodes", "# nodes, ") { .number($0.plan.nodes) },
+      ReportField("operations", "# operations final ") { .number($0.operations) },
+      ReportField("height", "at height #, ") { .number($0.height) },
+      ReportField("root", "root #, ") { .text($0.root) },
+      ReportField("loadMilliseconds", "loaded in # s\n") {
         FigureValue(.number($0.loadMilliseconds), "\($0.loadMilliseconds / 1_000)")
       },
-      Figure("joins") { .rows(JoinVerdict.joins, $0.joins) },
+      ReportField("joins") { .rows(JoinVerdict.joins, $0.joins) },
     ]
   }
 

@@ -47,7 +47,7 @@ struct AcknowledgedWrites: Sendable {
     of expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
     isCancelled: () -> Bool
   ) -> [String] {
-    var patience = Patience(milliseconds: milliseconds)
+    var patience = Backoff(milliseconds: milliseconds)
     var open = expectations
     while true {
       var violations: [String] = []

@@ -1,10 +1,10 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
 internal import Simulator
-internal import StorageThreads
 
 /// The steps of a plan, each as the manual describes it.
 extension DrillOperator {

@@ -1,10 +1,10 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
-internal import StorageThreads
 
 /// The operator of `drill operations`: the nodes' processes, the fault in force, and waiting.
 ///

@@ -1,6 +1,6 @@
 internal import HTTPClient
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// The clients of `drill operations`: the load during an episode, and the checks after it.
 struct OperationsClients: Sendable {
@@ -42,7 +42,7 @@ struct OperationsClients: Sendable {
 
   private func writeInTurn(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
     let kinds = WriteKind.all.filter { !$0.isSlow }
-    let persistence = Persistence.look(milliseconds: 2 * WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.look(milliseconds: 2 * WriteSession.timeoutMilliseconds)
     var turn = first
     while !isCancelled() {
       let kind = kinds[turn % kinds.count]
@@ -72,7 +72,7 @@ struct OperationsClients: Sendable {
 
   /// Writes every kind at every member, at a level that changes with each round; what failed.
   func writeEverything(round: Int, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
-    let persistence = Persistence.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
     return try Threads.map(members.value) { member -> String? in
       for (index, kind) in WriteKind.all.enumerated() {
         let level = kind.levels[(round + index + member.node) % kind.levels.count]
@@ -105,7 +105,7 @@ struct OperationsClients: Sendable {
   }
 
   private func session(
-    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ persistence: Persistence,
+    _ kind: WriteKind, _ level: WriteSession.Level, _ member: Member, _ persistence: RetryPolicy,
     _ isCancelled: @escaping @Sendable () -> Bool
   ) -> WriteSession {
     WriteSession(

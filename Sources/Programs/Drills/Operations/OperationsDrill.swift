@@ -1,8 +1,8 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 internal import Simulator
-internal import StorageThreads
 
 /// The drill that carries out an `OperationsPlan` on real processes.
 ///

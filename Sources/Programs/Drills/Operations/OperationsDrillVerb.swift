@@ -3,8 +3,8 @@ internal import Simulator
 
 /// `drill operations`: the procedures of the manual, in random order and mixed with faults.
 enum OperationsDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill operations", group: .check,
       summary: "Run random operator procedures and faults, and check for data loss",
       details: """
@@ -23,8 +23,8 @@ enum OperationsDrillVerb {
           "episodes", "N", "number of episodes (default: \(OperationsPlan.usualEpisodeCount))"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill operations --seed 7", "ten episodes"),
-        Verb.Example(
+        Subcommand.Example("drill operations --seed 7", "ten episodes"),
+        Subcommand.Example(
           "drill operations --seed 7 --nodes 3 --episodes 2",
           "the first two episodes, on three nodes"),
       ]

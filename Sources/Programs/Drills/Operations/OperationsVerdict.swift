@@ -20,28 +20,30 @@ struct OperationsVerdict: DrillVerdict {
   /// The troubles of the nodes at that time.
   var troubles: [String] = []
 
-  private static let columns: [Figure<Episode>] = [
-    Figure("episode", "EPISODE") { .number($0.number) },
-    Figure("procedure", "PROCEDURE", .left) { .text($0.plan.procedure.rawValue) },
-    Figure("load", "LOAD", .left) {
+  private static let columns: [ReportField<Episode>] = [
+    ReportField("episode", "EPISODE") { .number($0.number) },
+    ReportField("procedure", "PROCEDURE", .left) { .text($0.plan.procedure.rawValue) },
+    ReportField("load", "LOAD", .left) {
       FigureValue(.bool($0.plan.isLoaded), $0.plan.isLoaded ? "yes" : "idle")
     },
-    Figure("fault", "FAULT", .left) { .text($0.plan.disturbance?.kind.description, none: "none") },
-    Figure("members", "MEMBERS") { .number($0.plan.roster.members.count) },
-    Figure("reads", "READ BACK") { .number($0.reads) },
-    Figure("milliseconds", "MS") { .number($0.milliseconds) },
+    ReportField("fault", "FAULT", .left) {
+      .text($0.plan.disturbance?.kind.description, none: "none")
+    },
+    ReportField("members", "MEMBERS") { .number($0.plan.roster.members.count) },
+    ReportField("reads", "READ BACK") { .number($0.reads) },
+    ReportField("milliseconds", "MS") { .number($0.milliseconds) },
   ]
 
   var table: Table { Self.columns.table(of: episodes) }
 
-  var figures: [Figure<OperationsVerdict>] {
+  var figures: [ReportField<OperationsVerdict>] {
     [
-      Figure("seed", "seed") { .number($0.plan.seed) },
-      Figure("nodes", "initial nodes") { .number($0.plan.founderCount) },
-      Figure("episodes") { .rows(Self.columns, $0.episodes) },
-      Figure("sequence") { FigureValue(.strings($0.plan.lines(through: $0.episodes.count))) },
-      Figure("troubles") { FigureValue(.strings($0.troubles)) },
-      Figure("command", "reproduce with") {
+      ReportField("seed", "seed") { .number($0.plan.seed) },
+      ReportField("nodes", "initial nodes") { .number($0.plan.founderCount) },
+      ReportField("episodes") { .rows(Self.columns, $0.episodes) },
+      ReportField("sequence") { FigureValue(.strings($0.plan.lines(through: $0.episodes.count))) },
+      ReportField("troubles") { FigureValue(.strings($0.troubles)) },
+      ReportField("command", "reproduce with") {
         .text(
           "\(ThisProgram.name) drill operations \($0.plan.arguments(through: $0.episodes.count))")
       },

@@ -25,7 +25,7 @@ struct WriteFixture: Sendable {
 
   /// Writes all of it at `final`.
   init(_ endpoints: [String], operatorToken: String) throws {
-    let persistence = Persistence.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
+    let persistence = RetryPolicy.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
     func register(_ name: String) throws -> Agent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
       let client = APIClient(endpoints: endpoints, token: operatorToken, persistence: persistence)

@@ -1,6 +1,6 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// The client through which one `WriteKind` is written once, at one node and consistency level.
 struct WriteSession {
@@ -17,7 +17,7 @@ struct WriteSession {
   let kind: String
   let level: Level
   let member: OperationsClients.Member
-  let persistence: Persistence
+  let persistence: RetryPolicy
   let isCancelled: @Sendable () -> Bool
   let fixture: WriteFixture
   let writes: Monitor<AcknowledgedWrites>

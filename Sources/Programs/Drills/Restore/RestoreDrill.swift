@@ -1,8 +1,8 @@
 internal import Configuration
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// What a drill of restoring does.
 struct RestoreDrillPlan {

@@ -3,8 +3,8 @@ internal import ProgramKit
 
 /// `drill restore`: everything is lost but the archives.
 enum RestoreDrillVerb {
-  static func verb(_ launcher: NodeLauncher) -> Verb {
-    Verb(
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
       "drill restore", group: .check,
       summary: "Destroy a cluster, restore it from backups and check for data loss",
       details: """
@@ -26,8 +26,8 @@ enum RestoreDrillVerb {
           "objective", "S", "recovery time objective: seconds until a final write (default: 900)"),
       ] + DrillGround.options,
       examples: [
-        Verb.Example("drill restore", "four nodes, 20 MB"),
-        Verb.Example("drill restore --megabytes 1000", "a long run that needs 10 GB of disk"),
+        Subcommand.Example("drill restore", "four nodes, 20 MB"),
+        Subcommand.Example("drill restore --megabytes 1000", "a long run that needs 10 GB of disk"),
       ]
     ) { arguments, console in
       let plan = RestoreDrillPlan(

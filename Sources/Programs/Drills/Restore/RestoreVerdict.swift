@@ -73,52 +73,53 @@ struct RestoreVerdict: DrillVerdict {
     return failures + ending.failures(nodes: plan.nodes)
   }
 
-  private static let steps: [Figure<Step>] = [
-    Figure("step", "STEP", .left) { .text($0.name) },
-    Figure("milliseconds", "MS") { .number($0.milliseconds) },
+  private static let steps: [ReportField<Step>] = [
+    ReportField("step", "STEP", .left) { .text($0.name) },
+    ReportField("milliseconds", "MS") { .number($0.milliseconds) },
   ]
 
-  private static let archives: [Figure<Archive>] = [
-    Figure("full") { .bool($0.isFull) }, Figure("height") { .number($0.height) },
-    Figure("bytes") { .number($0.bytes) }, Figure("milliseconds") { .number($0.milliseconds) },
+  private static let archives: [ReportField<Archive>] = [
+    ReportField("full") { .bool($0.isFull) }, ReportField("height") { .number($0.height) },
+    ReportField("bytes") { .number($0.bytes) },
+    ReportField("milliseconds") { .number($0.milliseconds) },
   ]
 
   var table: Table { RestoreVerdict.steps.table(of: steps) }
 
-  var figures: [Figure<RestoreVerdict>] {
-    let before: [Figure<RestoreVerdict>] = [
-      Figure("nodes") { .number($0.plan.nodes) },
-      Figure("laneBytes", "lanes per node, bytes") { .number($0.laneBytes) },
-      Figure("archives") { .rows(RestoreVerdict.archives, $0.archives) },
-      Figure("archiveBytes", "backups, bytes") {
+  var figures: [ReportField<RestoreVerdict>] {
+    let before: [ReportField<RestoreVerdict>] = [
+      ReportField("nodes") { .number($0.plan.nodes) },
+      ReportField("laneBytes", "lanes per node, bytes") { .number($0.laneBytes) },
+      ReportField("archives") { .rows(RestoreVerdict.archives, $0.archives) },
+      ReportField("archiveBytes", "backups, bytes") {
         .number($0.archives.reduce(0) { $0 + $1.bytes })
       },
-      Figure("fullMilliseconds", "full backup under load, ms") {
+      ReportField("fullMilliseconds", "full backup under load, ms") {
         .number($0.archives.first?.milliseconds)
       },
-      Figure("incrementMilliseconds", "incremental backup under load, ms") {
+      ReportField("incrementMilliseconds", "incremental backup under load, ms") {
         .number($0.archives.last?.milliseconds)
       },
     ]
     return before + [
-      Figure("steps") { .rows(RestoreVerdict.steps, $0.steps) },
-      Figure("restoredMilliseconds", "from the loss to a final write, ms") {
+      ReportField("steps") { .rows(RestoreVerdict.steps, $0.steps) },
+      ReportField("restoredMilliseconds", "from the loss to a final write, ms") {
         .number($0.restoredMilliseconds, none: "never")
       },
-      Figure("objectiveMilliseconds", "objective, ms") {
+      ReportField("objectiveMilliseconds", "objective, ms") {
         .number($0.plan.objectiveSeconds * 1_000)
       },
-      Figure("questions", "final questions before the loss") { .number($0.questions.count) },
-      Figure("answers", "final answers before the loss") { .number($0.answers) },
-      Figure("memories", "final memories before the loss") { .number($0.memories) },
-      Figure("memoryFaults", "memories read or recalled incorrectly") {
+      ReportField("questions", "final questions before the loss") { .number($0.questions.count) },
+      ReportField("answers", "final answers before the loss") { .number($0.answers) },
+      ReportField("memories", "final memories before the loss") { .number($0.memories) },
+      ReportField("memoryFaults", "memories read or recalled incorrectly") {
         .faults($0.memoryFaults.joined().count)
       },
-      Figure("lost", "lost") { .faults($0.missing.reduce(0, +)) },
-      Figure("executedRoot", "root on every node") {
+      ReportField("lost", "lost") { .faults($0.missing.reduce(0, +)) },
+      ReportField("executedRoot", "root on every node") {
         .text($0.settlement?.views.first?.rootText, none: "differs")
       },
-      Figure("directoriesVerified", "directories verified") { .number($0.ending.verified) },
+      ReportField("directoriesVerified", "directories verified") { .number($0.ending.verified) },
     ]
   }
 }

@@ -1,6 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 internal import Synchronization
 
 /// A thread that asks every node again and again how it sees the control plane.

@@ -1,8 +1,8 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 internal import Simulator
-internal import StorageThreads
 
 /// The clients of a scenario, with what they need to write.
 struct ScenarioClients {

@@ -1,9 +1,9 @@
 internal import Histories
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
-internal import StorageThreads
 
 /// Carries a scenario out on real processes and judges what came of it.
 ///

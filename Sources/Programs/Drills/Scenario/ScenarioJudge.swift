@@ -1,10 +1,10 @@
 internal import Configuration
 internal import Histories
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Simulator
-internal import StorageThreads
 
 /// Looks at what the nodes of a drill hold in the end.
 struct ScenarioJudge {

@@ -17,7 +17,7 @@ package enum ScenarioPlan {
     if scenario.forbidsFalseDown { refused.append("expect no false downs") }
     if scenario.crashPointMillionths > 0 { refused.append("disk crash-points") }
     if scenario.chaos != Scenario.Chaos() { refused.append("chaos") }
-    if scenario.rules > ProtocolRules.released { refused.append("rules") }
+    if scenario.rules > ProtocolVersion.released { refused.append("rules") }
     if !scenario.outdated.isEmpty { refused.append("outdated") }
     for step in scenario.steps {
       guard let name = refusal(of: step.fault), !refused.contains(name) else { continue }

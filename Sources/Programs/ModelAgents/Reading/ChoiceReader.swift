@@ -9,7 +9,7 @@ struct ChoiceReader {
 
   private let choices: [String]
   /// What nodes take the choices for.
-  private let type: AnswerForm
+  private let type: AnswerFormat
   /// The choices in canonical form.
   private let forms: [String]
   /// Whether a number or a letter is a place in the list, and not a choice itself.
@@ -18,7 +18,7 @@ struct ChoiceReader {
 
   init(_ choices: [String]) {
     self.choices = choices
-    type = AnswerForm.guessed(from: choices)
+    type = AnswerFormat.guessed(from: choices)
     forms = choices.map { CanonicalAnswer.text(of: $0) }
     takesNumbers = !forms.contains { $0.first?.isNumber == true }
     takesLetters = !forms.contains { $0.count == 1 && $0.allSatisfy(\.isLetter) }

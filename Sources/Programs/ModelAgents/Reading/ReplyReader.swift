@@ -28,7 +28,7 @@ package struct ReplyReader {
       }
       let found = try answers(in: said)
       // Choices are given as they were asked: `Co` and `CO` are two.
-      let form = AnswerForm(choices == nil ? .short : .choice)
+      let form = AnswerFormat(choices == nil ? .short : .choice)
       guard let last = found.last, Set(found.map { form.key(of: $0.shown) }).count == 1 else {
         let shown = found.map { "'\(ServerMessage.line($0.shown))'" }
         throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")

@@ -1,5 +1,5 @@
+internal import Platform
 package import ProgramKit
-internal import StorageThreads
 
 /// A language model as an agent: it answers open questions with what the model replies.
 ///

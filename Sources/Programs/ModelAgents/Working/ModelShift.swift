@@ -1,8 +1,8 @@
 internal import Crypto
 internal import HTTPClient
 internal import JSONText
+internal import Platform
 internal import ProgramKit
-internal import StorageThreads
 
 /// An agent's thread at the nodes: looks for questions, hands them to those who ask, sends answers.
 struct ModelShift {

@@ -45,7 +45,7 @@ package struct APICredentials: Sendable {
 
   /// Makes a client for some nodes.
   package func client(
-    _ endpoints: [String], persistence: Persistence = .once, positions: PositionFiles? = nil,
+    _ endpoints: [String], persistence: RetryPolicy = .once, positions: PositionFiles? = nil,
     isCancelled: (@Sendable () -> Bool)? = nil
   ) -> APIClient {
     APIClient(

@@ -81,7 +81,7 @@ package struct NodeInspection {
 
   /// Reads the states of all nodes until they are equal, or time is up.
   package func states() throws -> [NodeState] {
-    var patience = Patience(milliseconds: 20_000)
+    var patience = Backoff(milliseconds: 20_000)
     while true {
       let states = try nodes.indices.map(state)
       if states.allSatisfy({ $0.agrees(with: states[0]) }) || !patience.pause() { return states }

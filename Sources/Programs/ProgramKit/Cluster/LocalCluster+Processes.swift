@@ -48,7 +48,7 @@ extension LocalCluster {
     _ indices: some Sequence<Int>, withQuorum: Bool = false, milliseconds: Int? = nil
   ) throws {
     let milliseconds = milliseconds ?? readyMilliseconds
-    var patience = Patience(milliseconds: milliseconds)
+    var patience = Backoff(milliseconds: milliseconds)
     var waiting = Array(indices)
     while true {
       waiting = try waiting.filter { try isReady($0, withQuorum: withQuorum) == false }
@@ -61,7 +61,7 @@ extension LocalCluster {
 
   /// Waits a little until the running nodes have caught up, which they report as troubles.
   package func waitUntilCaughtUp() {
-    var patience = Patience(milliseconds: LocalCluster.rulesMilliseconds)
+    var patience = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
     repeat {
       let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
         // A node that cannot answer is not waited for.

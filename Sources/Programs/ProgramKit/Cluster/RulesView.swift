@@ -38,9 +38,9 @@ package struct RulesView: Hashable, Sendable {
     let list = behind.map { id, rules in
       let name = names[id] ?? "node \(id.prefix(8))"
       return rules == 0
-        ? "\(name) (version unknown)" : "\(name) (\(ProtocolRules.version(knowing: rules)))"
+        ? "\(name) (version unknown)" : "\(name) (\(ProtocolVersion.version(knowing: rules)))"
     }
-    let needed = ProtocolRules.version(knowing: known)
+    let needed = ProtocolVersion.version(knowing: known)
     return "the features of protocol version \(needed) are waiting for "
       + "\(list.sorted().joined(separator: ", ")): upgrade, start or remove these nodes"
   }
@@ -53,7 +53,7 @@ extension LocalCluster {
   /// Waits a little until the nodes follow the highest rules that all of them know. Without that
   /// everything works but what came with them.
   package func waitForRules() {
-    var patience = Patience(milliseconds: LocalCluster.rulesMilliseconds)
+    var patience = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
     repeat {
       let views = file.nodes.filter { running.contains($0.index) }.map { node in
         // A node that cannot answer is not waited for: others watch over it.

@@ -1,6 +1,6 @@
 internal import Configuration
+package import LaneStorage
 internal import OperationCore
-package import SQLiteStorage
 
 /// The databases of swarms on this host, which are looked at without a node.
 package enum StoredSwarms {

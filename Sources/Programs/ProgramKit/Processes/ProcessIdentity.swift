@@ -89,7 +89,7 @@ package struct ProcessIdentity: Hashable, Sendable {
   /// Processes that are not our children can only be looked at, so this looks every few
   /// milliseconds. Children that have ended are reaped.
   package func waitForEnd(milliseconds: Int) -> Bool {
-    var patience = Patience(milliseconds: milliseconds)
+    var patience = Backoff(milliseconds: milliseconds)
     while isAlive {
       guard patience.pause() else { return false }
     }

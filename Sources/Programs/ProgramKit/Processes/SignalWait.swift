@@ -1,5 +1,5 @@
 internal import Glibc
-internal import StorageThreads
+internal import Platform
 
 /// Waiting for signals in place of handling them.
 package struct SignalWait: Sendable {

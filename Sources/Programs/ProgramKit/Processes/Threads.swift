@@ -1,4 +1,4 @@
-internal import StorageThreads
+internal import Platform
 internal import Synchronization
 
 /// Work on several threads at once.

@@ -2,9 +2,9 @@ package import Archives
 package import Configuration
 internal import ExecutionCore
 internal import FinalityStorage
+internal import Platform
 internal import Records
 internal import SnapshotCore
-internal import StorageThreads
 package import Telemetry
 internal import Wire
 

@@ -1,9 +1,9 @@
 internal import Configuration
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// Final blocks and their bundles in a node's data directory, read beside the node.
 final class ArchiveSource {

@@ -1,6 +1,6 @@
 internal import Configuration
 internal import Glibc
-internal import StorageThreads
+internal import Platform
 
 /// Gives archives to a program of the operator's, which copies them elsewhere: each once it is
 /// there, in their order, and again until the program has taken it.

@@ -1,13 +1,13 @@
 internal import BFTCore
 internal import ExecutionCore
 internal import FinalityStorage
-internal import OperationCore
+internal import LaneStorage
 internal import Merkle
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Telemetry
 internal import Wire
 
@@ -64,7 +64,7 @@ struct ExecutionState {
   private(set) var history: LedgerHistory
   /// Heights that have left it, until they are worth waking the thread that frees them.
   private var forgotten: LedgerHistory.Forgotten?
-  private let sweeper = Sweeper(weightMax: LedgerHistory.bytesMax)
+  private let sweeper = BackgroundDeallocator(weightMax: LedgerHistory.bytesMax)
   /// How the validators followed each other.
   private(set) var handovers = HandoverHistory()
   /// An epoch up to which there is a certificate of every end.
@@ -81,14 +81,14 @@ struct ExecutionState {
   /// The tree after the last commit, for who compares rows with it.
   let committedTree: CommittedTree
   /// Makes snapshots, and what may become the next one; a look from outside has none.
-  private let snapshots: SnapshotKeeper?
-  private var candidates = SnapshotKeeper.Candidates()
+  private let snapshots: SnapshotService?
+  private var candidates = SnapshotService.Candidates()
   /// What the blocks of the last transaction have led to.
   private(set) var news = LedgerNews()
 
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
-    snapshots: SnapshotKeeper? = nil
+    snapshots: SnapshotService? = nil
   ) throws(LedgerError) {
     let written = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeKeeper(
@@ -149,7 +149,7 @@ struct ExecutionState {
 
   /// Closes the database once nothing else works on the ledger.
   mutating func close() throws {
-    candidates = SnapshotKeeper.Candidates()
+    candidates = SnapshotService.Candidates()
     snapshots?.stop()
     tree.stop()
     try database.close()
@@ -238,7 +238,7 @@ struct ExecutionState {
     if case .unknownRules(let rules) = error {
       return ExecutionFailure(
         "block \(height) uses protocol version \(rules), but this binary supports up to "
-          + "\(ProtocolRules.known): install the release that the other nodes run")
+          + "\(ProtocolVersion.known): install the release that the other nodes run")
     }
     guard case .mismatch(let position) = error else {
       return ExecutionFailure("block \(height) cannot be executed: \(error)")

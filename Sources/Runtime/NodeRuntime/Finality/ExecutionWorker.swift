@@ -1,11 +1,11 @@
 internal import BFTCore
-internal import NodeCore
 internal import CoreKit
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
+internal import NodeCore
+internal import Platform
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Synchronization
 
 /// Executes final blocks and reads stored ones, on a thread of its own.

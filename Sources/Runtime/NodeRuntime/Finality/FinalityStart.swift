@@ -3,12 +3,12 @@ internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Telemetry
 
 /// Brings what is final from its files to where agreement goes on.
@@ -21,12 +21,12 @@ enum FinalityStart {
     let configuration: FinalityPlaneConfiguration
     let recovery: FinalityRecovery
     let journal: VoteJournal
-    let gate: FinalityGate
+    let gate: FinalityVerifierWorker
     /// The last executed height and its root.
     let executed: (height: UInt64, root: Digest)
     /// What answers readers beside the thread that executes.
     let reader: LedgerReader
-    let snapshots: SnapshotKeeper
+    let snapshots: SnapshotService
     let scrubber: LedgerScrubber
     /// Whether this key has voted and does not know for what.
     let isAmnesiac: Bool
@@ -88,7 +88,7 @@ enum FinalityStart {
         .warning,
         "the vote journal is missing; voting resumes once other validators report their views")
     }
-    let snapshots = SnapshotKeeper(
+    let snapshots = SnapshotService(
       SnapshotPaths(data: configuration.dataDirectory), ledgerDirectory: "\(directory)/ledger",
       chain: chain, interval: UInt64(configuration.settings.limits.snapshotBlocks),
       isFirstWanted: try configuration.genesis.base != nil || storage.makeReader().hasBases, logger)
@@ -101,7 +101,7 @@ enum FinalityStart {
       chain: chain, genesis: founders, key: configuration.nodeKey.signingKey)
     engine.epochLength = epochLength
     let recovery = try recovery(state, votes)
-    let gate = FinalityGate(chain: chain)
+    let gate = FinalityVerifierWorker(chain: chain)
     gate.learn(founders, epoch: 1)
     for epoch in try state.database.reads.epochs() {
       gate.learn(epoch.validators, epoch: epoch.epoch)
@@ -137,7 +137,7 @@ enum FinalityStart {
   /// Begins a ledger, or goes on with a restored one; a chain with a `base` never begins here.
   static func execution(
     _ chain: ChainID, _ founders: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
-    lanes: Reader, snapshots: SnapshotKeeper? = nil
+    lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()
     if let base, let start = try database.reads.executed(at: 0), start.root != base.root {
@@ -160,7 +160,7 @@ enum FinalityStart {
   }
 
   private static func executing(
-    from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader, _ snapshots: SnapshotKeeper?
+    from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader, _ snapshots: SnapshotService?
   ) throws -> ExecutionState {
     var state = try ExecutionState(
       ledger: ledger, database: database, lanes: lanes, snapshots: snapshots)

@@ -55,7 +55,7 @@ struct LedgerNews {
 }
 
 extension LedgerReads {
-  /// What the blocks above a height led to, as `FinalityReading` gives it.
+  /// What the blocks above a height led to, as `LedgerBackend` gives it.
   func finalEvents(
     after height: UInt64, limit: Int
   ) throws(LedgerError) -> (events: [FinalEvent], through: UInt64, isWhole: Bool) {

@@ -2,11 +2,11 @@ internal import Configuration
 internal import ExecutionCore
 internal import FinalityStorage
 internal import Glibc
-internal import OperationCore
 internal import Merkle
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 
 /// Opens a ledger, and restores what was executed on a thread of its own: a node has its live
@@ -83,7 +83,7 @@ struct LedgerOpening {
   private static func restored(
     _ chain: ChainID, _ directory: String, _ logger: Logger
   ) throws -> Ledger? {
-    let moment = try LedgerMoment(directory: directory, chain: chain, tables: Ledger.schemas)
+    let moment = try LedgerReadView(directory: directory, chain: chain, tables: Ledger.schemas)
     guard let moment else { return nil }
     var ledger = try kept(at: moment, directory, logger) ?? whole(at: moment, logger)
     guard ledger.height == moment.executed.height, ledger.root == moment.executed.root else {
@@ -95,7 +95,7 @@ struct LedgerOpening {
   }
 
   /// Reads all rows, which lead to the tree over them.
-  private static func whole(at moment: LedgerMoment, _ logger: Logger) throws -> Ledger {
+  private static func whole(at moment: LedgerReadView, _ logger: Logger) throws -> Ledger {
     var restoring = StateRestoring(chain: moment.reads.chain)
     var place = Int64.min
     while let page = try moment.reads.storedRows(after: place, limit: rowsPerRead) {
@@ -113,7 +113,7 @@ struct LedgerOpening {
   /// are not those that it has, or fewer than there were after the last commit: a disk that lost a
   /// page of their index hides some. Reading all of them tells what is wrong.
   private static func kept(
-    at moment: LedgerMoment, _ directory: String, _ logger: Logger
+    at moment: LedgerReadView, _ directory: String, _ logger: Logger
   ) throws -> Ledger? {
     let reads = moment.reads
     guard let tree = try TreeKeeper.tree(in: directory, moment.executed, reads) else { return nil }

@@ -1,6 +1,6 @@
 internal import Configuration
 internal import FinalityStorage
-internal import SQLiteStorage
+internal import LaneStorage
 internal import Telemetry
 
 /// Sets a damaged ledger aside, and counts that in the book of the repairs of lanes and rows, so
@@ -21,13 +21,13 @@ struct LedgerRepair {
   let directory: String
   /// The node's directory, for who is told what to do.
   let nodeDirectory: String
-  let books: RepairBooks
+  let books: RepairLog
   let logger: Logger
 
   init(_ configuration: NodeConfiguration, _ logger: Logger) {
     directory = FinalityStart.ledgerDirectory(configuration)
     nodeDirectory = configuration.directory
-    books = RepairBooks(directory: NodeRepair.directory(configuration))
+    books = RepairLog(directory: NodeRepair.directory(configuration))
     self.logger = logger
   }
 
@@ -48,7 +48,7 @@ struct LedgerRepair {
     guard try books.isExhausted(atMilliseconds: WallClock.milliseconds()) == false else {
       throw StartError(
         "the ledger in \(directory) is corrupt; this node's databases were repaired "
-          + "\(RepairBooks.repairsMax) times within an hour, so the disk or RAM of this host is "
+          + "\(RepairLog.repairsMax) times within an hour, so the disk or RAM of this host is "
           + "probably faulty; check them, then run: swarmoracle recover "
           + "\(ShellText.quoted(nodeDirectory)) --apply")
     }

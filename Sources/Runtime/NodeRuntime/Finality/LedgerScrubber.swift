@@ -1,8 +1,8 @@
 internal import ExecutionCore
 internal import FinalityStorage
 internal import Merkle
+internal import Platform
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 
 /// Reads the ledger again and again on a thread of its own, a little at a time.

@@ -1,5 +1,5 @@
 internal import Configuration
-internal import StorageThreads
+internal import Platform
 
 /// The threads that wait for an embedding server: one for memories, and some for queries, so that a
 /// backfill does not delay a recall. Completions are called once, on any thread.

@@ -1,7 +1,7 @@
 internal import AgentService
 internal import Memories
 internal import MemoryStorage
-internal import StorageThreads
+internal import Platform
 
 /// The thread on which a library lives: what it is asked for waits in one bounded queue.
 ///
@@ -15,7 +15,7 @@ final class LibraryThread: Sendable {
   typealias Answer = @Sendable ((any Error)?) -> Void
   /// The thread's work; without a library it only says why there is none. `nil`: it is to be
   /// repeated in the next round.
-  typealias Work = @Sendable (Result<Library, any Error>) -> Answer?
+  typealias Work = @Sendable (Result<MemoryEngine, any Error>) -> Answer?
 
   /// Requests that may wait.
   private static let queuedMax = 1_024
@@ -39,7 +39,7 @@ final class LibraryThread: Sendable {
   /// Opens the library on the new thread. `onCataloged` is called there whenever the catalog has
   /// changed and is current again.
   init(
-    watchedBy watch: MemoryStoreWatch, _ open: @escaping @Sendable () throws -> Library,
+    watchedBy watch: MemoryStoreWatch, _ open: @escaping @Sendable () throws -> MemoryEngine,
     onCataloged: @escaping @Sendable () -> Void
   ) {
     let queue = Monitor(Queue())
@@ -83,7 +83,7 @@ final class LibraryThread: Sendable {
   }
 
   private static func serve(
-    _ library: Library, _ queue: Monitor<Queue>, scrubSeconds: Int,
+    _ library: MemoryEngine, _ queue: Monitor<Queue>, scrubSeconds: Int,
     _ report: (MemoryStoreWatch.Report) -> Void, _ onCataloged: () -> Void
   ) {
     let start = SuspendingClock.now
@@ -132,7 +132,8 @@ final class LibraryThread: Sendable {
   }
 
   /// Does works and answers them; returns those that wait for the next round.
-  private static func perform(_ works: [Work], _ library: Result<Library, any Error>) -> [Work] {
+  private static func perform(_ works: [Work], _ library: Result<MemoryEngine, any Error>) -> [Work]
+  {
     var answers: [Answer] = []
     var waiting: [Work] = []
     for work in works {

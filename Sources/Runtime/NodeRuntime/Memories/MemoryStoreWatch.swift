@@ -1,10 +1,10 @@
 internal import AgentService
 internal import Configuration
 internal import CoreKit
+internal import LaneStorage
 internal import MemoryStorage
 internal import Primitives
 internal import Reactor
-internal import SQLiteStorage
 internal import Telemetry
 
 /// The reason for a restart after which a memory database is repaired.
@@ -119,7 +119,7 @@ final class MemoryStoreWatch {
   private static func mark(
     _ file: MemoryFile, _ finding: String, _ configuration: NodeConfiguration
   ) throws {
-    try RepairBooks(directory: NodeRepair.directory(configuration))
+    try RepairLog(directory: NodeRepair.directory(configuration))
       .count(file.rawValue, atMilliseconds: WallClock.milliseconds())
     try MemoryRepair(directory: directory(configuration)).mark(file, finding: finding)
   }

@@ -1,12 +1,12 @@
 internal import Configuration
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Telemetry
 
 /// Where members are dialled.

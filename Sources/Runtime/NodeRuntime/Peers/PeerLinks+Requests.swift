@@ -18,7 +18,7 @@ enum RequestKind: UInt8 {
   case snapshot = 3
   /// Texts and keys of memories, to be kept: answered by one frame when they are on the disk.
   case keep = 4
-  /// Texts and keys that the asker lacks: answered by one frame of `Parcel`.
+  /// Texts and keys that the asker lacks: answered by one frame of `ReplicaBatch`.
   case fetch = 5
   /// A question about memories: answered by one frame of `SpaceAnswer`.
   case recall = 6

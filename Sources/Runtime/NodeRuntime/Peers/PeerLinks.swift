@@ -1,14 +1,14 @@
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
-internal import OperationCore
 internal import MembershipCore
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 
 /// The connections of a node: who is at the other end, and what goes to and comes from there.
@@ -214,7 +214,7 @@ final class PeerLinks: NodePart {
   func drop(_ peer: PeerIndex, knowing rules: UInt16) {
     let place = Int(peer.value)
     guard let connection = peers[place].connection else { return }
-    let version = ProtocolRules.version(knowing: node.core.control.rules)
+    let version = ProtocolVersion.version(knowing: node.core.control.rules)
     let now = moment.instant
     if peers[place].outdatedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
       peers[place].outdatedAt = now
@@ -350,7 +350,7 @@ extension PeerLinks: QUICTransportDelegate {
     case .bundles: node.main.takeBundle(frame, from: peer)
     case .control: node.main.takeMessage(frame, from: peer)
     case .consensus:
-      if frame.first == FinalityGate.frameTag {
+      if frame.first == FinalityVerifierWorker.frameTag {
         node.main.receiveFinality(Array(frame.dropFirst()), from: peer)
       } else {
         node.receiveControl(frame, from: peer, isDatagram: false)

@@ -3,10 +3,10 @@ internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
 internal import Primitives
 internal import Records
 internal import SnapshotCore
-internal import SQLiteStorage
 
 /// Why an archive leads to no state.
 struct ArchiveUnusable: Error, CustomStringConvertible {
@@ -228,7 +228,7 @@ struct ArchivedChain {
 
   /// The rows of the state, once it is finished.
   func forEachRow(_ body: (Row) throws -> Void) throws {
-    let reader = try LedgerMoment(
+    let reader = try LedgerReadView(
       directory: paths.ledger.made, chain: chain, tables: Ledger.schemas)
     guard let reads = reader?.reads else { throw ArchiveUnusable("it contains no blocks") }
     var place = Int64.min

@@ -3,10 +3,10 @@ internal import ControlStorage
 internal import ExecutionCore
 internal import FinalityStorage
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// Makes the data with which the founders of a cluster begin that goes on with the state of another
 /// one: the same for all of them.

@@ -3,11 +3,11 @@ internal import CoreKit
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
 internal import OperationCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import SnapshotCore
 internal import Telemetry
 internal import Wire
@@ -109,7 +109,7 @@ package struct BootstrapBenchmark {
   }
 
   private func tip(_ source: BootstrapSource) throws -> LedgerReads {
-    let moment = try LedgerMoment(
+    let moment = try LedgerReadView(
       directory: "\(source.directory)/ledger", chain: source.chain, tables: Ledger.schemas)
     guard let moment else { throw SnapshotError("the peer has no ledger") }
     return moment.reads

@@ -4,11 +4,11 @@ internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
 internal import GossipCore
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 
 /// The parts of a node that bundles and blocks go through: admission, live tables, both storages,

@@ -1,8 +1,8 @@
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
-internal import OperationCore
 internal import Merkle
+internal import OperationCore
 internal import Primitives
 internal import Records
 internal import Wire
@@ -80,7 +80,7 @@ struct BootstrapSource {
   // MARK: Making it
 
   /// Makes everything; the ledger's last moment is that of the last block but one.
-  mutating func make() throws -> LedgerMoment {
+  mutating func make() throws -> LedgerReadView {
     let node = try BootstrapNode(self, directory: directory)
     var heads = [LaneHead?](repeating: nil, count: 4)
     var time = HybridTime(milliseconds: BootstrapSource.start, counter: 0)
@@ -104,7 +104,7 @@ struct BootstrapSource {
     }
     try node.flush()
     guard
-      let moment = try LedgerMoment(
+      let moment = try LedgerReadView(
         directory: "\(directory)/ledger", chain: chain, tables: Ledger.schemas)
     else { throw SnapshotError("no block was made") }
     try node.execute([certified(after: parent, cut: [], executed: node.executed)])

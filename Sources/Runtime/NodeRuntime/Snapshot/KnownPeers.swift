@@ -1,7 +1,7 @@
 internal import Configuration
+internal import LaneStorage
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 
 /// The members that a node knew last, itself included, with their addresses and names.
 ///

@@ -1,6 +1,6 @@
 internal import Configuration
 internal import Glibc
-internal import SQLiteStorage
+internal import LaneStorage
 internal import Telemetry
 
 /// Why a node that holds lanes can go on only by a snapshot.
@@ -101,7 +101,7 @@ package enum Rejoin {
     let directory = NodeRepair.directory(configuration)
     let aside = "\(directory)\(SetAside.infix)\(mark)"
     let log = "\(aside)/\(DatabaseFile.log.name)"
-    if book.scope == .rows { try RepairBooks(directory: directory).settle() }
+    if book.scope == .rows { try RepairLog(directory: directory).settle() }
     if Files.exists(log) {
       try RescuedBundles.carry(from: aside, into: directory)
       _ = try CarriedProofs.copy(from: log, into: directory)

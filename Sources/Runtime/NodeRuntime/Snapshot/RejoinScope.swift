@@ -1,4 +1,4 @@
-internal import SQLiteStorage
+internal import LaneStorage
 
 /// What a node that joins again replaces: with a snapshot of its own no more than what is damaged.
 enum RejoinScope: String {

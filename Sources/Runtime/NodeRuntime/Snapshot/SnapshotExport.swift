@@ -106,7 +106,7 @@ enum SnapshotExport {
   /// who would take this node for a liar: `LedgerDamage` is thrown.
   /// On the way it asks whether it `isGivenUp`, and then throws `GivenUp`.
   static func write(
-    _ moment: LedgerMoment, _ proof: SnapshotProof, to directory: String,
+    _ moment: LedgerReadView, _ proof: SnapshotProof, to directory: String,
     unless isGivenUp: () -> Bool = { false }
   ) throws -> SnapshotManifest {
     let form = SnapshotRows(moment.reads.tables)

@@ -2,13 +2,13 @@ internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
-internal import OperationCore
+internal import LaneStorage
 internal import Merkle
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
 internal import SnapshotCore
-internal import StorageThreads
 internal import Telemetry
 internal import Wire
 

@@ -1,6 +1,6 @@
 internal import Configuration
 internal import ControlStorage
-internal import SQLiteStorage
+internal import LaneStorage
 
 /// Where snapshots stand in a node's data directory.
 struct SnapshotPaths {

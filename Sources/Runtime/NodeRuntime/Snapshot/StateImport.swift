@@ -2,11 +2,11 @@ internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
 internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 
 /// Makes databases of the rows of a final state, each on a thread of its own, and on the way what a
 /// start would read from them.
@@ -25,8 +25,8 @@ struct StateImport {
   }
 
   private let paths: SnapshotPaths
-  private let ledger: Filling<LedgerImport>?
-  private let swarm: Filling<StorageImport>?
+  private let ledger: DatabaseLoader<LedgerImport>?
+  private let swarm: DatabaseLoader<StorageImport>?
   private var restoring: StateRestoring?
   private let hasLiveTables: Bool
   /// Rows that wait to be handed over.
@@ -46,11 +46,11 @@ struct StateImport {
     ledger =
       Files.exists(paths.ledger.own)
       ? nil
-      : Filling { try LedgerImport(directory: paths.ledger.made, tables: Ledger.schemas) }
+      : DatabaseLoader { try LedgerImport(directory: paths.ledger.made, tables: Ledger.schemas) }
     swarm =
       paths.hasLanesAndRows || !hasLiveTables
       ? nil
-      : Filling {
+      : DatabaseLoader {
         try StorageImport(directory: paths.swarm.made, tables: LiveTables.storedSchemas)
       }
     restoring = StateRestoring(chain: chain, withLiveTables: hasLiveTables)

@@ -1,7 +1,7 @@
+internal import LaneStorage
 internal import QUICTransport
 internal import Reactor
 internal import SnapshotCore
-internal import SQLiteStorage
 internal import Wire
 
 extension SwarmHost {

@@ -6,14 +6,14 @@ internal import CoreKit
 internal import Crypto
 internal import ExecutionCore
 internal import GossipCore
+internal import LaneStorage
 internal import Merkle
-internal import OperationCore
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 extension SwarmHost: AgentBackend {
@@ -45,7 +45,7 @@ extension SwarmHost: AgentBackend {
     ask { $0.tables.question(question) }
   }
 
-  func knows(choices: [String], of category: QuestionCategory, in form: AnswerForm) -> Bool {
+  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool {
     machine.tables.knows(choices: choices, of: category, in: form)
   }
 
@@ -71,7 +71,7 @@ extension SwarmHost: AgentBackend {
     ask { $0.tables.summary(of: answer) }
   }
 
-  func reading(of question: QuestionID) -> OutcomeReading? {
+  func reading(of question: QuestionID) -> OutcomeInput? {
     ask { $0.tables.reading(of: question) }
   }
 

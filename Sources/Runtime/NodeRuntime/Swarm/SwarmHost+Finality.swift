@@ -1,24 +1,24 @@
 internal import AgentService
 internal import BFTCore
+internal import Configuration
 internal import CoreKit
 internal import ExecutionCore
 internal import FinalityStorage
+internal import LaneStorage
 internal import NodeCore
+internal import Platform
 internal import Primitives
-internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
-internal import Telemetry
-internal import Configuration
 internal import Reactor
+internal import Records
+internal import Telemetry
 internal import Wire
 
 /// The threads and files of agreement and execution.
 final class FinalityParts {
   let journal: VoteJournal
   let worker: ExecutionWorker
-  let gate: FinalityGate
-  let snapshots: SnapshotKeeper
+  let gate: FinalityVerifierWorker
+  let snapshots: SnapshotService
   /// How this run's node joined by a snapshot, if it did.
   let join: SnapshotJoin
   var gateThread: WorkerThread?
@@ -107,7 +107,7 @@ extension SwarmHost {
   private func send(_ message: FinalityMessage, to peer: PeerIndex) {
     // Like any message that is lost: what matters is said again. Until there is room the peer
     // counts as gone, so that nothing more is made for it.
-    let bytes = [FinalityGate.frameTag] + message.encoded
+    let bytes = [FinalityVerifierWorker.frameTag] + message.encoded
     if !links.agree(bytes, with: peer) { step(.finality(.pathFull(peer))) }
   }
 
@@ -190,7 +190,7 @@ extension SwarmHost {
     if !finality.gate.submit(bytes, from: index) { counters.finalityFramesDropped += 1 }
   }
 
-  private func takeFindings(_ findings: [FinalityGate.Finding]) {
+  private func takeFindings(_ findings: [FinalityVerifierWorker.Finding]) {
     for finding in findings {
       switch finding {
       case .message(let message, let peer):

@@ -6,18 +6,18 @@ internal import Crypto
 internal import ExecutionCore
 internal import FinalityStorage
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Wire
 
 /// The final ledger as the agents' door reads it.
 ///
 /// What is stored is read on the readers' threads. What is proven begins on the thread that
 /// executes, which alone knows the state at the height that a final block vouches for.
-extension SwarmHost: FinalityReading {
+extension SwarmHost: LedgerBackend {
   /// Bytes of bodies beyond which a page of blocks ends.
   private static let pageBytesMax = 1 << 20
 

@@ -1,7 +1,7 @@
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
-internal import SQLiteStorage
 
 extension SwarmHost: Measured {
   static let metrics: Metrics<SwarmHost> = [
@@ -35,7 +35,7 @@ extension SwarmHost: Measured {
 
   // Books that cannot be read are told at the next start.
   private var repairCount: Int {
-    (try? RepairBooks(directory: storage.directory).history().count) ?? 0
+    (try? RepairLog(directory: storage.directory).history().count) ?? 0
   }
 }
 

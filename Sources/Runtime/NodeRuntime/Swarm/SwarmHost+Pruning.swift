@@ -1,11 +1,11 @@
 internal import AgentService
 internal import Configuration
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 
 /// Letting go of final bundles, as the machine asks for it.
 extension SwarmHost {

@@ -2,11 +2,11 @@ internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 
 /// The node is to begin anew in another lane.
@@ -39,7 +39,7 @@ extension SwarmHost {
       [LogField("lane", place.lane.digest.hexadecimal), LogField("after", "\(place.number)")])
     do {
       beginAnew(
-        because: try RepairBooks(directory: storage.directory).note(withdrawalAfter: place))
+        because: try RepairLog(directory: storage.directory).note(withdrawalAfter: place))
     } catch {
       fail("cannot record which bundles to withdraw: \(error)")
     }

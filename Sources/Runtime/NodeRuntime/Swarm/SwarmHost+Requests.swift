@@ -1,10 +1,10 @@
 internal import CoreKit
 internal import GossipCore
+internal import LaneStorage
 internal import NodeCore
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 internal import Wire
 

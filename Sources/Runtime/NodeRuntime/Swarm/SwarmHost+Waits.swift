@@ -2,18 +2,18 @@ internal import AgentService
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 
 /// Requests of agents that wait. Whatever they wait for, they stand in `waits`, and other threads
 /// and the machine know them by their numbers.
 extension SwarmHost {
-  var waits: Waits { node.waits }
-  var requestWaits: Waits { node.waits }
+  var waits: PendingRequests { node.waits }
+  var requestWaits: PendingRequests { node.waits }
 
   func later(_ work: @escaping () -> Void) { loop.schedule(at: loop.now() + 1, work) }
 

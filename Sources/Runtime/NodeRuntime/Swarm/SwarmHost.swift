@@ -2,14 +2,14 @@ internal import AgentService
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-internal import OperationCore
+internal import LaneStorage
 internal import NodeCore
+internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
-internal import StorageThreads
 internal import Telemetry
 internal import Wire
 

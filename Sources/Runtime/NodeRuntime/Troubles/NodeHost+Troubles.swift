@@ -4,12 +4,12 @@ internal import CausalClocks
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
+internal import LaneStorage
 internal import MembershipCore
 internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import SQLiteStorage
 internal import Telemetry
 
 /// Finding out in which states of the table of troubles the node is.
@@ -207,17 +207,17 @@ extension NodeHost {
   }
 
   private var olderMembers: String? {
-    guard main.rules < ProtocolRules.known else { return nil }
+    guard main.rules < ProtocolVersion.known else { return nil }
     let older = core.control.membership.members.filter {
-      $0.state != .removed && $0.attributes.protocolVersion < ProtocolRules.known
+      $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.known
     }
     guard !older.isEmpty else { return nil }
     let names = older.map { member in
       let rules = member.attributes.protocolVersion
-      let version = rules == 0 ? "unknown version" : ProtocolRules.version(knowing: rules)
+      let version = rules == 0 ? "unknown version" : ProtocolVersion.version(knowing: rules)
       return "\(member.node.key.short) (\(version))"
     }
-    return "the features of version \(ProtocolRules.version(knowing: ProtocolRules.known)) "
+    return "the features of version \(ProtocolVersion.version(knowing: ProtocolVersion.known)) "
       + "are waiting for " + NodeHost.list(names)
   }
 

@@ -1,9 +1,9 @@
 internal import AgentService
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
-internal import StorageThreads
 internal import Telemetry
 
 /// What a host keeps to find out what keeps its node from serving as it should, and to tell it.
@@ -19,7 +19,7 @@ struct TroubleWatch {
   private static let diskPeriod = TimeSpan.seconds(30)
   private static let diskBytesMin: UInt64 = 256 << 20
 
-  var book = TroubleBook()
+  var book = TroubleDebouncer()
   var lookedAt: Instant?
   var timer: TimerToken?
   var catchUp = CatchUpWatch()

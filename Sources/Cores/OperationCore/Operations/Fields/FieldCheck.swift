@@ -45,7 +45,7 @@ struct FieldCheck: FieldVisitor {
     }
   }
 
-  func visit(_ value: inout AnswerForm) throws(OperationFault) {
+  func visit(_ value: inout AnswerFormat) throws(OperationFault) {
     try visit(&value.unit, .unit, TextRule(OperationLimits.unit))
     try visit(&value.toleranceMillionths, .tolerance, OperationLimits.toleranceMillionths)
     if value.kind.isNumber { return }
@@ -61,7 +61,7 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectFit(_ terms: QuestionTerms) throws(OperationFault) {
-    if terms.policy == nil, terms.form.rules > AnswerForm.rules {
+    if terms.policy == nil, terms.form.rules > AnswerFormat.rules {
       throw OperationFault(.mode, .unfit(terms.form.kind))
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
@@ -81,11 +81,11 @@ struct FieldCheck: FieldVisitor {
     }
   }
 
-  func expect(_ answer: String, in form: AnswerForm?) throws(OperationFault) {
+  func expect(_ answer: String, in form: AnswerFormat?) throws(OperationFault) {
     if let fault = form?.fault(in: answer) { throw OperationFault(.value, .unreadable(fault)) }
   }
 
-  func visit(choices value: inout [String], in form: AnswerForm?) throws(OperationFault) {
+  func visit(choices value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
     if !value.isEmpty { try check(value.count, .choices, OperationLimits.choiceCount) }
     for choice in value { try TextRule.choice.check(choice, .choices) }
     if let form {
@@ -102,7 +102,7 @@ struct FieldCheck: FieldVisitor {
     }
   }
 
-  func visit(aliases value: inout [String], in form: AnswerForm?) throws(OperationFault) {
+  func visit(aliases value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
     try check(value.count, .aliases, OperationLimits.aliases)
     for alias in value {
       try TextRule.choice.check(alias, .aliases)

@@ -99,7 +99,7 @@ struct FieldReader: FieldVisitor {
     for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
   }
 
-  mutating func visit(_ value: inout AnswerForm) throws(WireError) {
+  mutating func visit(_ value: inout AnswerFormat) throws(WireError) {
     try visit(&value.type)
     try visit(&value.unit, .unit, TextRule(OperationLimits.unit))
     try visit(&value.toleranceMillionths, .tolerance, OperationLimits.toleranceMillionths)
@@ -114,7 +114,7 @@ struct FieldReader: FieldVisitor {
     }
   }
 
-  mutating func visit(choices value: inout [String], in _: AnswerForm?) throws(WireError) {
+  mutating func visit(choices value: inout [String], in _: AnswerFormat?) throws(WireError) {
     let bytes = all
     let count = try cursor.readCount(
       bytes.span.bytes, limit: OperationLimits.choiceCount.upperBound)
@@ -124,7 +124,7 @@ struct FieldReader: FieldVisitor {
     }
   }
 
-  mutating func visit(aliases value: inout [String], in _: AnswerForm?) throws(WireError) {
+  mutating func visit(aliases value: inout [String], in _: AnswerFormat?) throws(WireError) {
     let bytes = all
     let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.aliases.upperBound)
     guard count > 0 else { throw .notCanonical }

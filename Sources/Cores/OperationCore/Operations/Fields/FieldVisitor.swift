@@ -30,10 +30,10 @@ protocol FieldVisitor {
   ) throws(Failure) where Word.RawValue == UInt8
   mutating func visit(_ value: inout Capabilities) throws(Failure)
   mutating func visit(_ value: inout [QuestionCategory]) throws(Failure)
-  mutating func visit(choices value: inout [String], in form: AnswerForm?) throws(Failure)
+  mutating func visit(choices value: inout [String], in form: AnswerFormat?) throws(Failure)
   /// Other answers that are as right as the true one: at least one.
-  mutating func visit(aliases value: inout [String], in form: AnswerForm?) throws(Failure)
-  mutating func visit(_ value: inout AnswerForm) throws(Failure)
+  mutating func visit(aliases value: inout [String], in form: AnswerFormat?) throws(Failure)
+  mutating func visit(_ value: inout AnswerFormat) throws(Failure)
   /// Yes or no.
   mutating func visit(_ value: inout Bool) throws(Failure)
   /// Agents in ascending order: none, or as many as a question may have delegates.
@@ -46,7 +46,7 @@ protocol FieldVisitor {
   /// recur.
   mutating func expectTables(of choices: [String], by terms: QuestionTerms?) throws(Failure)
   /// Something that was visited and must be an answer of a form.
-  mutating func expect(_ answer: String, in form: AnswerForm?) throws(Failure)
+  mutating func expect(_ answer: String, in form: AnswerFormat?) throws(Failure)
   mutating func visit(_ value: inout [RecordDot]) throws(Failure)
   /// What is added to a counter.
   mutating func visit(delta value: inout Int64) throws(Failure)
@@ -56,7 +56,7 @@ protocol FieldVisitor {
 
 extension FieldVisitor {
   /// Visits the form of an operation that has one: its tag says so.
-  mutating func visitIfGiven(_ value: inout AnswerForm?) throws(Failure) {
+  mutating func visitIfGiven(_ value: inout AnswerFormat?) throws(Failure) {
     guard var form = value else { return }
     try visit(&form)
     value = form
@@ -70,7 +70,7 @@ extension FieldVisitor {
   }
 
   // Only a check looks at what answers and terms say.
-  mutating func expect(_: String, in _: AnswerForm?) throws(Failure) {}
+  mutating func expect(_: String, in _: AnswerFormat?) throws(Failure) {}
   mutating func expectFit(_: QuestionTerms) throws(Failure) {}
   mutating func expectNoStake(_: AnswerPosting) throws(Failure) {}
   mutating func expectTables(of _: [String], by _: QuestionTerms?) throws(Failure) {}

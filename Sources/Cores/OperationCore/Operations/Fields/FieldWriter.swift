@@ -59,7 +59,7 @@ struct FieldWriter: FieldVisitor {
     for agent in value { writer.write(agent) }
   }
 
-  mutating func visit(_ value: inout AnswerForm) {
+  mutating func visit(_ value: inout AnswerFormat) {
     writer.write(value.type.rawValue)
     writer.writeText(value.unit)
     writer.writeVariable(value.toleranceMillionths)
@@ -67,12 +67,12 @@ struct FieldWriter: FieldVisitor {
 
   mutating func visit(_ value: inout Bool) { writer.write(UInt8(value ? 1 : 0)) }
 
-  mutating func visit(choices value: inout [String], in _: AnswerForm?) {
+  mutating func visit(choices value: inout [String], in _: AnswerFormat?) {
     writer.writeVariable(UInt64(value.count))
     for choice in value { writer.writeText(choice) }
   }
 
-  mutating func visit(aliases value: inout [String], in form: AnswerForm?) {
+  mutating func visit(aliases value: inout [String], in form: AnswerFormat?) {
     visit(choices: &value, in: form)
   }
 

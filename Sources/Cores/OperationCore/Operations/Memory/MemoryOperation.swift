@@ -10,7 +10,7 @@ package enum MemoryOperation: Hashable, Sendable {
   /// An agent is let into a space, or out of it.
   case admit(SpaceAdmission)
   /// Something is remembered.
-  case remember(MemoryCard)
+  case remember(MemoryMetadata)
   /// A memory was used, and this came of it.
   case use(MemoryUse)
   /// A memory is said to lead to another one.

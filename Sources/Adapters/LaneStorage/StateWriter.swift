@@ -1,0 +1,65 @@
+internal import Primitives
+internal import Records
+
+/// Changes `state.db`: rows, how far they reflect the lanes, and the hash over them, all or
+/// nothing.
+struct StateWriter {
+  let connection: SQLiteConnection
+  private let upserts: RowUpserts
+  private var applied: Frontier
+  private var rowSet: [UInt8]
+
+  /// Takes over an opened file with these tables, whose rows have this hash and reflect this much.
+  init(
+    connection: SQLiteConnection, tables: [TableSchema], rowSet: [UInt8], applied: Frontier
+  ) {
+    self.connection = connection
+    self.rowSet = rowSet
+    self.applied = applied
+    upserts = RowUpserts(tables)
+  }
+
+  /// Makes durable what earlier commits left to the next checkpoint: a commit that is synced takes
+  /// with it all that the write-ahead log holds.
+  func sync() throws(SQLiteError) {
+    try connection.execute("PRAGMA synchronous=FULL")
+    do throws(SQLiteError) {
+      try connection.transaction { () throws(SQLiteError) in
+        // Storing what is there already would change no page, and sync nothing.
+        try connection.cached("DELETE FROM row_set").run()
+        try storeHash(MetadataChecksum.stored(rowSet, applied: applied))
+      }
+    } catch {
+      try connection.execute("PRAGMA synchronous=NORMAL")
+      throw error
+    }
+    try connection.execute("PRAGMA synchronous=NORMAL")
+  }
+
+  /// Applies the rows of every step of `group` and records `applied` in one transaction.
+  mutating func commit(_ group: [StorageBatch], applied: [LaneID: UInt64]) throws(SQLiteError) {
+    let rows = group.flatMap(\.rows)
+    guard !rows.isEmpty || !applied.isEmpty else { return }
+    if let state = group.last(where: { !$0.rowSet.isEmpty })?.rowSet { rowSet = state }
+    for (lane, number) in applied { self.applied[lane] = number }
+    let sealed = MetadataChecksum.stored(rowSet, applied: self.applied)
+    try connection.transaction { () throws(SQLiteError) in
+      try upserts.store(rows, in: connection)
+      let advance = try connection.cached(
+        """
+        INSERT INTO applied VALUES (?, ?)
+        ON CONFLICT (lane) DO UPDATE SET number = excluded.number
+        """)
+      for (lane, number) in applied {
+        try advance.run([.bytes(lane.digest.bytes), .integer(Int64(bitPattern: number))])
+      }
+      try storeHash(sealed)
+    }
+  }
+
+  private func storeHash(_ sealed: [UInt8]) throws(SQLiteError) {
+    let store = try connection.cached(
+      "INSERT INTO row_set VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET state = excluded.state")
+    try store.run([.bytes(sealed)])
+  }
+}

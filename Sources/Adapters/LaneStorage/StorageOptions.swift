@@ -1,0 +1,30 @@
+package import Platform
+
+/// The limits and sizes of one swarm's storage.
+package struct StorageOptions: Sendable {
+  /// Steps that may wait for the writer.
+  package var queuedBatchesMax = 4_096
+  /// Bytes of operations and rows that may wait for the writer.
+  package var queuedBytesMax = 64 * 1_048_576
+  /// Page cache of the writer's connection to the lanes, in bytes.
+  package var logCacheBytes = 8 * 1_048_576
+  /// Page cache of the writer's connection to the rows, in bytes.
+  package var stateCacheBytes = 64 * 1_048_576
+  /// Page cache of each reader's connection to one file, in bytes.
+  package var readerCacheBytes = 8 * 1_048_576
+  /// Pages in a write-ahead log from which on it is moved into its database.
+  package var checkpointPages = 16_384
+  /// Threads for short reads; one more is for urgent ones.
+  package var readerCount = 2
+  /// Threads for long reads.
+  package var longReaderCount = 1
+  /// Reads of each kind that may wait for a thread.
+  package var queuedReadsMax = 256
+  /// How often everything is read again, in seconds; 0 means only when asked.
+  package var scrubSeconds = 0
+  /// Where writes wait when the disk is full; without it they fail, and storage with them.
+  package var reserve: DiskReserve?
+
+  /// The default limits.
+  package init() {}
+}

@@ -1,0 +1,289 @@
+internal import Platform
+package import Records
+internal import Synchronization
+
+/// The durable half of one swarm: signed lanes in `log.db` and the rows they lead to in `state.db`.
+///
+/// One thread writes. Steps wait in a bounded queue and whatever waits is written as one group: one
+/// transaction on the lanes with a sync, then one on the rows without. What is acknowledged is on
+/// the disk; what a crash loses of the rows is replayed from the lanes. Two more kinds of threads
+/// work beside it: readers with connections of their own and one that moves long write-ahead logs
+/// into their databases (docs/protocol/storage.md).
+///
+/// ```
+/// owner ── submit ──▶ queue ──▶ writer: log.db + sync ─▶ state.db ─▶ onDurable(sequence)
+/// owner ── read ────▶ queue ──▶ readers ─▶ completion
+/// ```
+///
+/// A failed write ends it all: storage takes nothing more, the owner must stop and open anew.
+///
+/// Invariants: L1 and L2 of `LogWriter`, S1 of `WriterCore`.
+package final class SwarmStorage: Sendable {
+  /// The longest value that `setMeta` takes, in bytes.
+  package static let metaBytesMax = 1_048_576
+
+  /// The directory.
+  package let directory: String
+  /// The limits.
+  package let options: StorageOptions
+  private let lock: DirectoryLock
+  private let writer: Writer
+  private let writerThread: WorkerThread
+  private let readers: Readers
+  private let scrubQueue: Monitor<ScrubQueue>
+  private let scrubberThread: WorkerThread
+  private let onDamage: @Sendable (StorageDamage) -> Void
+
+  /// Starts the threads on opened files; `open` is the way to get here.
+  init(
+    directory: String, options: StorageOptions, lock: DirectoryLock, writer: Writer,
+    readers: Readers, scrubber: Scrubber
+  ) {
+    self.directory = directory
+    self.options = options
+    self.lock = lock
+    self.writer = writer
+    self.readers = readers
+    writerThread = WorkerThread { writer.run() }
+    scrubQueue = scrubber.queue
+    onDamage = scrubber.onDamage
+    scrubberThread = WorkerThread { scrubber.run() }
+  }
+
+  /// Without `close`, whatever waits is dropped, as in a crash.
+  deinit {
+    writer.queue.update { $0.phase = .stopped }
+    stopThreads()
+  }
+
+  // MARK: Writing
+
+  /// Hands over a step to be made durable after all earlier ones. Steps are taken one at a time, in
+  /// ascending order of sequence; an answer other than `accepted` leaves the step with the caller.
+  /// Rows are durable because the bundles are that they follow from: a step of rows alone is not
+  /// synced and belongs to `submitReplay`.
+  package func submit(_ batch: StorageBatch) -> SubmitResult {
+    enqueue(QueuedStep(batch))
+  }
+
+  /// Hands over the rows that follow from bundles which are stored already; `applied` says how far
+  /// the rows reflect the lanes afterwards. The step may hold no bundle, head or tile.
+  package func submitReplay(_ batch: StorageBatch, applied: Frontier) -> SubmitResult {
+    precondition(
+      batch.bundles.isEmpty && batch.heads.isEmpty && batch.tiles.isEmpty,
+      "a replayed step brings \(batch.bundles.count) bundles")
+    return enqueue(QueuedStep(batch, applied: applied))
+  }
+
+  private func enqueue(_ step: QueuedStep) -> SubmitResult {
+    writer.queue.update { queue in
+      guard case .open = queue.phase else { return .stopped }
+      guard !isFull(queue) else { return .busy }
+      precondition(
+        step.batch.sequence > queue.lastSequence,
+        "step \(step.batch.sequence) follows \(queue.lastSequence)")
+      queue.lastSequence = step.batch.sequence
+      queue.byteCount += step.byteCount
+      queue.steps.append(step)
+      return .accepted
+    }
+  }
+
+  /// Lets go of bundles of lanes up to the positions given, all of them held and applied, or of a
+  /// part of them that takes little time; the lanes begin later from then on. The ends of what is
+  /// gone are handed to `completion` on the writing thread once that is durable; none when what was
+  /// to go is damaged, which the owner hears of as of any damage. One such wish waits at a time.
+  package func prune(
+    to positions: [LanePosition], completion: @escaping @Sendable ([LaneHead]) -> Void
+  ) -> SubmitResult {
+    let request = PruneRequest(positions: positions) { [onDamage] outcome in
+      if case .failure(let error) = outcome { onDamage(StorageDamage(.log, ["\(error)"])) }
+      // What is damaged was told.
+      completion((try? outcome.get()) ?? [])
+    }
+    return writer.queue.update { queue in
+      guard case .open = queue.phase else { return .stopped }
+      guard queue.pruning == nil else { return .busy }
+      queue.pruning = request
+      return .accepted
+    }
+  }
+
+  private func isFull(_ queue: borrowing WriterQueue) -> Bool {
+    queue.steps.count >= options.queuedBatchesMax || queue.byteCount >= options.queuedBytesMax
+  }
+
+  /// Whether the next step would be refused: the owner should take no more input until it has room.
+  package var isFull: Bool { writer.queue.read { isFull($0) } }
+
+  /// What was done and what waits.
+  package var statistics: StorageStatistics {
+    writer.queue.read { queue in
+      var statistics = queue.statistics
+      statistics.pendingBatches = queue.steps.count
+      statistics.pendingBytes = queue.byteCount
+      return statistics
+    }
+  }
+
+  /// Reads that wait for a reading thread.
+  package var pendingReads: Int { readers.pendingCount }
+
+  /// Bytes of the databases and their write-ahead logs.
+  package var fileBytes: UInt64 {
+    var total: UInt64 = 0
+    for file in [LogSchema.file, StateSchema.file] {
+      for suffix in ["", "-wal"] {
+        total += FileSystem.byteCount(of: "\(directory)/\(file)\(suffix)")
+      }
+    }
+    return total
+  }
+
+  /// Why storage stopped, if it did.
+  package var failure: StorageFailure? { writer.queue.read { $0.failure } }
+
+  /// Blocks until every step taken so far is durable.
+  package func flush() throws(StorageFailure) {
+    let failure: StorageFailure? = writer.queue.wait { queue -> StorageFailure?? in
+      if let failure = queue.failure { return .some(failure) }
+      if queue.durableSequence >= queue.lastSequence { return .some(nil) }
+      if case .stopped = queue.phase { return .some(StorageFailure(.closed)) }
+      return nil
+    }
+    if let failure { throw failure }
+  }
+
+  // MARK: Named values
+
+  /// A named value, or `nil`. Waits for a commit under way.
+  package func meta(_ key: String) throws(StorageFailure) -> [UInt8]? {
+    try withMeta(key) { (core) throws(StorageFailure) in
+      do throws(SQLiteError) {
+        return try core.log.connection.bytes("SELECT value FROM meta WHERE key = ?", [.text(key)])
+      } catch {
+        throw StorageFailure(.meta, error)
+      }
+    }
+  }
+
+  /// Stores a small named value durably, or removes it. Waits for a commit under way and for the
+  /// disk: for a time at which nothing else is to be done.
+  package func setMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
+    checkMeta(key, value)
+    do throws(StorageFailure) {
+      _ = try withMeta(key) { (core) throws(StorageFailure) -> [UInt8]? in
+        try core.storeMeta(key, value)
+        return nil
+      }
+    } catch {
+      if error.step != .closed { writer.fail(error) }
+      throw error
+    }
+  }
+
+  /// Has a small named value stored, or removed, before every step that is handed over later;
+  /// `completion` is called on the writing thread once it is durable.
+  package func submitMeta(
+    _ key: String, _ value: [UInt8]?, completion: @escaping @Sendable () -> Void = {}
+  ) -> SubmitResult {
+    checkMeta(key, value)
+    return writer.queue.update { queue in
+      guard case .open = queue.phase else { return .stopped }
+      guard queue.values.count < MetaRequest.waitingMax else { return .busy }
+      queue.values.append(MetaRequest(key: key, value: value, completion: completion))
+      return .accepted
+    }
+  }
+
+  private func checkMeta(_ key: String, _ value: [UInt8]?) {
+    let count = value?.count ?? 0
+    precondition(count <= SwarmStorage.metaBytesMax, "value of \(count) bytes for \(key)")
+    precondition(!key.hasPrefix(LogSchema.reservedPrefix), "the key \(key) is reserved")
+  }
+
+  private func withMeta(
+    _ key: String, _ body: (WriterCore) throws(StorageFailure) -> [UInt8]?
+  ) throws(StorageFailure) -> [UInt8]? {
+    let refusal = writer.queue.read { queue -> StorageFailure? in
+      if case .stopped = queue.phase { return queue.failure ?? StorageFailure(.closed) }
+      return nil
+    }
+    if let refusal { throw refusal }
+    return try writer.holder.withCore { (core) throws(StorageFailure) in try body(core) }
+  }
+
+  // MARK: Reading
+
+  /// Runs `work` on a reading thread and hands its result to `completion` there. All that `work`
+  /// reads of the rows is of one moment. What still waits when storage closes fails instead.
+  package func read<Value: Sendable>(
+    as kind: ReadKind = .short, _ work: @escaping @Sendable (Reader) throws -> Value,
+    completion: @escaping @Sendable (Result<Value, any Error>) -> Void
+  ) -> SubmitResult {
+    readers[kind].submit { [onDamage] reader in
+      guard let reader else { return completion(.failure(StorageFailure(.closed))) }
+      let result = Result { try reader.inSnapshot { try work(reader) } }
+      if case .failure(let error) = result, let damage = StorageDamage(error) { onDamage(damage) }
+      completion(result)
+    }
+  }
+
+  /// Tells the owner of damage that was found in what was read.
+  package func report(_ damage: StorageDamage) { onDamage(damage) }
+
+  /// A reader of its own for a thread that reads much; to be used by that thread alone.
+  package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
+    try Reader(directory: directory, cacheBytes: cacheBytes)
+  }
+
+  // MARK: Reading everything
+
+  /// Reads everything now, without pauses, and tells how that ended, on a thread of its own. What
+  /// is damaged is also told to the owner as any damage is.
+  package func scrub(completion: @escaping @Sendable (ScrubOutcome) -> Void) {
+    let isStopping = scrubQueue.update { queue in
+      if !queue.isStopping { queue.waiters.append(completion) }
+      return queue.isStopping
+    }
+    if isStopping { completion(.interrupted("storage is closing")) }
+  }
+
+  /// What reading everything has found so far.
+  package var scrubStatistics: ScrubStatistics { scrubQueue.read(\.statistics) }
+
+  // MARK: Closing
+
+  /// Writes what waits, moves both write-ahead logs into their databases, marks the directory as
+  /// closed and lets it go. After a failure it only ends the threads, lets the directory go and
+  /// throws the failure. Not to be called from a completion or report.
+  package func close() throws(StorageFailure) {
+    let wasOpen = writer.queue.update { queue in
+      guard case .open = queue.phase else { return false }
+      queue.phase = .draining
+      return true
+    }
+    stopThreads()
+    for (_, checkpointer) in writer.checkpointers {
+      if let error = checkpointer.failure { writer.fail(StorageFailure(.checkpoint, error)) }
+    }
+    defer {
+      writer.holder.close()
+      lock.release()
+    }
+    if let failure { throw failure }
+    guard wasOpen else { throw StorageFailure(.closed) }
+    writer.queue.update { $0.phase = .stopped }
+    try writer.holder.withCore { (core) throws(StorageFailure) in
+      try core.close()
+    }
+  }
+
+  private func stopThreads() {
+    scrubQueue.update { $0.isStopping = true }
+    scrubberThread.join()
+    writerThread.join()
+    for (_, checkpointer) in writer.checkpointers { checkpointer.stop() }
+    readers.stop()
+  }
+}

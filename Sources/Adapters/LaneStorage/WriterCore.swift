@@ -1,0 +1,188 @@
+internal import Platform
+internal import Records
+internal import Synchronization
+
+/// One step with how far the rows reflect the lanes after it, where the step itself does not tell.
+struct QueuedStep: Sendable {
+  let batch: StorageBatch
+  /// For steps that replay bundles that are already stored.
+  let applied: Frontier?
+  /// About how much memory the step holds.
+  let byteCount: Int
+
+  init(_ batch: StorageBatch, applied: Frontier? = nil) {
+    self.batch = batch
+    self.applied = applied
+    let rest = batch.withheld.reduce(batch.rowSet.count + batch.rowByteCount) {
+      $0 + $1.bytes.count
+    }
+    byteCount = batch.bundles.reduce(rest) { $0 + $1.header.bodyByteCount + 512 }
+  }
+}
+
+/// The two connections that change the files.
+///
+/// Invariant:
+/// - S1: `state.db` never reflects a bundle that `log.db` does not hold durably. The lanes are
+///   committed and synced first; only then are the rows.
+struct WriterCore {
+  var log: LogWriter
+  var state: StateWriter
+  /// Where writes wait when the disk is full.
+  let reserve: DiskReserve?
+
+  /// Makes one group durable.
+  mutating func commit(_ group: [QueuedStep]) throws(StorageFailure) {
+    do throws(SQLiteError) {
+      let batches = group.map(\.batch)
+      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try log.commit(batches) }
+    } catch {
+      throw StorageFailure(.log, error)
+    }
+    var applied: [LaneID: UInt64] = [:]
+    for step in group {
+      for head in step.batch.heads {
+        applied[head.lane] = head.number
+      }
+      for entry in step.applied?.entries ?? [] {
+        let head = log.head(of: entry.lane)
+        precondition(entry.number <= head, "S1: applied \(entry.number) of a lane held to \(head)")
+        applied[entry.lane] = max(entry.number, applied[entry.lane] ?? 0)
+      }
+    }
+    do throws(SQLiteError) {
+      let batches = group.map(\.batch)
+      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+        try state.commit(batches, applied: applied)
+      }
+    } catch {
+      throw StorageFailure(.state, error)
+    }
+  }
+
+  /// Stores a named value, or removes it; it is synced when this returns.
+  func storeMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
+    let connection = log.connection
+    do throws(SQLiteError) {
+      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+        try connection.transaction { () throws(SQLiteError) in
+          try WriterCore.storeMeta(key, value, in: connection)
+        }
+      }
+    } catch {
+      throw StorageFailure(.meta, error)
+    }
+  }
+
+  private static func storeMeta(
+    _ key: String, _ value: [UInt8]?, in connection: SQLiteConnection
+  ) throws(SQLiteError) {
+    if let value {
+      try connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
+        .run([.text(key), .bytes(value)])
+    } else {
+      try connection.cached("DELETE FROM meta WHERE key = ?").run([.text(key)])
+    }
+    try MetadataChecksum.storeMeta(connection)
+  }
+
+  /// Lets go of bundles up to the positions given, or of a part of them.
+  ///
+  /// What the rows reflect must be on the disk first: nothing leads to them again afterwards. On a
+  /// full disk nothing is let go of until there is room.
+  func prune(
+    to positions: [LanePosition]
+  ) throws(StorageFailure) -> Result<[LaneHead], StoredValueError> {
+    do throws(SQLiteError) {
+      try state.sync()
+    } catch  where error.isDiskFull {
+      return .success([])
+    } catch {
+      throw StorageFailure(.state, error)
+    }
+    do {
+      return .success(try log.prune(to: positions))
+    } catch let error as StoredValueError {
+      return .failure(error)
+    } catch let error as SQLiteError where error.isDiskFull {
+      return .success([])
+    } catch {
+      throw StorageFailure(.log, error as? SQLiteError)
+    }
+  }
+
+  /// The connection to one of the files.
+  func connection(to file: DatabaseFile) -> SQLiteConnection {
+    switch file {
+    case .log: log.connection
+    case .state: state.connection
+    }
+  }
+
+  /// Leaves the files complete and marked as closed.
+  func close() throws(StorageFailure) {
+    do throws(SQLiteError) {
+      try truncate(.state)
+      try log.connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
+        .run([LogSchema.clean, .bytes([1])])
+      try truncate(.log)
+    } catch  where error.isDiskFull {
+      // Without the mark the next opening looks at more.
+    } catch {
+      throw StorageFailure(.checkpoint, error)
+    }
+  }
+
+  private func truncate(_ file: DatabaseFile) throws(SQLiteError) {
+    do throws(SQLiteError) {
+      try connection(to: file).checkpointAndTruncate()
+    } catch {
+      // Somebody still reads, or there is no room. The write-ahead log stays beside the database:
+      // longer, not less sound.
+      guard error.isBusy || error.isDiskFull else { throw error }
+    }
+  }
+}
+
+/// The databases of a swarm.
+package enum DatabaseFile: CaseIterable, Hashable, Sendable {
+  /// The lanes.
+  case log
+  /// The rows that follow from them.
+  case state
+
+  /// The file's name.
+  package var name: String {
+    switch self {
+    case .log: LogSchema.file
+    case .state: StateSchema.file
+    }
+  }
+}
+
+/// Holds the writing connections for the writer's thread and for named values.
+final class WriterHolder: Sendable {
+  private let core: Mutex<WriterCore?>
+
+  init(_ core: sending WriterCore) {
+    self.core = Mutex(core)
+  }
+
+  /// Runs `body` on the connections, one caller at a time.
+  func withCore<Result: Sendable>(
+    _ body: (inout WriterCore) throws(StorageFailure) -> Result
+  ) throws(StorageFailure) -> Result {
+    try core.withLock { (slot) throws(StorageFailure) in
+      guard var core = slot else { throw StorageFailure(.closed) }
+      // Moved out and back, so that the dictionary inside is changed in place.
+      slot = nil
+      defer { slot = core }
+      return try body(&core)
+    }
+  }
+
+  /// Closes the connections.
+  func close() {
+    core.withLock { $0 = nil }
+  }
+}

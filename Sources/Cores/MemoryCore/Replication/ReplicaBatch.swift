@@ -1,0 +1,135 @@
+internal import OperationCore
+package import Primitives
+package import Records
+package import Wire
+
+/// Texts and keys on their way from one holder of a space to another.
+package struct ReplicaBatch: Hashable, Sendable {
+  /// A secret of a space.
+  package struct Key: Hashable, Sendable {
+    /// The space.
+    package let space: SpaceID
+    /// What its keys are derived from.
+    package let seed: Digest
+
+    /// Names a secret.
+    package init(space: SpaceID, seed: Digest) {
+      self.space = space
+      self.seed = seed
+    }
+  }
+
+  /// Bytes of texts in one parcel, unless a single one has more.
+  package static let textBytesMax = 3 << 18
+
+  /// Keys, and texts, that a decoder accepts in one parcel.
+  static let countMax = 4_096
+
+  /// Secrets.
+  package var secrets: [Key] = []
+  /// Texts, sealed.
+  package var texts: [SealedText] = []
+
+  /// Holds nothing.
+  package init() {}
+
+  /// Whether there is nothing in it.
+  package var isEmpty: Bool { secrets.isEmpty && texts.isEmpty }
+
+  /// The spaces that it concerns, ascending.
+  package var spaces: [SpaceID] { Set(secrets.map(\.space) + texts.map(\.space)).sorted() }
+
+  /// The size of its texts.
+  package var byteCount: Int { texts.reduce(0) { $0 + $1.bytes.count } }
+
+  /// The parcel in parts that fit one message each.
+  package var parts: [ReplicaBatch] {
+    var parts: [ReplicaBatch] = []
+    var (secrets, texts) = (secrets[...], texts[...])
+    while !secrets.isEmpty || !texts.isEmpty {
+      var part = ReplicaBatch()
+      part.secrets = Array(secrets.prefix(ReplicaFetch.countMax))
+      secrets.removeFirst(part.secrets.count)
+      var byteCount = 0
+      while byteCount < ReplicaBatch.textBytesMax, part.texts.count < ReplicaFetch.countMax,
+        let text = texts.popFirst()
+      {
+        byteCount += text.bytes.count
+        part.texts.append(text)
+      }
+      parts.append(part)
+    }
+    return parts
+  }
+
+  /// Whether a write must wait for replicas. A `local` one need not if the writer has the key.
+  package func needsConfirmation(isQuorum: Bool) -> Bool { isQuorum || secrets.isEmpty }
+}
+
+/// What a holder of spaces lacks.
+package struct ReplicaFetch: Hashable, Sendable {
+  /// Spaces whose keys it lacks.
+  package var spaces: [SpaceID] = []
+  /// Memories whose texts it lacks.
+  package var texts: [MemoryID] = []
+
+  /// Lacks nothing.
+  package init() {}
+
+  /// Whether it lacks nothing.
+  package var isEmpty: Bool { spaces.isEmpty && texts.isEmpty }
+}
+
+extension ReplicaBatch: WireCodable {
+  package func encode(into writer: inout WireWriter) {
+    writer.writeVariable(UInt64(secrets.count))
+    for key in secrets {
+      writer.write(key.space)
+      writer.write(key.seed)
+    }
+    writer.writeVariable(UInt64(texts.count))
+    for text in texts {
+      writer.write(text.memory)
+      writer.write(text.space)
+      writer.writeBytes(text.bytes)
+    }
+  }
+
+  package init(
+    from span: borrowing RawSpan, at cursor: inout WireCursor
+  ) throws(WireError) {
+    for _ in 0..<(try cursor.readCount(span, limit: ReplicaBatch.countMax, bytesEach: 48)) {
+      secrets.append(
+        Key(space: try cursor.readIdentifier(span), seed: try cursor.readDigest(span)))
+    }
+    for _ in 0..<(try cursor.readCount(span, limit: ReplicaBatch.countMax, bytesEach: 33)) {
+      let memory: MemoryID = try cursor.readIdentifier(span)
+      let space: SpaceID = try cursor.readIdentifier(span)
+      let bytes = try cursor.readBytes(span, limit: Int(OperationLimits.memoryBytes.upperBound))
+      texts.append(SealedText(memory: memory, space: space, bytes: bytes))
+    }
+  }
+}
+
+extension ReplicaFetch: WireCodable {
+  /// Names in one request at most.
+  package static let countMax = 1_000
+
+  package func encode(into writer: inout WireWriter) {
+    writer.writeVariable(UInt64(spaces.count))
+    for space in spaces { writer.write(space) }
+    writer.writeVariable(UInt64(texts.count))
+    for memory in texts { writer.write(memory) }
+  }
+
+  package init(
+    from span: borrowing RawSpan, at cursor: inout WireCursor
+  ) throws(WireError) {
+    for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 16)) {
+      spaces.append(try cursor.readIdentifier(span))
+    }
+    for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 16)) {
+      texts.append(try cursor.readIdentifier(span))
+    }
+  }
+}

@@ -1,0 +1,185 @@
+internal import AgentService
+internal import HTTPServer
+internal import JSONText
+internal import Primitives
+internal import Records
+
+/// A request on its way in, and how what HTTP says is read from it.
+struct IncomingRequest {
+  let request: HTTPRequest
+  /// The path between its slashes, without the swarm's prefix.
+  let segments: [String]
+  let route: Route
+  let start: Instant
+  let hasLeft: () -> Bool
+
+  /// The header with the position that a request must see.
+  static let positionHeader = "X-Position"
+
+  /// What the client has seen or written elsewhere, as it says.
+  func position() throws(APIProblem) -> SwarmPosition {
+    guard segments.first == "v1" || !route.isDescribed,
+      let text = request.headers[IncomingRequest.positionHeader]
+    else {
+      return SwarmPosition()
+    }
+    guard !request.headers.isRepeated(IncomingRequest.positionHeader),
+      let position = SwarmPosition(text)
+    else {
+      throw APIProblem(
+        field: IncomingRequest.positionHeader, rule: "format",
+        "is not a valid consistency token; send the last position that you received, unchanged and"
+          + " only once")
+    }
+    return position
+  }
+
+  /// For how many milliseconds the request waits for that.
+  var patience: Int {
+    guard let text = request.query("timeout"), let milliseconds = Int64(text),
+      // Anything else is refused later, with the right words.
+      CallOptions.timeouts.contains(milliseconds)
+    else { return Route.positionMilliseconds }
+    return route.patience(milliseconds: Int(milliseconds))
+  }
+
+  // MARK: Who asks
+
+  /// Who may ask this.
+  var access: Access {
+    if case .openOrBearer = route.endpoint.access, request.headers["Authorization"] == nil {
+      return .open
+    }
+    return route.endpoint.access { request.query($0) != nil }
+  }
+
+  /// The bearer token (RFC 6750 section 2.1).
+  func token() throws(APIProblem) -> [UInt8] {
+    guard let value = request.headers["Authorization"] else {
+      throw APIProblem(
+        .unauthenticated,
+        "send an Authorization: Bearer header with the API key from registration",
+        headers: [IncomingRequest.challenge(error: nil)].map { ($0.name, $0.value) })
+    }
+    // Blanks around a token are of whoever pasted it.
+    let bytes = Array(value.utf8)
+    let start = bytes.dropFirst(7).drop { $0 == 0x20 || $0 == 0x09 }
+    let end = start.lastIndex { $0 != 0x20 && $0 != 0x09 }
+    let token = end.map { Array(start[...$0]) } ?? []
+    let isBearer = bytes.prefix(7).elementsEqual("bearer ".utf8) {
+      ($0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0) == $1
+    }
+    guard isBearer, !request.headers.isRepeated("Authorization"),
+      !token.isEmpty, AgentService.takes(token),
+      token.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+    else {
+      throw APIProblem(
+        .unauthenticated,
+        "the Authorization header must appear once, with Bearer and a token of up to"
+          + " \(AgentService.tokenBytesMax) visible ASCII characters",
+        headers: [IncomingRequest.challenge(error: "invalid_request")].map { ($0.name, $0.value) })
+    }
+    return token
+  }
+
+  /// The header field that asks for a token.
+  static func challenge(error: String?) -> HTTPField {
+    HTTPField(
+      "WWW-Authenticate",
+      "Bearer realm=\"swarmoracle\"" + (error.map { ", error=\"\($0)\"" } ?? ""))
+  }
+
+  // MARK: What is asked
+
+  /// Reads the endpoint's request.
+  func read(
+    for service: AgentService, by credentials: Credentials, seeing position: SwarmPosition
+  ) throws(APIProblem) -> (RequestContext, FieldValues) {
+    if route.endpoint.isLaneWrite {
+      // A level that has a name but is not offered is told apart from a word that is none.
+      for item in request.query where item.name == "consistency" && item.value == "ordered" {
+        try CallOptions.level(item.value, field: "query.consistency")
+      }
+    }
+    let query = try route.endpoint.query.read(query: request.query.map { ($0.name, $0.value) })
+      .get()
+    let body = try readBody()
+    let call = RequestContext(
+      service, by: credentials, seeing: position, try options(query),
+      about: route.names(in: segments), bytes: request.body, since: start, hasLeft: hasLeft)
+    return (call, body ?? query)
+  }
+
+  private func readBody() throws(APIProblem) -> FieldValues? {
+    guard let rule = route.endpoint.body else {
+      // Many clients send an empty object with every POST.
+      guard
+        request.body.isEmpty
+          || request.method != .get && request.body.count <= 16
+            && (try? JSONValue.parse(request.body)) == [:]
+      else {
+        throw APIProblem(
+          field: "body", rule: "unknown", "is not accepted by this endpoint; omit it")
+      }
+      return nil
+    }
+    try MediaTypes.checkContentType(request.headers)
+    let value: JSONValue
+    do throws(JSONError) {
+      value = try JSONValue.parse(request.body, limits: .request)
+    } catch {
+      throw problem(for: error)
+    }
+    return try rule.read(value).get()
+  }
+
+  private func problem(for error: JSONError) -> APIProblem {
+    let coding = request.headers["Content-Encoding"]
+      .flatMap { $0 == "identity" ? nil : $0.prefix(40) }
+    if let coding = error.reason == .compressed ? coding ?? "gzip" : coding {
+      return APIProblem(
+        .unsupportedMediaType, "the body is compressed (\(coding)); send it uncompressed, in UTF-8",
+        headers: [("Accept-Encoding", "identity")])
+    }
+    return switch error.reason {
+    case .tooLong:
+      APIProblem(.payloadTooLarge, "\(error); split the request")
+    case .unexpectedEnd, .unexpectedByte, .trailingBytes, .invalidUTF8, .invalidEscape,
+      .loneSurrogate, .controlCharacter, .invalidNumber, .duplicateKey, .utf16, .compressed,
+      .tooDeep, .tooManyMembers, .stringTooLong, .numberTooLong:
+      APIProblem(.malformedJSON, "\(error); send one JSON object (RFC 8259) in UTF-8")
+    }
+  }
+
+  // MARK: How it is to be served
+
+  /// What the client chooses in parameters and header fields.
+  private func options(_ query: FieldValues) throws(APIProblem) -> CallOptions {
+    var options = CallOptions(of: query)
+    if route.endpoint.isLaneWrite, let level = try header("X-Consistency") {
+      if let other = options.consistency, other != level {
+        throw APIProblem(
+          field: "X-Consistency", rule: "conflict",
+          "is \(level), but the query specifies \(other); set only one")
+      }
+      try CallOptions.level(level, field: "X-Consistency")
+      options.consistency = level
+    }
+    guard route.endpoint.takesKey, let key = try header("Idempotency-Key") else { return options }
+    guard CallOptions.keyLength.contains(key.utf8.count),
+      key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+    else {
+      throw APIProblem(
+        field: "Idempotency-Key", rule: "format", "must be 1 to 200 visible ASCII characters")
+    }
+    options.idempotencyKey = key
+    return options
+  }
+
+  private func header(_ name: String) throws(APIProblem) -> String? {
+    guard !request.headers.isRepeated(name) else {
+      throw APIProblem(field: name, rule: "repeated", "is specified twice")
+    }
+    return request.headers[name]
+  }
+}

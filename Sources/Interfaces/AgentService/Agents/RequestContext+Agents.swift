@@ -1,0 +1,222 @@
+internal import Crypto
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+extension Endpoint {
+  static let agents: [Endpoint] = [
+    Endpoint(
+      "registerAgent", "Registers an agent and returns its API key, which is shown only once.",
+      .openOrOperator, .lane,
+      isSecret: true, problems: [.forbidden, .tokenInUse, .idempotencyMismatch],
+      RequestContext.register),
+    Endpoint(
+      "listAgents", "Lists agents, ordered by ID.", problems: [.overloaded, .storageFailed],
+      RequestContext.listAgents),
+    Endpoint(
+      "getOwnAgent", "Returns the authenticated agent.", .agent, .nodeOrLedger,
+      problems: [.notFound, .overloaded, .storageFailed], RequestContext.getAgent),
+    Endpoint(
+      "getAgent", "Returns an agent.", .open, .nodeOrLedger,
+      problems: [.notFound, .overloaded, .storageFailed], RequestContext.getAgent),
+    Endpoint(
+      "getLeaderboard",
+      "Ranks agents by the lower bound on their accuracy, then by resolved answers.",
+      problems: [.overloaded, .storageFailed], RequestContext.getLeaderboard),
+  ]
+}
+
+private struct RegistrationRequest: Request {
+  var profile = AgentProfile()
+  var apiKey: String?
+
+  static var title: String? { "AgentRegistration" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<RegistrationRequest>] =
+    Field.all(AgentProfile.fields, in: \.profile) + [
+      Field(
+        "apiKey", .token(32...AgentService.tokenBytesMax), \.apiKey,
+        "The API key to use. Generated if omitted; required with an Idempotency-Key.")
+    ]
+}
+
+private struct RegisteredAgent: DescribedObject {
+  let agent: AgentID
+  let profile: AgentProfile
+  /// The key that was made for it.
+  let apiKey: String?
+
+  var newName: String? { agent.description }
+
+  static var title: String? { "AgentRegistered" }
+  static let properties: [Property<RegisteredAgent>] = [
+    Property("id") { $0.agent }, Property(all: AgentProfile.properties) { $0.profile },
+    Property(optional: "apiKey", note: "Shown only once. Absent if the request supplied one.") {
+      $0.apiKey
+    },
+  ]
+}
+
+/// An agent and what its answers came to.
+private struct AgentView: DescribedObject, Listed {
+  let row: AgentRow
+  let score: Score
+  let isSuspended: Bool
+
+  init(_ row: AgentRow, _ backend: any AgentBackend) {
+    self.row = row
+    isSuspended = backend.isSuspended(row.agent)
+    score = backend.score(row.agent) ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
+  }
+
+  static var title: String? { "Agent" }
+  static var listTitle: String? { "AgentList" }
+  static var plural: String { "agents" }
+  static let properties: [Property<AgentView>] = [
+    Property(all: AgentRow.properties) { $0.row },
+    Property(optional: "suspended") { $0.isSuspended ? true : nil },
+    Property(
+      "score",
+      of: [
+        Property("answersCounted", note: "The number of the agent's answers that count.") {
+          $0.score.answersCounted
+        },
+        Property(
+          "resolvedAnswers", note: "The number of counted answers to questions with ground truth."
+        ) {
+          $0.score.resolvedAnswers
+        },
+        Property("correct", note: "The number of resolved answers that were correct.") {
+          $0.score.correct
+        },
+      ]),
+  ]
+}
+
+private struct AgentsRequest: Request {
+  var page = PageRequest()
+  var idPrefix: String?
+
+  static let fields: [Field<AgentsRequest>] =
+    Field.all(PageRequest.fields, in: \.page) + [IdentifierPrefix.field(\.idPrefix)]
+}
+
+extension RequestContext {
+  // MARK: Registration
+
+  fileprivate func register(
+    _ request: RegistrationRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
+    let profile = request.profile
+    let capabilities = CapabilityNames.capabilities(named: profile.capabilities)
+    if capabilities.contains(.resolve) && !credentials.isOperator {
+      throw APIProblem(
+        .forbidden,
+        "only the operator can grant the resolve capability; use the operator token, or omit"
+          + " resolve")
+    }
+    let apiKey = try apiKey(given: request.apiKey)
+    let digest = Blake2b.hash(Array(apiKey.utf8), .bearerToken)
+    let creation = creation(scope: digest.bytes, kind: 1)
+    var call = self
+    call.creation = creation
+    let registration = AgentRegistration(
+      agent: creation.identifier(), name: profile.name.filled(to: OperationLimits.name.lowerBound),
+      description: profile.description, platform: profile.platform,
+      specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
+      capabilities: capabilities, tokenDigest: digest)
+    if let known = backend.agent(forTokenDigest: digest)
+      ?? backend.registrant(ofTokenDigest: digest)
+    {
+      return try call.replay(registration, known: known)
+    }
+    try RequestContext.check(.register(registration))
+    return try call.write(
+      [.register(registration)], to: [.agent(registration.agent), .token(digest)]
+    ) { call throws(APIProblem) in
+      try call.register(request)
+    } done: { receipt in
+      let shown = request.apiKey == nil ? apiKey : nil
+      return .now(MergedResponse(RegisteredAgent(registration, apiKey: shown), receipt))
+    }
+  }
+
+  private func replay(
+    _ registration: AgentRegistration, known: AgentSummary
+  ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
+    guard creation?.isRepeatable == true, known.agent == registration.agent else {
+      throw RequestContext.keyInUse
+    }
+    return try confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
+      try readRow(.agent(known.agent), writtenBy: known.stamp).map { row throws(APIProblem) in
+        let given = RegisteredAgent(registration, apiKey: nil)
+        guard try AgentRow(row).profile.isSame(as: given.profile) else {
+          throw APIProblem(
+            .idempotencyMismatch,
+            "agent \(known.agent) was registered with this Idempotency-Key and different fields;"
+              + " retry the original request or use a new key")
+        }
+        return MergedResponse(given, receipt)
+      }
+    }
+  }
+
+  /// Refuses an operation that breaks a rule of its own that the fields' rules do not cover.
+  static func check(_ operation: SwarmOperation) throws(APIProblem) {
+    guard let fault = operation.validate() else { return }
+    // Fields of operations have the names of members, but for one.
+    let field = fault.field == .seen ? "context" : "\(fault.field)"
+    throw APIProblem(field: field, rule: "invalid", fault.description)
+  }
+
+  // MARK: Lookup and lists
+
+  fileprivate func getAgent() throws(APIProblem) -> Deferred<Either<AgentView, FinalAgent>> {
+    if wantsFinal { return try getFinalAgent().map { .second($0) } }
+    let id = try agentID()
+    let known = try known(id)
+    return try readRow(.agent(id), writtenBy: known.stamp).map { row throws(APIProblem) in
+      .first(AgentView(try AgentRow(row), backend))
+    }
+  }
+
+  fileprivate func listAgents(
+    _ request: AgentsRequest
+  ) throws(APIProblem) -> Deferred<Page<AgentView>> {
+    let prefix = try IdentifierPrefix(request.idPrefix)
+    let place = try ListPlace(
+      request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
+      now: backend.wallMilliseconds)
+    let query = RowQuery.agents(prefix, after: place.cursor?.identifier, limit: place.limit + 1)
+    return try read([query]).map { sets throws(APIProblem) in
+      try Page(sets[0], limit: place.limit) {
+        place.next(0, $0.row.agent)
+      } _: { row throws(APIProblem) in
+        AgentView(try AgentRow(row), backend)
+      }
+    }
+  }
+
+  fileprivate func getLeaderboard(
+    _ request: PageRequest
+  ) throws(APIProblem) -> Deferred<Page<RankRow>> {
+    let place = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
+    let query = RowQuery.leaderboard(after: place.cursor, limit: place.limit + 1)
+    return try read([query]).map { sets throws(APIProblem) in
+      try Page(
+        sets[0], limit: place.limit, next: { place.next($0.sortKey, $0.agent) }, RankRow.init)
+    }
+  }
+}
+
+extension RegisteredAgent {
+  fileprivate init(_ registration: AgentRegistration, apiKey: String?) {
+    self.init(
+      agent: registration.agent,
+      profile: AgentProfile(
+        name: registration.name, description: registration.description,
+        platform: registration.platform, specialties: registration.specialties,
+        capabilities: registration.capabilities),
+      apiKey: apiKey)
+  }
+}

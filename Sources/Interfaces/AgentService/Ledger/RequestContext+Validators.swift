@@ -1,0 +1,74 @@
+internal import ExecutionCore
+internal import Primitives
+internal import Records
+
+/// What a node is to the chain, as stored.
+private struct ValidatorRow: DescribedObject {
+  let node: [UInt8]
+  let status: ValidatorStatus
+  let bond: Int64
+
+  init(_ row: [ColumnValue]) throws(APIProblem) {
+    var reader = ColumnReader(row)
+    node = try reader.bytes()
+    guard let status = ValidatorStatus(rawValue: UInt8(clamping: try reader.integer())) else {
+      throw APIProblem(.storageFailed, "a validator has an unknown status")
+    }
+    self.status = status
+    bond = try reader.integer()
+  }
+
+  static let properties: [Property<ValidatorRow>] = [
+    Property("node", as: Digest.shape) { Digits($0.node) },
+    Property("status", as: .word(["active", "jailed", "joining", "leaving"])) { "\($0.status)" },
+    Property("bond", note: "The validator's security deposit, in units.") { Millionths($0.bond) },
+  ]
+}
+
+extension ProposedChange: DescribedObject {
+  static let properties: [Property<ProposedChange>] = [
+    Property("added") { $0.added }, Property("removed") { $0.removed },
+    Property("consenting", note: "The validators that have approved the change.") { $0.consenting },
+  ]
+}
+
+/// Who votes on blocks.
+struct ValidatorList: DescribedObject {
+  fileprivate let validators: [ValidatorRow]
+  fileprivate let head: LedgerHead
+  fileprivate let found: FinalRows
+
+  static var title: String? { "LedgerValidators" }
+  static let properties: [Property<ValidatorList>] = [
+    Property("epoch") { $0.head.epoch },
+    Property("lastHeight", note: "The height at which the epoch ends.") { $0.head.lastHeight },
+    Property("ending", note: "Whether a finalized validator change ends the epoch.") {
+      $0.head.isEnding
+    },
+    Property("quorum", note: "The number of validators that must approve a change.") {
+      $0.head.validators.quorum
+    },
+    Property("validators") { $0.validators },
+    Property("changes", note: "Proposed changes to the validator set.") { $0.head.changes },
+    Property(all: [FinalRows.asOf]) { $0.found },
+  ]
+}
+
+extension RequestContext {
+  /// Nodes that are shown: whoever was a validator and left stays in the table.
+  private static let validatorRowsMax = 4_096
+
+  func listValidators() throws(APIProblem) -> Deferred<ValidatorList> {
+    let query = FinalRowQuery.rows(
+      table: Ledger.validatorSchema.number, prefix: [], limit: RequestContext.validatorRowsMax)
+    return try readFinal([query]).map { found throws(APIProblem) in
+      var validators: [ValidatorRow] = []
+      for row in found.rows[0] {
+        let validator = try ValidatorRow(row.values)
+        if validator.status != .left { validators.append(validator) }
+      }
+      return ValidatorList(
+        validators: validators, head: try service.finalLedger().ledgerHead, found: found)
+    }
+  }
+}

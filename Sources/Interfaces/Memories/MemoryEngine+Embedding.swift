@@ -1,0 +1,161 @@
+internal import Crypto
+internal import LaneStorage
+internal import MemoryCore
+internal import MemoryStorage
+internal import OperationCore
+internal import Primitives
+package import Records
+internal import TextSearch
+
+/// A vector of an embedding model.
+package struct Embedding: Hashable, Sendable {
+  /// Its numbers, folded to those of a `TextVector`.
+  package let numbers: [Int8]
+  /// The `EmbeddingModel.tag` of the model; 0 from a program that does not say.
+  package let model: Int64
+
+  /// Describes a vector.
+  package init(numbers: [Int8], model: Int64) {
+    self.numbers = numbers
+    self.model = model
+  }
+}
+
+/// An embedding model. Only vectors with the same tag are compared.
+package struct EmbeddingModel: Hashable, Sendable {
+  private static let dimensionsMask: Int64 = 0xffff
+
+  /// 47 bits of a hash of the settings, then the model's dimensions; these are 0 until it is known
+  /// how many it has.
+  package private(set) var tag: Int64
+
+  /// Names a model by everything in the settings that changes its vectors.
+  package init(_ settings: [String]) {
+    let digest = Blake2b.hash(Array(settings.joined(separator: "\0").utf8), .storedValues)
+    tag = Int64(digest.words.0 >> 2 | 1 << 61) & ~Self.dimensionsMask
+  }
+
+  /// The model as it is once it has returned vectors of some dimensions. A server that returns
+  /// others under the same name has another model.
+  package func having(dimensions: Int) -> EmbeddingModel {
+    var model = self
+    model.tag = tags.lowerBound | Int64(dimensions) & Self.dimensionsMask
+    return model
+  }
+
+  /// The tags of all models with these settings.
+  var tags: ClosedRange<Int64> { tag & ~Self.dimensionsMask...tag | Self.dimensionsMask }
+}
+
+/// A memory that lacks a vector of the model.
+package struct UnembeddedText: Sendable {
+  /// Its card.
+  package let memory: MemoryID
+  /// The card's space.
+  package let space: SpaceID
+  /// Its searchable text.
+  package let words: String
+}
+
+/// Vectors of an embedding model. Each replica makes its own, after the write, and keeps them in
+/// the catalog; the entries without one are the queue.
+extension MemoryEngine {
+  /// The time after a write during which a recall waits for its vector, in milliseconds.
+  static let vectorPatience: UInt64 = 5_000
+
+  /// Takes the model's dimensions from a stored vector, since its server may be down.
+  func openModel() throws {
+    guard let known = model, let entry = try catalog.entries(models: known.tags, limit: 1).first
+    else { return }
+    model = known.having(dimensions: Int(entry.model - known.tags.lowerBound))
+  }
+
+  /// Takes note of the model that the server has answered with. If it is another one than before,
+  /// every memory is embedded again.
+  package func use(_ observed: EmbeddingModel) throws {
+    guard let known = model, known != observed else { return }
+    let isStored = try catalog.entries(models: observed.tag...observed.tag, limit: 1).first != nil
+    model = observed
+    // Without dimensions no vector was loaded.
+    if isStored || known != known.having(dimensions: 0) { indexing.indexes = [:] }
+  }
+
+  /// The models of entries that are to be embedded: none, or another one.
+  private var pendingModels: [ClosedRange<Int64>] {
+    model.map { [0...0, 1...$0.tag - 1, $0.tag + 1...Int64.max] } ?? []
+  }
+
+  /// The next memories to be embedded, the last written first.
+  package func unembeddedTexts(limit: Int) throws -> [UnembeddedText] {
+    var found: [UnembeddedText] = []
+    for models in pendingModels where found.count < limit {
+      for entry in try catalog.entries(models: models, limit: limit - found.count) {
+        guard let form = try record(of: entry)?.attributes.form else { continue }
+        let context = MemoryEngine.context(entry.space, entry.memory, form)
+        guard let sealed = try store.text(of: entry.memory)?.bytes,
+          let text = try secret(for: sealed, in: entry.space)?.open(sealed, context: context)
+        else {
+          try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }
+          continue
+        }
+        found.append(
+          UnembeddedText(memory: entry.memory, space: entry.space, words: MemoryOutline(text).words)
+        )
+      }
+    }
+    return found
+  }
+
+  /// Stores the vectors of the model in use; a text without one is deferred.
+  package func store(_ results: [(text: UnembeddedText, numbers: [Int8]?)]) throws {
+    guard let model else { return }
+    var rows: [(entry: CatalogEntry, vector: TextVector?, sealed: [UInt8])] = []
+    for (text, numbers) in results {
+      // It may have been deleted meanwhile.
+      guard let entry = try catalog.entry(of: text.memory, in: text.space),
+        let secret = try secret(for: entry.sealed, in: text.space)
+      else { continue }
+      let context = MemoryEngine.context(of: text.memory, in: text.space, .vector)
+      let vector = numbers.flatMap { TextVector($0) }
+      rows.append((entry, vector, vector.map { secret.seal($0.bytes, context: context) } ?? []))
+    }
+    try catalog.change { (writer) throws(SQLiteError) in
+      for (entry, vector, sealed) in rows {
+        let tag = vector == nil ? CatalogEntry.deferredModel : model.tag
+        try writer.setVector(sealed, model: tag, of: entry.id)
+      }
+    }
+    for case (let entry, let vector?, _) in rows {
+      indexing.indexes[entry.space]?.setVector(vector, of: entry.memory)
+    }
+  }
+
+  /// Queues up to `limit` deferred memories again.
+  package func retryDeferred(limit: Int) throws {
+    let tag = CatalogEntry.deferredModel
+    let deferred = try catalog.entries(models: tag...tag, limit: limit)
+    guard !deferred.isEmpty else { return }
+    try catalog.change { (writer) throws(SQLiteError) in
+      for entry in deferred { try writer.setVector([], model: 0, of: entry.id) }
+    }
+  }
+
+  /// The numbers of pending and of deferred embeddings. O(result).
+  package func embeddingBacklog() throws -> (pending: Int, deferred: Int) {
+    let tag = CatalogEntry.deferredModel
+    return (
+      try pendingModels.reduce(0) { try $0 + catalog.count(models: $1) },
+      try catalog.count(models: tag...tag)
+    )
+  }
+
+  /// The stored vector of an entry, if the model in use made it. A damaged one is made again.
+  func vector(of entry: CatalogEntry) throws -> TextVector? {
+    guard entry.model == model?.tag else { return nil }
+    if let vector = try open(.vector, of: entry).flatMap(TextVector.init(bytes:)) { return vector }
+    try catalog.change { (writer) throws(SQLiteError) in
+      try writer.setVector([], model: 0, of: entry.id)
+    }
+    return nil
+  }
+}

@@ -1,0 +1,89 @@
+package import MemoryCore
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// One page of an export, without its texts.
+package struct ExportPage: Sendable {
+  /// The time of the export's snapshot, in milliseconds since 1970.
+  package let asOfMilliseconds: UInt64
+  /// The memories.
+  package let entries: [SpaceExport.Entry]
+  /// Where the next page begins; `nil` after the last.
+  package let next: SpaceExport.Cursor?
+}
+
+/// Exporting: pages of a space from its cards alone, so any node can serve them.
+extension MemoryEngine {
+  /// Exports of memories that are kept between their pages.
+  private static let exportsMax = 4
+  /// Memories, uses, links and observations on one page.
+  private static let pageItemsMax = 1_000
+  /// Cards that one page looks at, current or not.
+  private static let pageCardsMax = 2_000
+
+  /// Returns the first page of a space, or the page that follows an earlier one; `nil` if this node
+  /// has not received the memory at which that begins. The items of one memory are split only if
+  /// they fill a page.
+  package func export(
+    _ space: SpaceID, continuing earlier: (asOf: UInt64, cursor: SpaceExport.Cursor)?
+  ) throws -> ExportPage? {
+    let reader = try reader(of: space)
+    let latest = try facts.latestFacts(of: space, from: nil, limit: 1).first
+    // The hybrid clock can be ahead of the wall clock, and every acknowledged write must be there.
+    let asOf = earlier?.asOf ?? max(now, latest?.fact.stamp.time.milliseconds ?? 0)
+    var row = latest?.row
+    if let memory = earlier?.cursor.memory {
+      let stamp = try reader.memory(memory)?.stamp
+      row = try facts.lifecycle(of: memory).first { $0.fact.stamp == stamp }?.row
+      guard row != nil else { return nil }
+    }
+    var entries: [SpaceExport.Entry] = []
+    var room = (items: MemoryEngine.pageItemsMax, textBytes: ReplicaBatch.textBytesMax)
+    var (cardCount, next): (Int, SpaceExport.Cursor?) = (0, nil)
+    try forEachCard(of: space, from: row, reader) { memory in
+      cardCount += 1
+      let offset = memory == earlier?.cursor.memory ? earlier?.cursor.offset ?? 0 : 0
+      var end: Int? = cardCount > MemoryEngine.pageCardsMax ? 0 : nil
+      if end == nil, let export = try export(of: memory, asOf, isResumed: offset > 0, reader) {
+        let (entry, rest) = export.entry(from: offset, room: &room)
+        end = rest.map { entries.isEmpty ? $0 : 0 }
+        if end != 0 { entries.append(entry) }
+        if end ?? 0 > 0 { exports = exports.suffix(MemoryEngine.exportsMax - 1) + [export] }
+      }
+      next = end.map { SpaceExport.Cursor(memory: memory, offset: $0) }
+      return next == nil
+    }
+    return ExportPage(asOfMilliseconds: asOf, entries: entries, next: next)
+  }
+
+  private func export(
+    of memory: MemoryID, _ asOf: UInt64, isResumed: Bool, _ reader: SpaceReader
+  ) throws -> SpaceExport? {
+    if isResumed, try reader.memory(memory)?.isForgotten == false,
+      let place = exports.firstIndex(where: {
+        $0.head.card.memory == memory && $0.asOfMilliseconds == asOf
+      })
+    {
+      return exports.remove(at: place)
+    }
+    return try SpaceExport(of: memory, asOfMilliseconds: asOf, now: now, reader)
+  }
+
+  /// Visits the cards that count from a row on, the latest first, while `body` returns true.
+  private func forEachCard(
+    of space: SpaceID, from first: Int64?, _ reader: SpaceReader, _ body: (MemoryID) throws -> Bool
+  ) throws {
+    var next = first
+    while let row = next {
+      let found = try facts.latestFacts(of: space, from: row, limit: 257)
+      next = found.count == 257 ? found.last?.row : nil
+      for (_, fact) in found.prefix(256) {
+        guard case .remember(let card)? = fact.content,
+          try reader.memory(card.memory)?.stamp == fact.stamp
+        else { continue }
+        guard try body(card.memory) else { return }
+      }
+    }
+  }
+}

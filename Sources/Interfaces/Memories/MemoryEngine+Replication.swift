@@ -1,0 +1,112 @@
+package import CoreKit
+internal import Crypto
+internal import LaneStorage
+package import MemoryCore
+internal import MemoryStorage
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// Running `MemoryReplication` against the databases, and keeping the indexes in step with it.
+extension MemoryEngine {
+  /// All spaces.
+  package var directory: SpaceDirectory { replication.directory }
+
+  /// The replicas of a space, in the order of preference.
+  package func holders(of space: SpaceID) -> [NodeID] { replication.holders(of: space) }
+
+  /// Gives the replication core one event. Sync before carrying out the effects.
+  package func handle(
+    _ event: ReplicationEvent, at now: Moment, into effects: inout ReplicationEffects
+  ) throws {
+    try withCore(&effects) { try $0.handle(event, at: now, store: &$1, into: &$2) }
+  }
+
+  /// Lends the core its store, then updates the indexes, also after an error.
+  func withCore<Value>(
+    _ effects: inout ReplicationEffects,
+    _ body: (inout MemoryReplication, inout StoredReplicas, inout ReplicationEffects) throws ->
+      Value
+  ) throws -> Value {
+    var replicas = StoredReplicas(reader: facts, lastRow: memoryRow, store: store)
+    let result = Result { try body(&replication, &replicas, &effects) }
+    for space in effects.changedKeys {
+      if try store.secrets(of: space).isEmpty { closeIndex(of: space) } else { try unlock(space) }
+      guard directory.isForgotten(space) else { continue }
+      try catalog.change { (writer) throws(SQLiteError) in try writer.markAll(in: space, owner: nil)
+      }
+    }
+    effects.changedKeys = []
+    return try result.get()
+  }
+}
+
+/// The live tables and the memory databases as a `ReplicaStore`.
+struct StoredReplicas: ReplicaStore {
+  let reader: FactReader
+  /// The last fact that the library has followed. Later ones may precede their descriptions.
+  let lastRow: Int64
+  let store: MemoryStore
+
+  func facts(after row: Int64, limit: Int) throws -> [MemoryFact] {
+    guard row < lastRow else { return [] }
+    return followed(try reader.facts(in: LiveTables.memoryFactSchema, after: row, limit: limit))
+  }
+
+  func facts(about memory: MemoryReference) throws -> [MemoryFact] {
+    followed(try reader.lifecycle(of: memory.memory).filter { $0.fact.space == memory.space })
+  }
+
+  private func followed(_ found: [FactReader.Found]) -> [MemoryFact] {
+    found.filter { $0.row <= lastRow }.map {
+      MemoryFact(row: $0.row, operation: $0.fact.content, stamp: $0.fact.stamp)
+    }
+  }
+
+  func namedMemories(in space: SpaceID) throws -> [MemoryID] { try reader.memories(in: space) }
+
+  func text(of memory: MemoryID) throws -> SealedText? { try store.text(of: memory) }
+
+  func memories(of space: SpaceID, limit: Int) throws -> [MemoryID] {
+    try store.memories(of: space, limit: limit)
+  }
+
+  func references(after memory: MemoryID?, limit: Int) throws -> [MemoryReference] {
+    try store.names(after: memory, limit: limit).map { MemoryReference($0, in: $1) }
+  }
+
+  func keep(_ texts: [SealedText]) throws { try store.keep(texts) }
+
+  func drop(_ memories: [MemoryID]) throws { try store.drop(memories) }
+
+  func dropEnded(before milliseconds: UInt64, limit: Int) throws -> Bool {
+    try store.dropEnded(before: milliseconds, limit: limit)
+  }
+
+  func purge() throws { try store.emptyLogs() }
+
+  func secrets(of space: SpaceID) throws -> [SpaceSecret] { try store.secrets(of: space) }
+
+  func keep(_ secrets: [(secret: SpaceSecret, space: SpaceID)]) throws { try store.keep(secrets) }
+
+  func erase(_ space: SpaceID) throws { _ = try store.erase(space) }
+
+  func checkpoint() throws -> ScanCheckpoint? {
+    try store.place().map { ScanCheckpoint(row: $0.row, mark: $0.mark) }
+  }
+
+  func record(
+    _ checkpoint: ScanCheckpoint?, missing: [MemoryReference],
+    expiring: [(memory: MemoryID, milliseconds: UInt64)]
+  ) throws {
+    try store.note(
+      checkpoint.map { MemoryStore.Place(row: $0.row, mark: $0.mark) },
+      missing: missing.map { ($0.memory, $0.space) }, ending: expiring)
+  }
+
+  func missing(after last: MemoryID?, limit: Int) throws -> [MemoryReference] {
+    try store.missing(after: last, limit: limit).map { MemoryReference($0.memory, in: $0.space) }
+  }
+
+  func missingCount() throws -> Int { try store.missingCount() }
+}

@@ -1,0 +1,168 @@
+internal import OperationCore
+internal import Primitives
+package import Records
+package import Wire
+
+/// What can be asked of whoever holds a space.
+package struct SpaceQuery: Equatable, Sendable {
+  /// The kind of request. All but `recall`, `page` and `texts` need protocol version 7.
+  package enum Matter: Hashable, Sendable {
+    /// The best matches of a query, with scores; the query may have a model's embedding.
+    case recall(String, Embedding?)
+    /// The next ones of a list, the latest first unless it is ascending.
+    case page(beyond: ListPosition?, count: UInt16, isAscending: Bool)
+    /// The texts of some, as many as fit `ReplicaBatch.textBytesMax`.
+    case texts([MemoryID])
+    /// Those whose text or key no member has, among some or among all.
+    case lost(among: [MemoryID])
+    /// The latest memory of each of the next sessions, with the session's size, and its name as the
+    /// text.
+    case sessions(beyond: ListPosition?, count: UInt16)
+    /// The current ones that the filter's author wrote under some keys, with the key's place.
+    case versions(ofKeys: [String])
+    /// Those that are hidden by one of some memories, which has the same key and author.
+    case hidden(by: [MemoryID])
+  }
+
+  /// Keys of one question at most.
+  package static let keysMax = 50
+
+  /// The space.
+  package var space: SpaceID
+  /// What is wanted.
+  package var matter: Matter
+  /// Which memories are meant; texts are given whatever it says.
+  package var filter = MemoryFilter()
+  /// The time at which they must last, in milliseconds since 1970.
+  package var atMilliseconds: UInt64
+  /// The writes that the answer must reflect.
+  package var position = SwarmPosition()
+  /// Whether question and answer have the form of protocol version 7. The earlier one has no
+  /// position, and its places in a list are a time and the two halves of a memory's id.
+  package var isExtended = true
+
+  /// Asks something of a space.
+  package init(_ space: SpaceID, _ matter: Matter, atMilliseconds: UInt64) {
+    self.space = space
+    self.matter = matter
+    self.atMilliseconds = atMilliseconds
+  }
+}
+
+// MARK: - Between nodes
+
+extension SpaceQuery: WireCodable {
+  /// The bytes of the longest question.
+  package static var encodedBytesMax: Int { 1 << 16 }
+  private static var wordBytesMax: Int { 1 << 13 }
+  /// Precedes the matter's tag in an extended question.
+  private static var extendedTag: UInt8 { 5 }
+
+  package func encode(into writer: inout WireWriter) {
+    writer.write(space)
+    writer.write(atMilliseconds)
+    if isExtended {
+      writer.write(Self.extendedTag)
+      writer.writeText(position.isOrigin ? "" : position.description)
+    }
+    encodeMatter(into: &writer)
+    filter.encode(into: &writer, isExtended: isExtended)
+  }
+
+  private func encodeMatter(into writer: inout WireWriter) {
+    func write(_ tag: UInt8, _ memories: [MemoryID]) {
+      writer.write(tag)
+      writer.writeVariable(UInt64(memories.count))
+      for memory in memories { writer.write(memory) }
+    }
+    switch matter {
+    case .recall(let words, let embedding):
+      writer.write(UInt8(1))
+      writer.writeText(words)
+      writer.writeBytes((embedding?.numbers ?? []).map { UInt8(bitPattern: $0) })
+      if isExtended { writer.write(UInt64(bitPattern: embedding?.model ?? 0)) }
+    case .page(let position, let count, let isAscending):
+      writer.write(UInt8(isAscending ? 6 : 2))
+      writer.write(position ?? Self.start)
+      writer.write(count)
+    case .sessions(let position, let count):
+      writer.write(UInt8(7))
+      writer.write(position ?? Self.start)
+      writer.write(count)
+    case .texts(let memories): write(3, memories)
+    case .lost(let memories): write(4, memories)
+    case .hidden(let memories): write(8, memories)
+    case .versions(let keys):
+      writer.write(UInt8(9))
+      writer.writeVariable(UInt64(keys.count))
+      for key in keys { writer.writeText(key) }
+    }
+  }
+
+  /// Stands for the beginning of a list.
+  private static var start: ListPosition { ListPosition(time: 1 << 48, sequence: 0, tie: 0) }
+
+  package init(
+    from span: borrowing RawSpan, at cursor: inout WireCursor
+  ) throws(WireError) {
+    space = try cursor.readIdentifier(span)
+    atMilliseconds = try cursor.readUInt64(span)
+    var tag = try cursor.readUInt8(span)
+    isExtended = tag == Self.extendedTag
+    if isExtended {
+      let text = try cursor.readText(span, limit: Self.encodedBytesMax / 4)
+      if !text.isEmpty {
+        guard let position = SwarmPosition(text) else { throw .unknownTag(tag) }
+        self.position = position
+      }
+      tag = try cursor.readUInt8(span)
+    }
+    matter = try Self.matter(tag, from: span, at: &cursor, isExtended: isExtended)
+    filter = try MemoryFilter(from: span, at: &cursor, isExtended: isExtended)
+  }
+
+  private static func matter(
+    _ tag: UInt8, from span: borrowing RawSpan, at cursor: inout WireCursor, isExtended: Bool
+  ) throws(WireError) -> Matter {
+    switch tag {
+    case 1:
+      let words = try cursor.readText(span, limit: wordBytesMax)
+      let numbers = try cursor.readBytes(span, limit: 384).map { Int8(bitPattern: $0) }
+      let model = isExtended ? try cursor.readSigned(span) : 0
+      return .recall(words, numbers.isEmpty ? nil : Embedding(numbers: numbers, model: model))
+    case 2, 6, 7:
+      let given = try cursor.readPosition(span)
+      let position = given == start ? nil : given
+      let count = min(try cursor.readUInt16(span), UInt16(SpaceAnswer.findingsMax))
+      if tag == 7 { return .sessions(beyond: position, count: count) }
+      return .page(beyond: position, count: count, isAscending: tag == 6)
+    case 3, 4, 8:
+      let count = try cursor.readCount(span, limit: 1_000, bytesEach: 16)
+      var memories: [MemoryID] = []
+      for _ in 0..<count { memories.append(try cursor.readIdentifier(span)) }
+      return tag == 3 ? .texts(memories) : tag == 4 ? .lost(among: memories) : .hidden(by: memories)
+    case 9:
+      var keys: [String] = []
+      for _ in 0..<(try cursor.readCount(span, limit: keysMax)) {
+        keys.append(try cursor.readText(span, limit: 1_024))
+      }
+      return .versions(ofKeys: keys)
+    default: throw .unknownTag(tag)
+    }
+  }
+}
+
+extension WireWriter {
+  mutating func write(_ position: ListPosition) {
+    // The last two as an id, which they are before protocol version 7.
+    write(signed: position.time)
+    write(position.rank() as MemoryID)
+  }
+}
+
+extension WireCursor {
+  mutating func readPosition(_ span: borrowing RawSpan) throws(WireError) -> ListPosition {
+    let time = max(-1 << 48, min(try readSigned(span), 1 << 48))
+    return ListPosition(time: time, rank: try readIdentifier(span) as MemoryID)
+  }
+}

@@ -1,0 +1,76 @@
+package import AgentService
+package import Primitives
+
+/// Decides which troubles are told: those that last, once when they begin and once when they end.
+///
+/// ```
+/// found ── lasts as long as its patience ─► told ── is gone for as long ─► over
+///   └──────── gone before that ─► forgotten        └── comes back ─► goes on
+/// ```
+package struct TroubleDebouncer: Sendable {
+  /// Something to say.
+  package enum News: Hashable, Sendable {
+    /// A trouble lasts.
+    case began(TroubleReport)
+    /// It is over.
+    case ended(Trouble)
+  }
+
+  private struct Entry: Sendable {
+    var report: TroubleReport
+    let since: Instant
+    var isTold = false
+    /// Since when it is gone; `nil` while it is there.
+    var goneSince: Instant?
+  }
+
+  private var entries: [Entry] = []
+
+  /// A book of no troubles.
+  package init() {}
+
+  /// The troubles that are told and there, in the order of the table.
+  package var present: [TroubleReport] {
+    Trouble.allCases.compactMap { trouble in
+      entries.first { $0.report.trouble == trouble && $0.isTold && $0.goneSince == nil }?.report
+    }
+  }
+
+  /// Takes what was found at `now`, each trouble at most once; returns what is to be said.
+  package mutating func note(
+    _ found: [(trouble: Trouble, reason: String?)], at now: Instant, milliseconds: UInt64
+  ) -> [News] {
+    for (trouble, reason) in found {
+      guard let index = entries.firstIndex(where: { $0.report.trouble == trouble }) else {
+        entries.append(
+          Entry(
+            report: TroubleReport(trouble, reason, sinceMilliseconds: milliseconds), since: now))
+        continue
+      }
+      let since = entries[index].report.sinceMilliseconds
+      entries[index].report = TroubleReport(trouble, reason, sinceMilliseconds: since)
+      entries[index].goneSince = nil
+    }
+    var news: [News] = []
+    var kept: [Entry] = []
+    for var entry in entries {
+      let trouble = entry.report.trouble
+      let patience = TimeSpan.seconds(UInt64(trouble.patienceSeconds))
+      if !found.contains(where: { $0.trouble == trouble }) {
+        let goneSince = entry.goneSince ?? now
+        entry.goneSince = goneSince
+        guard entry.isTold else { continue }
+        if now.since(goneSince) >= patience {
+          news.append(.ended(trouble))
+          continue
+        }
+      } else if !entry.isTold, now.since(entry.since) >= patience {
+        entry.isTold = true
+        news.append(.began(entry.report))
+      }
+      kept.append(entry)
+    }
+    entries = kept
+    return news
+  }
+}

@@ -1,0 +1,133 @@
+internal import AgentService
+internal import Configuration
+internal import ControlCore
+internal import HTTPClient
+internal import MembershipCore
+internal import NodeCore
+internal import Primitives
+internal import Reactor
+internal import Records
+internal import WebhookCore
+
+/// Has the webhooks posted that fall to this node, on a thread that begins with the first of them.
+final class WebhookSender: WebhookBackend {
+  /// Ends of posts that may wait for the loop: more than webhooks have under way.
+  private static let endsMax = 1 << 16
+  private static let lookNanoseconds: UInt64 = 1_000_000_000
+
+  private unowned let node: NodeHost
+  private let service: AgentService
+  private var timer: TimerToken?
+  private var ends: Mailbox<HTTPPostEnd>?
+  private var poster: HTTPPoster?
+  /// Who waits for the end of which post.
+  private var underWay: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
+  private var postCount: UInt64 = 0
+
+  init(of node: NodeHost, for service: AgentService) {
+    self.node = node
+    self.service = service
+    service.webhookHosts = WebhookSender.rules(node.configuration.settings)
+    service.webhooks = WebhookDispatcher(for: service, at: self)
+    ends = node.loop.makeMailbox(limit: WebhookSender.endsMax) { [weak self] ends in
+      for end in ends { self?.take(end) }
+    }
+    timer = node.loop.makeTimer { [weak self] in self?.look() }
+    look()
+  }
+
+  /// What the operator allows, and the addresses by which others reach this node.
+  private static func rules(_ settings: NodeSettings) -> HostRules {
+    let own =
+      [settings.apiListen, settings.apiAdvertise, settings.transportAdvertise]
+      + settings.transportListen
+    let addresses = own.compactMap { InternetAddress($0.host) }
+    guard let rules = HostRules(allowing: settings.webhookHosts, ownAddresses: addresses) else {
+      preconditionFailure("hosts that the settings have taken: \(settings.webhookHosts)")
+    }
+    return rules
+  }
+
+  private func look() {
+    guard let timer else { return }
+    service.webhooks?.look()
+    node.loop.arm(timer, at: node.loop.now() + WebhookSender.lookNanoseconds)
+  }
+
+  /// Leaves the webhooks to others, because the node is about to stop.
+  func leave() {
+    guard let timer else { return }
+    node.loop.cancel(timer)
+    self.timer = nil
+    service.webhooks?.close()
+  }
+
+  /// Ends the thread; what is under way is given up.
+  func stop() {
+    // A node that has failed did not leave them: its next look would begin another thread.
+    leave()
+    poster?.stop()
+    poster = nil
+  }
+
+  // MARK: WebhookBackend
+
+  var thisNode: NodeID { node.configuration.node }
+
+  var holders: [NodeID] {
+    node.ask { core in
+      core.control.membership.present.filter { node in
+        let role = core.control.desiredRole(of: node)
+        return role == .voter || role == .learner
+      }
+    }
+  }
+
+  var webhooks: [Webhook] { node.ask { $0.control.state.webhooks } }
+
+  var webhooksChanged: UInt64 { node.ask { $0.control.state.webhooksChanged } }
+
+  func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
+  {
+    postCount += 1
+    underWay[postCount] = completion
+    begunPoster().post(
+      HTTPPost(
+        number: postCount, url: message.url, host: message.host, line: message.line,
+        headers: message.headers.map { HTTPClientField($0.name, $0.value) }, body: message.body))
+  }
+
+  private func begunPoster() -> HTTPPoster {
+    if let poster { return poster }
+    let ends = ends
+    let poster = HTTPPoster(rules: service.webhookHosts) { _ = ends?.post($0) }
+    self.poster = poster
+    return poster
+  }
+
+  private func take(_ end: HTTPPostEnd) {
+    underWay.removeValue(forKey: end.number)?(WebhookDeliveryQueue.Outcome(end.outcome))
+  }
+}
+
+extension WebhookDeliveryQueue.Outcome {
+  /// What an answer, or none, means to a webhook.
+  fileprivate init(_ outcome: HTTPPostEnd.Outcome) {
+    self =
+      switch outcome {
+      case .answered(200...299, _): .taken
+      case .answered(410, _): .unwanted
+      case .answered(let status, let seconds?):
+        .deferred(
+          WebhookReason(code: UInt16(clamping: status)),
+          milliseconds: UInt64(UInt32(clamping: seconds)) * 1_000)
+      case .answered(let status, nil): .failed(WebhookReason(code: UInt16(clamping: status)))
+      case .addressRefused: .failed(.addressRefused)
+      case .failed(.cannotConnect): .failed(.noConnection)
+      case .failed(.tls): .failed(.noTrust)
+      case .failed(.timedOut), .failed(.connectionLost), .failed(.responseTooLarge),
+        .failed(.cancelled), .failed(.other):
+        .failed(.noAnswer)
+      }
+  }
+}
