@@ -17,6 +17,20 @@ import Testing
     #expect(Set((servers + [authority]).map(\.privateKey)).count == 3)
   }
 
+  @Test func `issues certificates whose validity is read from the first of a chain`() throws {
+    let authority = try CertifiedKey.authority(named: "test", atSeconds: now)
+    let server = try authority.issue(named: "node", hosts: ["node.example"], atSeconds: now)
+    let chain = "Bag Attributes\n" + server.privateKey + server.certificate + authority.certificate
+    for newline in ["\n", "\r\n"] {
+      let pem = chain.split(separator: "\n").joined(separator: newline)
+      let validity = try #require(CertificateValidity(pem: Array(pem.utf8)))
+      #expect(validity.begin == 1_799_913_600_000)
+      #expect(validity.end == 1_870_848_000_000)
+    }
+    #expect(CertificateValidity(pem: Array(server.privateKey.utf8)) == nil)
+    #expect(CertificateValidity(pem: Array(server.certificate.utf8.prefix(300))) == nil)
+  }
+
   @Test func `refuses a key that is not its own`() throws {
     let one = try CertifiedKey.authority(named: "one", atSeconds: now)
     let other = try CertifiedKey.authority(named: "other", atSeconds: now)

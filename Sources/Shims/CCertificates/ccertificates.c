@@ -141,6 +141,19 @@ int ccertificates_issue(const char *common_name, const char *hosts, int64_t begi
   return result;
 }
 
+int ccertificates_validity(const char *pem, int64_t *begin, int64_t *end) {
+  gnutls_x509_crt_t certificate;
+  gnutls_datum_t text = datum(pem);
+  TRY(gnutls_x509_crt_init(&certificate));
+  int result = gnutls_x509_crt_import(certificate, &text, GNUTLS_X509_FMT_PEM);
+  if (result >= 0) {
+    *begin = gnutls_x509_crt_get_activation_time(certificate);
+    *end = gnutls_x509_crt_get_expiration_time(certificate);
+  }
+  gnutls_x509_crt_deinit(certificate);
+  return result;
+}
+
 void ccertificates_free(ccertificates_pair *pair) {
   if (pair->private_key != NULL)
     gnutls_memset(pair->private_key, 0, strlen(pair->private_key));

@@ -1,3 +1,4 @@
+internal import Certificates
 internal import Configuration
 internal import HTTPServer
 internal import JSONText
@@ -85,7 +86,7 @@ extension NodeDoctor {
     guard let files = settings.apiTLS else { return nil }
     let path = Files.resolve(files.certificate, in: directory)
     // A missing file is told with the configuration.
-    guard let pem = try? Files.readText(path), let dates = CertificateDates(pem: pem) else {
+    guard let pem = try? Files.readText(path), let dates = CertificateValidity(pem: pem) else {
       return Examination("certificate", path, ["not a valid PEM certificate"])
     }
     let now = WallClock.milliseconds

@@ -1,4 +1,4 @@
-// Issues X.509 certificates with GnuTLS.
+// Issues and reads X.509 certificates with GnuTLS.
 #ifndef CCERTIFICATES_H
 #define CCERTIFICATES_H
 
@@ -18,6 +18,10 @@ typedef struct {
 int ccertificates_issue(const char *common_name, const char *hosts, int64_t begin, int64_t end,
                         const char *issuer_certificate, const char *issuer_key,
                         ccertificates_pair *pair);
+
+// Reads the validity period (Unix seconds) of the first certificate in a PEM text. Returns a GnuTLS
+// error code below zero on failure.
+int ccertificates_validity(const char *pem, int64_t *begin, int64_t *end);
 
 // Wipes and releases the texts.
 void ccertificates_free(ccertificates_pair *pair);
