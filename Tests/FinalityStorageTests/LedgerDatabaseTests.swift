@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import FinalityStorage
 import Glibc
 import LaneStorage
@@ -144,8 +145,7 @@ import Testing
   @Test func `a stored row has the digest of the row`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 1)
-    let connection = try SQLiteConnection(
-      path: "\(directory.ledger)/ledger.db", mode: .readOnly)
+    let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.reader)
     let digest = try connection.bytes("SELECT digest FROM rows WHERE table_number = 1")
     #expect(digest == TestTables.tally("height", 1).digest.bytes)
   }

@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import FinalityStorage
 import LaneStorage
 import Primitives
@@ -48,7 +49,7 @@ import Testing
   @Test func `a ledger of version 2 is sound, and has events from the next block on`() throws {
     let directory = try TemporaryDirectory()
     var maker = try LedgerDatabase.make(directory, blocks: 3)
-    let connection = try SQLiteConnection(path: "\(directory.ledger)/ledger.db", mode: .create)
+    let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
     try connection.execute("DROP TABLE events")
     try connection.execute("PRAGMA user_version = 2")
     try connection.checkpointAndTruncate()

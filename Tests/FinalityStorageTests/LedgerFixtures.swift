@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import FinalityStorage
 import LaneStorage
 import Primitives
@@ -183,7 +184,7 @@ extension LedgerDatabase {
 
 /// Changes a ledger behind its back.
 func spoil(_ directory: TemporaryDirectory, _ sql: String, _ values: [ColumnValue] = []) throws {
-  let connection = try SQLiteConnection(path: "\(directory.ledger)/ledger.db", mode: .create)
+  let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
   try connection.cached(sql).run(values)
   try connection.checkpointAndTruncate()
 }

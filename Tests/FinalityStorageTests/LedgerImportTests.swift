@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import FinalityStorage
 import LaneStorage
 import Primitives
@@ -93,7 +94,7 @@ import Wire
       directory: path, genesis: maker.committee.set, chain: Owner.chain, tables: TestTables.all)
     #expect(report.findings == [] && report.firstHeight == 1 && report.height == 4)
     // After an unclean stop heights are counted, of which the first state is none.
-    let connection = try SQLiteConnection(path: "\(path)/ledger.db", mode: .create)
+    let connection = try SQLiteFile(path: "\(path)/ledger.db").open(.writer)
     try connection.execute("DELETE FROM meta WHERE name = '.clean'")
     #expect(try Self.open(directory).reads.executedTip()?.height == 4)
   }
@@ -101,7 +102,7 @@ import Wire
   @Test func `after an unclean stop missing blocks are noticed`() throws {
     let (directory, _, _) = try Self.made()
     let path = "\(directory.path)/ledger/ledger.db"
-    let connection = try SQLiteConnection(path: path, mode: .create)
+    let connection = try SQLiteFile(path: path).open(.writer)
     try connection.execute("DELETE FROM meta WHERE name = '.clean'")
     _ = try Self.open(directory)
     try connection.execute("DELETE FROM blocks WHERE height = 9")
@@ -150,7 +151,7 @@ import Wire
       directory: directory.path + "/ledger", tables: TestTables.all)
     let row = TestTables.tally("a", 1)
     #expect(throws: SQLiteError.self) {
-      try made.add(Array(repeating: row, count: RowOrder.runBytes / row.encoded.count + 1))
+      try made.add(Array(repeating: row, count: RowRuns.runBytes / row.encoded.count + 1))
     }
   }
 }

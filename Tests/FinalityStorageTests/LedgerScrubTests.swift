@@ -1,3 +1,4 @@
+import Database
 import FinalityStorage
 import LaneStorage
 import Primitives
@@ -29,8 +30,7 @@ import Testing
     try LedgerDatabase.make(directory, blocks: 9)
     let (findings, records) = try LedgerScrubTests.scrub(directory, limit: limit)
     #expect(findings.isEmpty)
-    let connection = try SQLiteConnection(
-      path: "\(directory.ledger)/ledger.db", mode: .readOnly)
+    let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.reader)
     var expected: Int64 = 0
     for table in ["blocks", "cut", "executed", "rows", "outcomes", "events", "epochs", "meta"] {
       expected += try connection.integer("SELECT count(*) FROM \(table)") ?? 0
@@ -56,7 +56,7 @@ import Testing
     try LedgerDatabase.make(directory, blocks: 5)
     let path = "\(directory.ledger)/ledger.db"
     do {
-      let connection = try SQLiteConnection(path: path, mode: .create)
+      let connection = try SQLiteFile(path: path).open(.writer)
       let clause = table == "meta" ? " WHERE name = 'progress'" : ""
       let bytes = try #require(
         try connection.bytes("SELECT \(column) FROM \(table)\(clause) ORDER BY 1 DESC LIMIT 1"))

@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import FinalityStorage
 import Glibc
 import LaneStorage
@@ -295,7 +296,7 @@ import Testing
     let found = try book.start { directory in
       unlink("\(directory)/rows.tree")
       // What later versions added, taken away again, is version 1.
-      let connection = try SQLiteConnection(path: "\(directory)/ledger.db", mode: .create)
+      let connection = try SQLiteFile(path: "\(directory)/ledger.db").open(.writer)
       try connection.execute("DROP TABLE tree_changes")
       try connection.execute("DROP TABLE events")
       try connection.execute("PRAGMA user_version = 1")

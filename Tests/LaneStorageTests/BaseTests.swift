@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import LaneStorage
 import Merkle
 import Primitives

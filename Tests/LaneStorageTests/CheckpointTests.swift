@@ -1,3 +1,4 @@
+import Database
 import LaneStorage
 import Testing
 
@@ -12,14 +13,14 @@ import Testing
   @Test func `pages that come during a round are moved by the next`() throws {
     let directory = try TemporaryDirectory()
     let path = "\(directory.path)/pages.db"
-    let writer = try SQLiteConnection(path: path, mode: .create)
+    let writer = try SQLiteFile(path: path).open(.writer)
     try writer.execute("CREATE TABLE pages (content BLOB)")
     try CheckpointTests.fill(writer, pages: 400)
     // A log that is moved completely begins anew, unless somebody reads it: so this is how a round
     // ends during which the writer went on.
-    let reader = try SQLiteConnection(path: path, mode: .readOnly)
+    let reader = try SQLiteFile(path: path).open(.reader)
     try reader.execute("BEGIN; SELECT count(*) FROM pages")
-    let mover = LogMover(try SQLiteConnection(path: path, mode: .create))
+    let mover = LogMover(try SQLiteFile(path: path).open(.writer))
     var rounds = 0
     let outcome = mover.move(leaving: 50, rounds: 4) {
       rounds += 1

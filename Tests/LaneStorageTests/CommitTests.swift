@@ -1,3 +1,4 @@
+import Database
 import Glibc
 import LaneStorage
 import Testing
@@ -14,10 +15,9 @@ private let countsPath = "/proc/thread-self/io"
   init() throws {
     directory = try TemporaryDirectory()
     // A cache of 100 pages: larger transactions write some of theirs before they end.
-    writer = try SQLiteConnection(
-      path: "\(directory.path)/pages.db", mode: .create, cacheBytes: 400 << 10)
+    writer = try SQLiteFile(path: "\(directory.path)/pages.db").open(.writer, cacheBytes: 400 << 10)
     try writer.execute("CREATE TABLE pages (number INTEGER PRIMARY KEY, mark INTEGER, rest BLOB)")
-    reader = try SQLiteConnection(path: writer.path, mode: .readOnly)
+    reader = try SQLiteFile(path: writer.path).open(.reader)
   }
 
   private func add(pages: Int) throws(SQLiteError) {
@@ -63,7 +63,7 @@ private let countsPath = "/proc/thread-self/io"
     // Without the index of the log a connection reads the log, as after a crash.
     let path = "\(directory.path)/copy.db"
     for suffix in ["", "-wal"] { try copyFile(writer.path + suffix, to: path + suffix) }
-    let copy = try SQLiteConnection(path: path, mode: .create)
+    let copy = try SQLiteFile(path: path).open(.writer)
     #expect(try copy.integer("SELECT sum(mark) FROM pages") == Int64(2 * pages))
     #expect(try copy.integrityCheck().isEmpty)
   }

@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import Glibc
 import LaneStorage
 import Primitives

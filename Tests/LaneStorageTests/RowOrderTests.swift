@@ -1,3 +1,4 @@
+import Database
 import LaneStorage
 import Primitives
 import Records

@@ -1,3 +1,4 @@
+import Database
 import LaneStorage
 import Memories
 import MemoryCore
@@ -132,7 +133,7 @@ struct CatalogTests {
   func `postings are those of the texts that are here`(seed: UInt64) throws {
     let shelf = try Shelf()
     var (random, scribe) = (Xoshiro256(seed: seed), Scribe())
-    let file = try SQLiteConnection(path: shelf.directory + "/texts.db", mode: .create)
+    let file = try SQLiteFile(path: shelf.directory + "/texts.db").open(.writer)
     var alive: [MemoryID] = []
     for start in stride(from: 0, to: 2_400, by: 600) {
       try scribe.remember(
@@ -157,7 +158,7 @@ struct CatalogTests {
     #expect(try list(shelf) == [memory(1), memory(2)])
     try shelf.reopen()
     for word in ["private", "Grace"] { #expect(try shelf.hasInFiles(Array(word.utf8)) == false) }
-    let file = try SQLiteConnection(path: shelf.directory + "/texts.db", mode: .create)
+    let file = try SQLiteFile(path: shelf.directory + "/texts.db").open(.writer)
     try file.execute("UPDATE entry SET sealed = zeroblob(length(sealed))")
     #expect(try shelf.library.recall("apples", in: space).first == memory(1))
     let sealed = try #require(try shelf.library.store.catalog.entry(of: memory(1), in: space))

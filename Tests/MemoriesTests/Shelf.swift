@@ -1,5 +1,6 @@
 import CoreKit
 import Crypto
+import Database
 import Foundation
 import LaneStorage
 import Memories
@@ -28,7 +29,7 @@ final class Shelf {
     directory = NSTemporaryDirectory() + "shelf-\(UUID().uuidString)"
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true)
-    let rows = try SQLiteConnection(path: "", mode: .memory)
+    let rows = try SQLiteFile(path: "").open(.memory)
     self.rows = rows
     for schema in [LiveTables.spaceFactSchema, LiveTables.memoryFactSchema] {
       let names = schema.columns.map(\.name).joined(separator: ", ")

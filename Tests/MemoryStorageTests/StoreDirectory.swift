@@ -1,4 +1,5 @@
 import Crypto
+import Database
 import Foundation
 import LaneStorage
 import MemoryStorage
@@ -37,7 +38,7 @@ final class StoreDirectory {
 
   /// The same in the format of program 0.7: no checksums, no version, no auto-vacuum.
   func fillAsReleased(_ texts: [SealedText]) throws {
-    let database = try SQLiteConnection(path: MemoryFile.texts.path(in: path), mode: .create)
+    let database = try SQLiteFile(path: MemoryFile.texts.path(in: path)).open(.writer)
     try database.execute(
       """
       PRAGMA secure_delete=ON;
@@ -59,7 +60,7 @@ final class StoreDirectory {
     }
     try database.execute("COMMIT")
     try database.checkpointAndTruncate()
-    let keys = try SQLiteConnection(path: MemoryFile.keys.path(in: path), mode: .create)
+    let keys = try SQLiteFile(path: MemoryFile.keys.path(in: path)).open(.writer)
     try keys.execute(
       """
       CREATE TABLE secret (space BLOB NOT NULL, public BLOB NOT NULL, sealed BLOB NOT NULL,

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Platform
 internal import Primitives
@@ -64,10 +65,10 @@ extension LedgerDatabase {
   /// What SQLite finds wrong with the file while nobody has it open; empty when it is whole or
   /// does not exist. Whether its content is right is the business of `LedgerVerification`.
   package static func findings(_ directory: String) -> [String] {
-    let path = "\(directory)/\(LedgerSchema.file)"
-    guard FileSystem.exists(path) else { return [] }
+    let file = LedgerSchema.database(in: directory)
+    guard FileSystem.exists(file.path) else { return [] }
     do throws(SQLiteError) {
-      return try SQLiteConnection(path: path, mode: .readOnly).integrityCheck()
+      return try file.open(.reader).integrityCheck()
     } catch {
       return ["\(error)"]
     }
@@ -101,24 +102,12 @@ extension LedgerDatabase {
   private static func openFile(
     _ directory: String, _ chain: ChainID, _ tables: [TableSchema], _ options: LedgerOptions
   ) throws(LedgerError) -> OpenedLedger {
-    let connection: SQLiteConnection
-    let outcome: Migration.Outcome
-    do throws(SQLiteError) {
-      connection = try SQLiteConnection(
-        path: "\(directory)/\(LedgerSchema.file)", mode: .create, cacheBytes: options.cacheBytes)
-      try connection.execute("PRAGMA synchronous=FULL")
-      outcome = try Migration.apply(LedgerSchema.migrations, to: connection)
-    } catch {
-      throw LedgerError(error, directory: directory)
+    let connection = try LedgerError.wrapping(in: directory) { () throws(SQLiteError) in
+      try LedgerSchema.database(in: directory).open(.writer, cacheBytes: options.cacheBytes)
     }
     let reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
     var opened = OpenedLedger(directory: directory, connection: connection, reads: reads)
-    switch outcome {
-    case .newer(let found, let known):
-      throw LedgerError(.newerVersion(found: found, known: known), directory: directory)
-    case .created: break
-    case .current: try check(&opened)
-    }
+    if !connection.isNew { try check(&opened) }
     try adopt(reads, directory)
     return opened
   }
@@ -128,13 +117,11 @@ extension LedgerDatabase {
   private static func check(_ opened: inout OpenedLedger) throws(LedgerError) {
     let (reads, directory) = (opened.reads, opened.directory)
     let wasClosed = try reads.value(LedgerMeta.clean) != nil
-    let isLarge = FileSystem.byteCount(of: "\(directory)/\(LedgerSchema.file)") > checkedBytesMax
-    let findings: [String]
-    do throws(SQLiteError) {
-      findings = wasClosed || isLarge ? [] : try reads.connection.quickCheck()
+    let isLarge = FileSystem.byteCount(of: reads.connection.path) > checkedBytesMax
+    let findings = try LedgerError.wrapping(in: directory) { () throws(SQLiteError) in
+      let findings = wasClosed || isLarge ? [] : try reads.connection.quickCheck()
       if findings.isEmpty { try reads.connection.checkpointAndTruncate() }
-    } catch {
-      throw LedgerError(error, directory: directory)
+      return findings
     }
     guard findings.isEmpty else {
       let list = findings.map { LedgerFinding("database", "pages", $0) }

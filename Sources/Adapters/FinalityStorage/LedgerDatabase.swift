@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 package import Platform
 internal import Records
@@ -62,11 +63,9 @@ package final class LedgerDatabase {
     writer = try LedgerWriter(opened, options)
     self.lock = lock
     reserve = options.reserve
-    do throws(SQLiteError) {
-      checkpointer = try Checkpointer(
-        path: "\(directory)/\(LedgerSchema.file)", pagesMax: options.checkpointPages)
-    } catch {
-      throw LedgerError(error, directory: directory)
+    let file = LedgerSchema.database(in: directory)
+    checkpointer = try LedgerError.wrapping(in: directory) { () throws(SQLiteError) in
+      try Checkpointer(file, pagesMax: options.checkpointPages)
     }
   }
 
@@ -84,7 +83,7 @@ package final class LedgerDatabase {
     writer.check(transaction)
     do throws(SQLiteError) {
       if durable != isDurable {
-        try connection.execute("PRAGMA synchronous=\(durable ? "FULL" : "NORMAL")")
+        try connection.setDurability(durable ? .commit : .checkpoint)
         isDurable = durable
       }
       try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
@@ -107,7 +106,7 @@ package final class LedgerDatabase {
     isStopped = true
     if let failure = checkpointer.failure { throw LedgerError(failure, directory: directory) }
     do throws(SQLiteError) {
-      try connection.execute("PRAGMA synchronous=FULL")
+      try connection.setDurability(.commit)
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.clean, [1], connection)
       }

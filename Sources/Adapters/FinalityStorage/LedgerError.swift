@@ -1,4 +1,5 @@
-package import LaneStorage
+package import Database
+internal import LaneStorage
 internal import Platform
 internal import Primitives
 package import Records
@@ -85,8 +86,19 @@ extension LedgerError: CustomStringConvertible {
 extension LedgerError {
   /// What SQLite's answer means.
   init(_ error: SQLiteError, directory: String) {
+    if let versions = error.newerVersion {
+      self.init(.newerVersion(found: versions.found, known: versions.known), directory: directory)
+      return
+    }
     let finding = LedgerFinding("database", error.context, error.message)
     self.init(
       error.isCorruption ? .damaged([finding]) : .database(error), directory: directory)
+  }
+
+  /// Runs `body`, whose failure is one of the ledger in `directory`.
+  static func wrapping<Value>(
+    in directory: String, _ body: () throws(SQLiteError) -> Value
+  ) throws(LedgerError) -> Value {
+    do throws(SQLiteError) { return try body() } catch { throw Self(error, directory: directory) }
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Primitives
 internal import Records

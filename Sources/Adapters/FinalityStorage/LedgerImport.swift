@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Primitives
 package import Records
@@ -13,9 +14,7 @@ package final class LedgerImport {
   private let directory: String
   private let tables: [TableSchema]
   private let keyColumnCounts: [UInt16: Int]
-  /// Rows that wait for others, to be stored in order.
-  private var pending: [Row] = []
-  private var pendingBytes = 0
+  private var pending = RowRuns()
 
   /// Makes the directory, whose parent must exist, and the file; what stands there under its name
   /// is removed.
@@ -28,28 +27,24 @@ package final class LedgerImport {
     for suffix in FileSystem.databaseSuffixes {
       try FileSystem.remove("\(directory)/\(LedgerSchema.file)\(suffix)")
     }
-    connection = try .bulk(path: "\(directory)/\(LedgerSchema.file)")
-    _ = try Migration.apply(LedgerSchema.migrations, to: connection)
-    try connection.beginBulk()
+    connection = try LedgerSchema.database(in: directory).open(
+      .bulk, cacheBytes: RowRuns.cacheBytes)
   }
 
   /// Adds rows of the tables, each key once.
   ///
   /// - Throws: `SQLiteError` when a key comes twice or the disk fails, for earlier rows too.
   package func add(_ rows: [Row]) throws {
-    pending += rows
-    pendingBytes += rows.reduce(0) { $0 + $1.encoded.count }
-    if pendingBytes >= RowOrder.runBytes { try flush() }
+    if pending.append(rows) { try flush() }
   }
 
   private func flush() throws(SQLiteError) {
     let insert = try connection.cached("INSERT INTO rows VALUES (?, ?, ?, ?)")
-    let rows = RowOrder.sorted(pending, keyColumnCounts: keyColumnCounts)
-    guard rows.count == pending.count else {
+    let run = pending.removeAll()
+    let rows = RowOrder.sorted(run, keyColumnCounts: keyColumnCounts)
+    guard rows.count == run.count else {
       throw SQLiteError(code: 19, message: "duplicate key", context: directory)
     }
-    pending = []
-    pendingBytes = 0
     for row in rows {
       let key = row.values.prefix(keyColumnCounts[row.table] ?? 0)
       try insert.run([
@@ -93,12 +88,9 @@ package final class LedgerImport {
     try LedgerMeta.write(LedgerMeta.chain, chain.digest.bytes, connection)
     try LedgerMeta.write(
       LedgerMeta.tables, LedgerSchema.definition(of: tables), connection)
-    try connection.endBulk(
-      "INSERT INTO meta VALUES (?, ?, ?)",
-      [
-        .text(LedgerMeta.clean), .bytes([1]),
-        .bytes(LedgerChecksum.value(LedgerMeta.clean, [1])),
-      ])
+    try connection.endBulk { () throws(SQLiteError) in
+      try LedgerMeta.write(LedgerMeta.clean, [1], connection)
+    }
     try FileSystem.syncDirectory(directory)
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 package import Records
 
@@ -17,18 +18,14 @@ package final class LedgerReadView {
   /// executed in it.
   package init?(directory: String, chain: ChainID, tables: [TableSchema]) throws {
     self.directory = directory
-    connection = try SQLiteConnection(
-      path: "\(directory)/\(LedgerSchema.file)", mode: .readOnly, cacheBytes: 16 * 1_048_576)
-    try connection.execute("BEGIN")
+    connection = try LedgerSchema.database(in: directory).open(.reader, cacheBytes: 16 * 1_048_576)
+    try connection.beginRead()
     reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
     guard let executed = try reads.executedTip() else { return nil }
     self.executed = executed
   }
 
-  deinit {
-    // Nothing was written, so ending the transaction cannot lose anything.
-    try? connection.execute("COMMIT")
-  }
+  deinit { connection.endRead() }
 
   /// Calls `body` with the place and the bytes of every row, in the order in which they stand.
   package func forEachRow(_ body: (Int64, [UInt8]) throws -> Void) throws {
@@ -42,15 +39,11 @@ package final class LedgerReadView {
 
   /// The bytes of the row at a place that `forEachRow` gave.
   package func row(at place: Int64) throws(LedgerError) -> [UInt8] {
-    let bytes: [UInt8]?
-    do {
-      bytes = try connection.bytes("SELECT value FROM rows WHERE rowid = ?", [.integer(place)])
-    } catch {
-      throw LedgerError(error, directory: directory)
+    let bytes = try LedgerError.wrapping(in: directory) { () throws(SQLiteError) in
+      try connection.bytes("SELECT value FROM rows WHERE rowid = ?", [.integer(place)])
     }
     guard let bytes else {
-      throw LedgerError(
-        .damaged([LedgerFinding("rows", "\(place)", "it has vanished")]), directory: directory)
+      throw reads.damaged(LedgerFinding("rows", "\(place)", "it has vanished"))
     }
     return bytes
   }

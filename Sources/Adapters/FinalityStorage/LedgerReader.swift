@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 package import Records
 internal import Synchronization
@@ -20,8 +21,7 @@ package final class LedgerReader: Sendable {
     self.tables = tables
     do throws(SQLiteError) {
       connection = Mutex(
-        try SQLiteConnection(
-          path: "\(directory)/\(LedgerSchema.file)", mode: .readOnly, cacheBytes: cacheBytes))
+        try LedgerSchema.database(in: directory).open(.reader, cacheBytes: cacheBytes))
     } catch {
       throw LedgerError(error, directory: directory)
     }
@@ -33,15 +33,8 @@ package final class LedgerReader: Sendable {
   ) throws(LedgerError) -> Value {
     let (directory, chain, tables) = (directory, chain, tables)
     return try connection.withLock { (connection) throws(LedgerError) -> Value in
-      do throws(SQLiteError) {
-        try connection.execute("BEGIN")
-      } catch {
-        throw LedgerError(error, directory: directory)
-      }
-      defer {
-        // Nothing was written, so ending the transaction cannot lose anything.
-        try? connection.execute("COMMIT")
-      }
+      try LedgerError.wrapping(in: directory, connection.beginRead)
+      defer { connection.endRead() }
       return try body(
         LedgerReads(connection, directory: directory, chain: chain, tables: tables))
     }

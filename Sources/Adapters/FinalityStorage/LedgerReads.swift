@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 package import Primitives
 package import Records
@@ -223,12 +224,7 @@ package struct LedgerReads {
     _ sql: String, _ values: [ColumnValue]
   ) throws(LedgerError) -> [[ColumnValue]] {
     do throws(SQLiteError) {
-      let statement = try connection.cached(sql)
-      return try statement.withBound(values) { () throws(SQLiteError) in
-        var rows: [[ColumnValue]] = []
-        while try statement.step() { rows.append(statement.row) }
-        return rows
-      }
+      return try connection.rows(sql, values)
     } catch {
       throw LedgerError(error, directory: directory)
     }

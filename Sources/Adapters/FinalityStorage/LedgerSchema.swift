@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import LaneStorage
 internal import Primitives
 internal import Records
@@ -67,6 +68,11 @@ enum LedgerSchema {
         """
       ]),
   ]
+
+  /// The database in a ledger's directory.
+  static func database(in directory: String) -> SQLiteFile {
+    SQLiteFile(path: "\(directory)/\(file)", migrations: migrations)
+  }
 
   /// The tables with which a file is made. All rows stand in one table, so later ones change
   /// nothing; programs of the first rules compare it with their own.
@@ -162,7 +168,7 @@ enum LedgerMeta {
     _ name: String, _ bytes: [UInt8]?, _ connection: SQLiteConnection
   ) throws(SQLiteError) {
     guard let bytes else {
-      try connection.cached("DELETE FROM meta WHERE name = ?").run([.text(name)])
+      try connection.run("DELETE FROM meta WHERE name = ?", [.text(name)])
       return
     }
     try connection.cached(

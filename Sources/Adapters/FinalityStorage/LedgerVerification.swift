@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import LaneStorage
 internal import Primitives
 package import Records
@@ -69,14 +70,9 @@ package struct LedgerVerification {
   package static func run(
     directory: String, genesis: ValidatorSet, chain: ChainID, tables: [TableSchema]
   ) throws(LedgerError) -> LedgerReport {
-    let connection: SQLiteConnection
-    let pages: [String]
-    do throws(SQLiteError) {
-      connection = try SQLiteConnection(
-        path: "\(directory)/\(LedgerSchema.file)", mode: .readOnly)
-      pages = try connection.quickCheck()
-    } catch {
-      throw LedgerError(error, directory: directory)
+    let (connection, pages) = try LedgerError.wrapping(in: directory) { () throws(SQLiteError) in
+      let connection = try LedgerSchema.database(in: directory).open(.reader)
+      return (connection, try connection.quickCheck())
     }
     var check = LedgerVerification(
       LedgerReads(connection, directory: directory, chain: chain, tables: tables))

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Primitives
 internal import Records
@@ -111,20 +112,22 @@ final class LedgerWriter {
     let height = ColumnValue.integer(Int64(clamping: header.height))
     let hash = final.block.hash.bytes
     let certificate = final.certificate?.encoded
-    try connection.cached("INSERT INTO blocks VALUES (?, ?, ?, ?, ?, ?, ?, ?)").run([
-      height, .bytes(hash), .integer(Int64(clamping: header.epoch)),
-      .integer(Int64(clamping: header.view)), .bytes(header.encoded),
-      .bytes(final.block.body.encoded), certificate.map { .bytes($0) } ?? .null,
-      certificate.map { .bytes(LedgerChecksum.certificate(hash, $0)) } ?? .null,
-    ])
+    try connection.run(
+      "INSERT INTO blocks VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+      [
+        height, .bytes(hash), .integer(Int64(clamping: header.epoch)),
+        .integer(Int64(clamping: header.view)), .bytes(header.encoded),
+        .bytes(final.block.body.encoded), certificate.map { .bytes($0) } ?? .null,
+        certificate.map { .bytes(LedgerChecksum.certificate(hash, $0)) } ?? .null,
+      ])
   }
 
   /// Moves the cut of a lane.
   func store(_ advance: CutAdvance, at height: UInt64) throws(SQLiteError) {
     let lane = ColumnValue.bytes(advance.lane.digest.bytes)
     let number = ColumnValue.integer(Int64(clamping: advance.number))
-    try connection.cached("INSERT INTO advances VALUES (?, ?, ?)")
-      .run([lane, number, .integer(Int64(clamping: height))])
+    try connection.run(
+      "INSERT INTO advances VALUES (?, ?, ?)", [lane, number, .integer(Int64(clamping: height))])
     try connection.cached(
       """
       INSERT INTO cut VALUES (?, ?, ?)
@@ -148,7 +151,8 @@ final class LedgerWriter {
 
   private func store(_ state: ExecutedState) throws(SQLiteError) {
     let roots = [state.root, state.rowsRoot, state.lanesRoot].map(\.bytes)
-    try connection.cached("INSERT INTO executed VALUES (?, ?, ?, ?, ?)").run(
+    try connection.run(
+      "INSERT INTO executed VALUES (?, ?, ?, ?, ?)",
       [.integer(Int64(clamping: state.height))] + roots.map { .bytes($0) }
         + [.bytes(LedgerChecksum.executed(state.height, Array(roots.joined())))])
   }
@@ -162,8 +166,9 @@ final class LedgerWriter {
     for row in RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts) {
       let key = row.values.prefix(keyColumnCounts[row.table] ?? 0)
       if row.isRemoval {
-        try connection.cached("DELETE FROM rows WHERE table_number = ? AND key = ?")
-          .run([.integer(Int64(row.table)), .bytes(RowCoding.key(key))])
+        try connection.run(
+          "DELETE FROM rows WHERE table_number = ? AND key = ?",
+          [.integer(Int64(row.table)), .bytes(RowCoding.key(key))])
         continue
       }
       try upsert.run([
@@ -175,24 +180,28 @@ final class LedgerWriter {
 
   private func storeTree(_ transaction: LedgerTransaction) throws(SQLiteError) {
     if let height = transaction.treeHeight {
-      try connection.cached("DELETE FROM tree_changes WHERE height <= ?")
-        .run([.integer(Int64(clamping: height))])
+      try connection.run(
+        "DELETE FROM tree_changes WHERE height <= ?", [.integer(Int64(clamping: height))])
     }
     guard !transaction.treeChanges.isEmpty, let last = transaction.executed.last else { return }
-    try connection.cached("INSERT INTO tree_changes VALUES (?, ?)").run([
-      .integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(transaction.treeChanges)),
-    ])
+    try connection.run(
+      "INSERT INTO tree_changes VALUES (?, ?)",
+      [
+        .integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(transaction.treeChanges)),
+      ])
   }
 
   private func store(_ outcome: BundleOutcome) throws(SQLiteError) {
     var writer = WireWriter()
     for code in outcome.codes { writer.write(code) }
     let lane = outcome.lane.digest.bytes
-    try connection.cached("INSERT INTO outcomes VALUES (?, ?, ?, ?, ?)").run([
-      .bytes(lane), .integer(Int64(clamping: outcome.number)),
-      .integer(Int64(clamping: outcome.height)), .bytes(writer.bytes),
-      .bytes(LedgerChecksum.outcome(lane, outcome.number, outcome.height, writer.bytes)),
-    ])
+    try connection.run(
+      "INSERT INTO outcomes VALUES (?, ?, ?, ?, ?)",
+      [
+        .bytes(lane), .integer(Int64(clamping: outcome.number)),
+        .integer(Int64(clamping: outcome.height)), .bytes(writer.bytes),
+        .bytes(LedgerChecksum.outcome(lane, outcome.number, outcome.height, writer.bytes)),
+      ])
   }
 
   private func store(_ epoch: LedgerEpoch) throws(SQLiteError) {

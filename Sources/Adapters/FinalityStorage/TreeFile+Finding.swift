@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Merkle
 internal import Primitives
@@ -12,8 +13,7 @@ extension TreeFile {
         return nil
       }
       try tree.checkFile()
-      let ledger = try SQLiteConnection(
-        path: "\(directory)/\(LedgerSchema.file)", mode: .readOnly)
+      let ledger = try LedgerSchema.database(in: directory).open(.reader)
       let root = try ledger.bytes(
         "SELECT rows_root FROM executed WHERE height = ?",
         [.integer(Int64(clamping: file.height))])

@@ -1,3 +1,4 @@
+package import Database
 internal import Records
 
 /// Proofs of equivocation that a node keeps when its lanes are set aside.
@@ -11,22 +12,14 @@ package enum CarriedProofs {
   /// - Throws: what SQLite says of the directory. What cannot be read of the other file is left
   ///   out: peers have proofs, too.
   package static func copy(from path: String, into directory: String) throws(SQLiteError) -> Int {
-    let proofs = proofs(in: path)
+    // Peers have the proofs that cannot be read here.
+    let proofs = (try? LogReader.proofs(DatabaseFile.log.file(at: path).open(.reader))) ?? []
     guard !proofs.isEmpty else { return 0 }
-    let log = try SQLiteConnection(path: "\(directory)/\(LogSchema.file)", mode: .create)
-    try log.execute("PRAGMA synchronous=FULL")
+    let log = try DatabaseFile.log.file(in: directory).open(.writer)
     try log.transaction { () throws(SQLiteError) in
       for proof in proofs { try LogWriter.store(proof, in: log) }
     }
     try log.checkpointAndTruncate()
     return proofs.count
-  }
-
-  private static func proofs(in path: String) -> [EquivocationProof] {
-    do {
-      return try LogReader.proofs(try SQLiteConnection(path: path, mode: .readOnly))
-    } catch {
-      return []
-    }
   }
 }

@@ -65,15 +65,10 @@ package struct DirectoryRepair {
 
   /// Refuses a directory that a process has open.
   package static func checkIsFree(_ directory: String) throws(OpenStorageError) {
-    do throws(DirectoryLock.Refusal) {
+    do {
       try DirectoryLock(directory: directory).release()
     } catch {
-      switch error {
-      case .held(let holder):
-        throw OpenStorageError(.locked(processIdentifier: holder), directory: directory)
-      case .system(let code, let operation):
-        throw OpenStorageError(.system(code: code, operation: operation), directory: directory)
-      }
+      throw OpenStorageError(error, in: .log, directory: directory)
     }
   }
 
@@ -132,7 +127,7 @@ package struct DirectoryRepair {
 
   private func salvage(_ path: String, _ withdrawal: LanePosition?) throws -> SalvageReport {
     let copy = "\(directory)/\(DirectoryRepair.copy)"
-    let rescued = "\(directory)/\(RescuedBundles.file)"
+    let rescued = RescuedBundles.database(in: directory)
     for suffix in FileSystem.databaseSuffixes {
       try FileSystem.remove(copy + suffix)
     }

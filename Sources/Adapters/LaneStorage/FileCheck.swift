@@ -1,3 +1,4 @@
+internal import Database
 internal import Records
 
 /// Checks one database as a file: that it is the kind of file this program writes, with the tables
@@ -8,6 +9,7 @@ struct FileCheck {
   let tables: [TableSchema]
 
   private typealias Entry = [String]
+  private var description: SQLiteFile { file.file(at: connection.path) }
 
   /// Adds what is wrong to `report`; false when nothing more can be read.
   func run(_ report: inout VerificationReport) -> Bool {
@@ -25,7 +27,7 @@ struct FileCheck {
   private func findings() throws(SQLiteError) -> [String] {
     var findings: [String] = []
     let version = try connection.integer("PRAGMA user_version")
-    let known = migrations.last?.version
+    let known = description.migrations.last?.version
     if version != known {
       findings.append("version \(version ?? 0) instead of \(known ?? 0)")
     }
@@ -41,20 +43,11 @@ struct FileCheck {
     return findings + (try connection.integrityCheck())
   }
 
-  private var migrations: [Migration] {
-    switch file {
-    case .log: LogSchema.migrations
-    case .state: StateSchema.migrations
-    }
-  }
-
   /// The schema that this program makes, as SQLite keeps it.
   private func expected() throws(SQLiteError) -> [Entry] {
-    let fresh = try SQLiteConnection(path: "", mode: .memory)
-    _ = try Migration.apply(migrations, to: fresh)
+    let fresh = try description.open(.memory)
     if file == .state {
-      let text = try connection.text("SELECT value FROM state_meta WHERE key = 'definition'")
-      let missing = StateSchema.Content(text, of: tables)?.missing ?? []
+      let missing = try StateSchema.Content(connection, of: tables)?.missing ?? []
       for statement in StateSchema.definition(of: tables) where !missing.contains(statement) {
         try fresh.execute(statement)
       }
@@ -63,12 +56,8 @@ struct FileCheck {
   }
 
   private func entries(of connection: SQLiteConnection) throws(SQLiteError) -> [Entry] {
-    let statement = try connection.prepare(
-      "SELECT type, name, tbl_name, sql FROM sqlite_schema ORDER BY type, name, tbl_name, sql")
-    var entries: [Entry] = []
-    while try statement.step() {
-      entries.append((0..<4).map { statement.text($0) })
-    }
-    return entries
+    try connection.rows(
+      "SELECT type, name, tbl_name, sql FROM sqlite_schema ORDER BY type, name, tbl_name, sql"
+    ) { (0..<4).map($0.text) }
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -47,10 +48,7 @@ package struct IngestBenchmark: Hashable, Sendable {
     for suffix in FileSystem.databaseSuffixes {
       try FileSystem.remove(path + suffix)
     }
-    let connection = try SQLiteConnection(path: path, mode: .create, cacheBytes: 8 * 1_048_576)
-    try connection.execute("PRAGMA synchronous=FULL")
-    _ = try Migration.apply(LogSchema.migrations, to: connection)
-    return try measure(connection)
+    return try measure(DatabaseFile.log.file(at: path).open(.writer, cacheBytes: 8 * 1_048_576))
   }
 
   private func measure(_ connection: SQLiteConnection) throws -> Result {

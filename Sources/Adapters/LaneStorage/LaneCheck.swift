@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -43,11 +44,8 @@ struct LaneCheck: Sendable {
     var outcome = Outcome()
     outcome.first = numbers.lowerBound
     do throws(SQLiteError) {
-      try connection.execute("BEGIN")
-      defer {
-        // Nothing was written, so ending the transaction cannot lose anything.
-        try? connection.execute("COMMIT")
-      }
+      try connection.beginRead()
+      defer { connection.endRead() }
       try run(connection, &outcome)
     } catch {
       outcome.report.add(
@@ -135,9 +133,7 @@ struct LaneCheck: Sendable {
         lastSequence: base.lastSequence, lastTime: base.lastTime, digest: base.digest)
     }
     guard numbers.lowerBound > 1 else { return nil }
-    let bytes = try connection.bytes(
-      "SELECT header FROM bundles WHERE lane_index = ? AND number = ?",
-      [.integer(laneIndex), .integer(Int64(clamping: numbers.lowerBound - 1))])
+    let bytes = try LogReader.header(ofRow: laneIndex, number: numbers.lowerBound - 1, connection)
     // A header that cannot be read is a finding of the stretch it belongs to.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return nil }
     return Previous(

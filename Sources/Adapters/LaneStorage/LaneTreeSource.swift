@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -90,43 +91,30 @@ final class LaneTreeSource {
   }
 
   private func leaves(_ range: Range<UInt64>) throws -> [Digest] {
-    let statement = try log.cached(
+    let digests = try log.rows(
       """
       SELECT header FROM bundles
       WHERE lane_index = ? AND number > ? AND number <= ? ORDER BY number
-      """)
-    return try read(
-      statement, [.integer(laneIndex), integer(range.lowerBound), integer(range.upperBound)],
-      count: range.count
-    ) {
-      Blake2b.hash($0, .bundleHeader)
-    }
+      """, [.integer(laneIndex), integer(range.lowerBound), integer(range.upperBound)]
+    ) { Blake2b.hash($0.bytes(0), .bundleHeader) }
+    return try complete(digests, count: range.count)
   }
 
   private func tiles(level: Int, _ range: Range<UInt64>) throws -> [Digest] {
-    let statement = try log.cached(
+    let digests = try log.rows(
       """
       SELECT hash FROM tiles
       WHERE lane_index = ? AND level = ? AND position >= ? AND position < ? ORDER BY position
-      """)
-    let values: [ColumnValue] = [
-      .integer(laneIndex), .integer(Int64(level)), integer(range.lowerBound),
-      integer(range.upperBound),
-    ]
-    return try read(statement, values, count: range.count) { Digest($0) }
+      """,
+      [
+        .integer(laneIndex), .integer(Int64(level)), integer(range.lowerBound),
+        integer(range.upperBound),
+      ]
+    ) { Digest($0.bytes(0)) }
+    return try complete(digests.compactMap(\.self), count: range.count)
   }
 
-  private func read(
-    _ statement: SQLiteStatement, _ values: [ColumnValue], count: Int,
-    _ digest: ([UInt8]) -> Digest?
-  ) throws -> [Digest] {
-    let digests = try statement.withBound(values) { () throws(SQLiteError) in
-      var digests: [Digest] = []
-      while try statement.step() {
-        if let digest = digest(statement.bytes(0)) { digests.append(digest) }
-      }
-      return digests
-    }
+  private func complete(_ digests: [Digest], count: Int) throws -> [Digest] {
     guard digests.count == count else {
       throw StoredValueError("the proof requires hashes that are missing", at: position)
     }

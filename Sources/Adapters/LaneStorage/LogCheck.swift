@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -13,7 +14,7 @@ struct LogCheck {
 
   /// The lanes; a finding when their rows cannot be read.
   func lanes(_ report: inout VerificationReport) -> [LogReader.Lane] {
-    do throws(OpenFailure) {
+    do throws(SQLiteError) {
       return try LogReader.lanes(connection)
     } catch {
       report.add(error, .head, "the lanes cannot be read")
@@ -43,12 +44,12 @@ struct LogCheck {
         report.add(.init(.gap, "\(orphans) \(table) belong to no lane"))
       }
     }
-    do throws(OpenFailure) {
+    do throws(SQLiteError) {
       report.proofs = try LogReader.proofs(connection).count
     } catch {
       report.add(error, .proof, "the proofs cannot be read")
     }
-    do throws(OpenFailure) {
+    do throws(SQLiteError) {
       _ = try WithheldTable.all(connection)
     } catch {
       report.add(error, .meta, "the withheld operations cannot be read")
@@ -86,9 +87,7 @@ struct LogCheck {
     }
     var bytes: [UInt8]?
     Verification.check(.head, lane: head.lane, in: &report) { () throws(SQLiteError) in
-      bytes = try connection.bytes(
-        "SELECT header FROM bundles WHERE lane_index = ? AND number = ?",
-        [.integer(lane.index), .integer(Int64(clamping: head.number))])
+      bytes = try LogReader.header(ofRow: lane.index, number: head.number, connection)
     }
     // A header that is missing or cannot be read is a finding of its bundle.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return }
@@ -134,12 +133,8 @@ struct LogCheck {
     var stored: [(subtree: SubtreeReference, hash: Digest?)] = []
     var base: UInt64 = 0
     Verification.check(.tile, lane: lane.head.lane, in: &report) { () throws(SQLiteError) in
-      let isOwnMoment = isGrowing
-      if isOwnMoment { try connection.execute("BEGIN") }
-      defer {
-        // Nothing was written, so ending the transaction cannot lose anything.
-        if isOwnMoment { try? connection.execute("COMMIT") }
-      }
+      if isGrowing { try connection.beginRead() }
+      defer { if isGrowing { connection.endRead() } }
       base = UInt64(
         bitPattern: try connection.integer(
           "SELECT number FROM lane_bases WHERE lane_index = ?", [.integer(lane.index)]) ?? 0)

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -18,27 +19,27 @@ enum LogReader {
   }
 
   /// All lanes in ascending order of name.
-  static func lanes(_ connection: SQLiteConnection) throws(OpenFailure) -> [Lane] {
-    let statement = try query(
-      connection,
+  static func lanes(_ connection: SQLiteConnection) throws(SQLiteError) -> [Lane] {
+    let statement = try connection.prepare(
       """
       SELECT lane_index, lane, node, epoch, number, last_sequence, last_time, digest, peaks
       FROM lanes ORDER BY lane
       """)
     let bases = try bases(connection)
     var lanes: [Lane] = []
-    while try step(statement) {
+    while try statement.step() {
       let index = statement.integer(0)
       guard let lane = Digest(statement.bytes(1)), let node = Digest(statement.bytes(2)),
         let epoch = Identifier<LaneEpoch>(statement.bytes(3)),
         let digest = Digest(statement.bytes(7))
-      else { throw .damage("lane row \(index) has a name of the wrong length") }
+      else { throw connection.corruption("lane row \(index) has a name of the wrong length") }
       let number = statement.unsigned(4)
       guard (1...UInt64(Int64.max)).contains(number) else {
-        throw .damage("lane \(lane.short) claims to have \(number) bundles")
+        throw connection.corruption("lane \(lane.short) claims to have \(number) bundles")
       }
       guard let range = range(statement.bytes(8), count: number) else {
-        throw .damage("lane \(lane.short) has Merkle peaks that do not match \(number) bundles")
+        throw connection.corruption(
+          "lane \(lane.short) has Merkle peaks that do not match \(number) bundles")
       }
       func end(_ base: Base) -> LaneHead {
         LaneHead(
@@ -48,7 +49,8 @@ enum LogReader {
       }
       let base = bases.first { $0.index == index }
       if let base, base.range.count > number {
-        throw .damage("lane \(lane.short) of \(number) bundles begins after \(base.range.count)")
+        throw connection.corruption(
+          "lane \(lane.short) of \(number) bundles begins after \(base.range.count)")
       }
       let head = Base(
         index: index, lastSequence: statement.unsigned(5),
@@ -68,19 +70,18 @@ enum LogReader {
   }
 
   /// The bases of the lanes that have one. There are as many as lanes at most: few.
-  private static func bases(_ connection: SQLiteConnection) throws(OpenFailure) -> [Base] {
-    let statement = try query(
-      connection,
+  private static func bases(_ connection: SQLiteConnection) throws(SQLiteError) -> [Base] {
+    let statement = try connection.prepare(
       """
       SELECT lane_index, number, last_sequence, last_time, digest, peaks
       FROM lane_bases ORDER BY lane_index
       """)
     var bases: [Base] = []
-    while try step(statement) {
+    while try statement.step() {
       do throws(StoredValueError) {
         bases.append(try base(statement))
       } catch {
-        throw .damage(error.description)
+        throw connection.corruption(error.description)
       }
     }
     return bases
@@ -89,16 +90,12 @@ enum LogReader {
   /// The base of the lane with this row as it is now; `nil` when the lane is held from its
   /// beginning.
   static func base(ofRow row: Int64, _ connection: SQLiteConnection) throws -> Base? {
-    let statement = try connection.cached(
+    let stored = try connection.first(
       """
       SELECT lane_index, number, last_sequence, last_time, digest, peaks
       FROM lane_bases WHERE lane_index = ?
-      """)
-    let stored = try statement.withBound([.integer(row)]) {
-      () throws(SQLiteError) -> Result<Base, StoredValueError>? in
-      guard try statement.step() else { return nil }
-      return Result { () throws(StoredValueError) in try base(statement) }
-    }
+      """, [.integer(row)]
+    ) { statement in Result { try base(statement) } }
     return try stored?.get()
   }
 
@@ -120,7 +117,7 @@ enum LogReader {
   /// before.
   static func outlines(
     _ connection: SQLiteConnection, lanes: [Lane]
-  ) throws(OpenFailure) -> [Int64: LaneOutline] {
+  ) throws(SQLiteError) -> [Int64: LaneOutline] {
     var outlines: [Int64: LaneOutline] = [:]
     for lane in lanes { outlines[lane.index] = try outline(of: lane, connection) }
     return outlines
@@ -128,87 +125,79 @@ enum LogReader {
 
   private static func outline(
     of lane: Lane, _ connection: SQLiteConnection
-  ) throws(OpenFailure) -> LaneOutline {
+  ) throws(SQLiteError) -> LaneOutline {
     let (name, end) = (lane.head.lane.digest.short, lane.head.number)
     let recent = min(end - lane.baseNumber, UInt64(LaneOutline.recentMin))
-    let first = try number(
+    let first = try connection.first(
       "SELECT number FROM bundles WHERE lane_index = ? ORDER BY number LIMIT 1",
-      [.integer(lane.index)], connection)
+      [.integer(lane.index)]
+    ) { $0.unsigned(0) }
     if let first, first != lane.baseNumber + 1 {
-      throw .damage("lane \(name) begins with bundle \(first) after \(lane.baseNumber)")
+      throw connection.corruption(
+        "lane \(name) begins with bundle \(first) after \(lane.baseNumber)")
     }
     var outline = try LaneOutline(base: lane.baseNumber, earlierUpTo: end - recent) {
-      (place) throws(OpenFailure) in
-      let time = try number(
+      (place) throws(SQLiteError) in
+      let time = try connection.integer(
         "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
-        [.integer(lane.index), .integer(Int64(bitPattern: place))], connection)
-      guard let time else { throw .damage("lane \(name) is missing bundle \(place)") }
-      return HybridTime(raw: time)
+        [.integer(lane.index), .integer(Int64(bitPattern: place))])
+      guard let time else { throw connection.corruption("lane \(name) is missing bundle \(place)") }
+      return HybridTime(raw: UInt64(bitPattern: time))
     }
-    for bundle in try bundles(of: lane, after: end - recent, connection) {
+    let latest = try connection.rows(
+      """
+      SELECT number, last_time, mark FROM bundles
+      WHERE lane_index = ? AND number > ? ORDER BY number
+      """,
+      [.integer(lane.index), .integer(Int64(end - recent))]
+    ) { (number: $0.unsigned(0), time: $0.unsigned(1), mark: $0.unsigned(2)) }
+    for bundle in latest {
       guard bundle.number == outline.last + 1 else {
-        throw .damage("lane \(name) has bundle \(bundle.number) after \(outline.last)")
+        throw connection.corruption(
+          "lane \(name) has bundle \(bundle.number) after \(outline.last)")
       }
       outline.append(HybridTime(raw: bundle.time), mark: bundle.mark)
     }
     guard outline.last == end else {
-      throw .damage(
+      throw connection.corruption(
         "lane \(name) claims to have \(end) bundles, but ends at \(outline.last)")
     }
     return outline
   }
 
-  private static func bundles(
-    of lane: Lane, after number: UInt64, _ connection: SQLiteConnection
-  ) throws(OpenFailure) -> [(number: UInt64, time: UInt64, mark: UInt64)] {
-    let statement = try query(
-      connection,
-      """
-      SELECT number, last_time, mark FROM bundles
-      WHERE lane_index = \(lane.index) AND number > \(number) ORDER BY number
-      """)
-    var bundles: [(number: UInt64, time: UInt64, mark: UInt64)] = []
-    while try step(statement) {
-      bundles.append((statement.unsigned(0), statement.unsigned(1), statement.unsigned(2)))
-    }
-    return bundles
-  }
-
-  private static func number(
-    _ sql: String, _ values: [ColumnValue], _ connection: SQLiteConnection
-  ) throws(OpenFailure) -> UInt64? {
-    let number = try OpenFailure.wrap { () throws(SQLiteError) in
-      try connection.integer(sql, values)
-    }
-    return number.map(UInt64.init(bitPattern:))
-  }
-
   /// Checks that each lane's row names its last header.
-  static func checkHeads(_ connection: SQLiteConnection, lanes: [Lane]) throws(OpenFailure) {
+  static func checkHeads(_ connection: SQLiteConnection, lanes: [Lane]) throws(SQLiteError) {
     for lane in lanes {
       if lane.baseNumber == lane.head.number {
         guard lane.base == lane.head else {
-          throw .damage("lane \(lane.head.lane.digest.short) does not end with its base")
+          throw connection.corruption(
+            "lane \(lane.head.lane.digest.short) does not end with its base")
         }
         continue
       }
-      let header = try OpenFailure.wrap { () throws(SQLiteError) in
-        try connection.bytes(
-          "SELECT header FROM bundles WHERE lane_index = ? AND number = ?",
-          [.integer(lane.index), .integer(Int64(bitPattern: lane.head.number))])
-      }
+      let header = try header(ofRow: lane.index, number: lane.head.number, connection)
       guard let header, Blake2b.hash(header, .bundleHeader) == lane.head.digest else {
-        throw .damage("lane \(lane.head.lane.digest.short) does not end with its last header")
+        throw connection.corruption(
+          "lane \(lane.head.lane.digest.short) does not end with its last header")
       }
     }
   }
 
+  /// The encoded header of a bundle; `nil` when it is not stored.
+  static func header(
+    ofRow row: Int64, number: UInt64, _ connection: SQLiteConnection
+  ) throws(SQLiteError) -> [UInt8]? {
+    try connection.bytes(
+      "SELECT header FROM bundles WHERE lane_index = ? AND number = ?",
+      [.integer(row), .integer(Int64(clamping: number))])
+  }
+
   /// All proofs of equivocation.
-  static func proofs(_ connection: SQLiteConnection) throws(OpenFailure) -> [EquivocationProof] {
-    let statement = try query(
-      connection, "SELECT proof, lane, number FROM proofs ORDER BY lane, number")
+  static func proofs(_ connection: SQLiteConnection) throws(SQLiteError) -> [EquivocationProof] {
+    let statement = try connection.prepare(
+      "SELECT proof, lane, number FROM proofs ORDER BY lane, number")
     var proofs: [EquivocationProof] = []
-    while try step(statement) {
+    while try statement.step() {
       do throws(WireError) {
         guard let proof = try EquivocationProof.decode(statement.bytes(0)) else {
           throw .invalid("proves nothing")
@@ -217,7 +206,7 @@ enum LogReader {
         else { throw .invalid("belongs to another position") }
         proofs.append(proof)
       } catch {
-        throw .damage("a stored proof cannot be read: \(error)")
+        throw connection.corruption("a stored proof cannot be read: \(error)")
       }
     }
     return proofs
@@ -230,47 +219,5 @@ enum LogReader {
       Digest(bytes[$0..<($0 + Digest.byteCount)])
     }
     return MountainRange(count: count, peaks: peaks)
-  }
-
-  private static func query(
-    _ connection: SQLiteConnection, _ sql: String
-  ) throws(OpenFailure) -> SQLiteStatement {
-    try OpenFailure.wrap { () throws(SQLiteError) in try connection.prepare(sql) }
-  }
-
-  private static func step(_ statement: SQLiteStatement) throws(OpenFailure) -> Bool {
-    try OpenFailure.wrap { () throws(SQLiteError) in try statement.step() }
-  }
-}
-
-/// What opening one file ran into, before it is known what that means for the directory.
-enum OpenFailure: Error {
-  /// The content is not what this program wrote.
-  case damage(String)
-  /// A newer program wrote it.
-  case newer(found: Int64, known: Int64)
-  /// SQLite failed.
-  case database(SQLiteError)
-  /// The operating system failed.
-  case system(FileSystem.Failure)
-
-  /// Runs `body`, telling damage from failures of disk and system.
-  static func wrap<Result>(
-    _ body: () throws(SQLiteError) -> Result
-  ) throws(OpenFailure) -> Result {
-    do throws(SQLiteError) {
-      return try body()
-    } catch {
-      throw error.isDamage ? .damage(error.message) : .database(error)
-    }
-  }
-
-  /// Runs `body`.
-  static func wrapSystem(_ body: () throws(FileSystem.Failure) -> Void) throws(OpenFailure) {
-    do throws(FileSystem.Failure) {
-      try body()
-    } catch {
-      throw .system(error)
-    }
   }
 }

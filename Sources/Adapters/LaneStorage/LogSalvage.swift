@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -51,30 +52,26 @@ struct LogSalvage {
 
   /// Opens the damaged file and makes the new ones.
   init(
-    damaged: String, target: String, rescued: String, withdrawal: LanePosition? = nil
+    damaged: String, target: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil
   ) throws(SQLiteError) {
     try self.init(damaged: damaged, rescued: rescued, withdrawal: withdrawal, held: nil)
-    let connection = try SQLiteConnection(path: target, mode: .create)
-    try connection.execute("PRAGMA synchronous=FULL")
-    _ = try Migration.apply(LogSchema.migrations, to: connection)
-    self.target = try LogWriter(connection: connection)
+    self.target = try LogWriter(connection: DatabaseFile.log.file(at: target).open(.writer))
   }
 
   /// Opens the damaged file and makes `rescued.db` for everything sound beyond what is held.
   init(
-    damaged: String, rescued: String, withdrawal: LanePosition? = nil, held: Frontier?
+    damaged: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil, held: Frontier?
   ) throws(SQLiteError) {
     path = damaged
     self.withdrawal = withdrawal
     self.held = held
     do throws(SQLiteError) {
-      source = try SQLiteConnection(path: damaged, mode: .readOnly)
+      source = try DatabaseFile.log.file(at: damaged).open(.reader)
     } catch {
-      guard error.isUnreadable else { throw error }
+      guard error.isDamage else { throw error }
       source = nil
     }
-    self.rescued = try SQLiteConnection(path: rescued, mode: .create)
-    _ = try Migration.apply(RescuedBundles.migrations, to: self.rescued)
+    self.rescued = try rescued.open(.writer)
   }
 
   /// Copies what is sound and leaves complete, synced files without write-ahead logs.
@@ -82,8 +79,9 @@ struct LogSalvage {
     if let withdrawal {
       forked.insert(withdrawal.lane)
       // What an earlier repair found of it.
-      try rescued.cached("DELETE FROM rescued WHERE lane = ? AND number > ?")
-        .run([
+      try rescued.run(
+        "DELETE FROM rescued WHERE lane = ? AND number > ?",
+        [
           .bytes(withdrawal.lane.digest.bytes), .integer(Int64(clamping: withdrawal.number)),
         ])
     }
@@ -126,7 +124,7 @@ struct LogSalvage {
         }
         return
       } catch {
-        guard error.isUnreadable else { throw error }
+        guard error.isDamage else { throw error }
         report.gaps += 1
         guard last < Int64.max - skip else { return }
         last += skip
@@ -207,8 +205,9 @@ struct LogSalvage {
   /// Forgets of what waits what has found its place since, and counts the rest.
   private mutating func settleRescued() throws(SQLiteError) {
     for head in heads.values {
-      try rescued.cached("DELETE FROM rescued WHERE lane = ? AND number <= ?")
-        .run([.bytes(head.lane.digest.bytes), .integer(Int64(clamping: head.number))])
+      try rescued.run(
+        "DELETE FROM rescued WHERE lane = ? AND number <= ?",
+        [.bytes(head.lane.digest.bytes), .integer(Int64(clamping: head.number))])
     }
     let count = try rescued.integer("SELECT count(*) FROM rescued") ?? 0
     report.rescued = UInt64(clamping: count)
@@ -225,7 +224,7 @@ struct LogSalvage {
         proofs.append(proof)
       }
     } catch {
-      guard error.isUnreadable else { throw error }
+      guard error.isDamage else { throw error }
     }
     return proofs
   }
@@ -241,23 +240,18 @@ struct LogSalvage {
   private func copyMeta(
     _ source: SQLiteConnection, to connection: SQLiteConnection, dropping names: [String]
   ) throws(SQLiteError) {
-    var values: [(key: String, value: [UInt8])] = []
+    let values: [(key: String, value: [UInt8])]
     do throws(SQLiteError) {
       guard try MetadataChecksum.metaFinding(source) == nil else { return }
-      let statement = try source.prepare("SELECT key, value FROM meta ORDER BY key")
-      while try statement.step() {
-        let key = statement.text(0)
-        if key.hasPrefix(LogSchema.reservedPrefix) || names.contains(key) { continue }
-        values.append((key, statement.bytes(1)))
-      }
+      values = try LogSchema.allMeta(in: source)
     } catch {
-      guard error.isUnreadable else { throw error }
+      guard error.isDamage else { throw error }
       return
     }
     try connection.transaction { () throws(SQLiteError) in
-      for (key, value) in values {
-        try connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
-          .run([.text(key), .bytes(value)])
+      for (key, value) in values
+      where !key.hasPrefix(LogSchema.reservedPrefix) && !names.contains(key) {
+        try LogSchema.setMeta(key, value, in: connection)
       }
       try MetadataChecksum.storeMeta(connection)
     }

@@ -1,3 +1,4 @@
+internal import Database
 internal import Records
 
 /// The tables of `log.db` and what is said about them in one place.
@@ -70,4 +71,24 @@ enum LogSchema {
         """
       ]),
   ]
+
+  /// A named value.
+  static func meta(_ key: String, in log: SQLiteConnection) throws(SQLiteError) -> [UInt8]? {
+    try log.bytes("SELECT value FROM meta WHERE key = ?", [.text(key)])
+  }
+
+  /// All named values, in the order of their keys.
+  static func allMeta(
+    in log: SQLiteConnection
+  ) throws(SQLiteError) -> [(key: String, value: [UInt8])] {
+    try log.rows("SELECT key, value FROM meta ORDER BY key") { ($0.text(0), $0.bytes(1)) }
+  }
+
+  /// Stores a named value, or removes it; the caller updates the checksum over the owner's values.
+  static func setMeta(_ key: String, _ value: [UInt8]?, in log: SQLiteConnection)
+    throws(SQLiteError)
+  {
+    guard let value else { return try log.run("DELETE FROM meta WHERE key = ?", [.text(key)]) }
+    try log.run("INSERT OR REPLACE INTO meta VALUES (?, ?)", [.text(key), .bytes(value)])
+  }
 }

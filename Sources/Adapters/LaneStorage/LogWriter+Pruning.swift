@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -98,20 +99,9 @@ extension LogWriter {
 
   private func remove(upTo head: LaneHead, ofRow row: Int64) throws(SQLiteError) {
     let number = ColumnValue.integer(Int64(bitPattern: head.number))
-    let base = try connection.cached(
-      """
-      INSERT INTO lane_bases VALUES (?, ?, ?, ?, ?, ?)
-      ON CONFLICT (lane_index) DO UPDATE SET number = excluded.number,
-        last_sequence = excluded.last_sequence, last_time = excluded.last_time,
-        digest = excluded.digest, peaks = excluded.peaks
-      """)
-    try base.run([
-      .integer(row), number, .integer(Int64(bitPattern: head.lastSequence)),
-      .integer(Int64(bitPattern: head.lastTime.raw)), .bytes(head.digest.bytes),
-      .bytes(head.range.peaks.flatMap(\.bytes)),
-    ])
-    try connection.cached("DELETE FROM bundles WHERE lane_index = ? AND number <= ?")
-      .run([.integer(row), number])
+    try LogWriter.store(base: head, row: row, in: connection)
+    try connection.run(
+      "DELETE FROM bundles WHERE lane_index = ? AND number <= ?", [.integer(row), number])
     // A subtree that reaches beyond the base stays: its hash cannot be computed any more.
     let forget = try connection.cached(
       "DELETE FROM tiles WHERE lane_index = ? AND level = ? AND position < ?")

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Primitives
 internal import Records
@@ -14,7 +15,7 @@ struct LogWriter {
   let connection: SQLiteConnection
   private var lanes: [LaneID: Place]
 
-  private struct Place {
+  struct Place {
     let index: Int64
     var number: UInt64
   }
@@ -25,7 +26,7 @@ struct LogWriter {
     lanes = try LogWriter.places(in: connection)
   }
 
-  private static func places(
+  static func places(
     in connection: SQLiteConnection
   ) throws(SQLiteError) -> [LaneID: Place] {
     var lanes: [LaneID: Place] = [:]
@@ -48,22 +49,17 @@ struct LogWriter {
   /// disk is full nothing has changed.
   mutating func commit(_ group: [StorageBatch]) throws(SQLiteError) {
     guard group.contains(where: \.concernsLanes) else { return }
-    try connection.cached("BEGIN IMMEDIATE").run()
+    let connection = connection
     do throws(SQLiteError) {
-      var heads: [LaneID: LaneHead] = [:]
-      for batch in group {
-        try append(batch)
-        for head in batch.heads {
-          heads[head.lane] = head
+      try connection.transaction { () throws(SQLiteError) in
+        var heads: [LaneID: LaneHead] = [:]
+        for batch in group {
+          try append(batch)
+          for head in batch.heads { heads[head.lane] = head }
         }
+        for head in heads.values { try store(head) }
       }
-      for head in heads.values {
-        try store(head)
-      }
-      try connection.commit()
     } catch {
-      // Storage stops after a failure, so a rollback that fails too loses nothing.
-      try? connection.execute("ROLLBACK")
       if error.isDiskFull { lanes = try LogWriter.places(in: connection) }
       throw error
     }
@@ -103,10 +99,12 @@ struct LogWriter {
   static func store(
     _ proof: EquivocationProof, in connection: SQLiteConnection
   ) throws(SQLiteError) {
-    try connection.cached("INSERT OR IGNORE INTO proofs VALUES (?, ?, ?)").run([
-      .bytes(proof.lane.digest.bytes), .integer(Int64(bitPattern: proof.number)),
-      .bytes(proof.encoded),
-    ])
+    try connection.run(
+      "INSERT OR IGNORE INTO proofs VALUES (?, ?, ?)",
+      [
+        .bytes(proof.lane.digest.bytes), .integer(Int64(bitPattern: proof.number)),
+        .bytes(proof.encoded),
+      ])
   }
 
   private mutating func append(_ bundle: SignedBundle) throws(SQLiteError) {
@@ -135,23 +133,43 @@ struct LogWriter {
     guard let place = lanes[head.lane] else {
       preconditionFailure("head of an unknown lane \(head.lane.digest)")
     }
-    var peaks: [UInt8] = []
-    for peak in head.range.peaks {
-      peak.append(to: &peaks)
-    }
-    let upsert = try connection.cached(
+    try LogWriter.store(head, row: place.index, in: connection)
+  }
+
+  /// Stores where a lane ends.
+  static func store(_ head: LaneHead, row: Int64, in log: SQLiteConnection) throws(SQLiteError) {
+    try log.run(
       """
       INSERT INTO lanes VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
       ON CONFLICT (lane_index) DO UPDATE SET number = excluded.number,
         last_sequence = excluded.last_sequence, last_time = excluded.last_time,
         digest = excluded.digest, peaks = excluded.peaks
-      """)
-    try upsert.run([
-      .integer(place.index), .bytes(head.lane.digest.bytes), .bytes(head.node.key.bytes),
-      .bytes(head.epoch.bytes), .integer(Int64(bitPattern: head.number)),
-      .integer(Int64(bitPattern: head.lastSequence)),
-      .integer(Int64(bitPattern: head.lastTime.raw)), .bytes(head.digest.bytes), .bytes(peaks),
-    ])
+      """,
+      [
+        .integer(row), .bytes(head.lane.digest.bytes), .bytes(head.node.key.bytes),
+        .bytes(head.epoch.bytes), .integer(Int64(bitPattern: head.number)),
+        .integer(Int64(bitPattern: head.lastSequence)),
+        .integer(Int64(bitPattern: head.lastTime.raw)), .bytes(head.digest.bytes),
+        .bytes(peaks(of: head)),
+      ])
+  }
+
+  /// Stores the head after which a lane begins.
+  static func store(base: LaneHead, row: Int64, in log: SQLiteConnection) throws(SQLiteError) {
+    try log.run(
+      "INSERT OR REPLACE INTO lane_bases VALUES (?, ?, ?, ?, ?, ?)",
+      [
+        .integer(row), .integer(Int64(bitPattern: base.number)),
+        .integer(Int64(bitPattern: base.lastSequence)),
+        .integer(Int64(bitPattern: base.lastTime.raw)), .bytes(base.digest.bytes),
+        .bytes(peaks(of: base)),
+      ])
+  }
+
+  private static func peaks(of head: LaneHead) -> [UInt8] {
+    var peaks: [UInt8] = []
+    for peak in head.range.peaks { peak.append(to: &peaks) }
+    return peaks
   }
 }
 

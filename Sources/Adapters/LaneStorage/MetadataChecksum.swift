@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -33,11 +34,8 @@ enum MetadataChecksum {
   /// The digest over all named values of the owner.
   static func meta(_ connection: SQLiteConnection) throws(SQLiteError) -> Digest {
     var hasher = Blake2b(.storedValues)
-    let statement = try connection.prepare("SELECT key, value FROM meta ORDER BY key")
-    while try statement.step() {
-      let key = statement.text(0)
-      if key.hasPrefix(LogSchema.reservedPrefix) { continue }
-      let value = statement.bytes(1)
+    for (key, value) in try LogSchema.allMeta(in: connection)
+    where !key.hasPrefix(LogSchema.reservedPrefix) {
       hasher.update(UInt64(key.utf8.count))
       hasher.update(Array(key.utf8))
       hasher.update(UInt64(value.count))
@@ -48,20 +46,17 @@ enum MetadataChecksum {
 
   /// Stores the digest over the named values, in the transaction that changed them.
   static func storeMeta(_ connection: SQLiteConnection) throws(SQLiteError) {
-    try connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
-      .run([.text(LogSchema.sealKey), .bytes(try meta(connection).bytes)])
+    try LogSchema.setMeta(LogSchema.sealKey, meta(connection).bytes, in: connection)
   }
 
   /// What is wrong with the named values; `nil` when nothing is.
   static func metaFinding(_ connection: SQLiteConnection) throws(SQLiteError) -> String? {
-    let statement = try connection.prepare("SELECT key, value FROM meta ORDER BY key")
     var stored: [UInt8]?
-    while try statement.step() {
-      let key = statement.text(0)
-      guard key.hasPrefix(LogSchema.reservedPrefix) else { continue }
+    for (key, value) in try LogSchema.allMeta(in: connection)
+    where key.hasPrefix(LogSchema.reservedPrefix) {
       switch key {
-      case LogSchema.sealKey: stored = statement.bytes(1)
-      case LogSchema.cleanKey where statement.bytes(1) == [1]: break
+      case LogSchema.sealKey: stored = value
+      case LogSchema.cleanKey where value == [1]: break
       default: return "the named value \(key) does not belong to storage"
       }
     }

@@ -1,3 +1,4 @@
+package import Database
 internal import Platform
 internal import Primitives
 package import Records
@@ -34,6 +35,28 @@ package struct OpenStorageError: Error, Sendable {
     self.reason = reason
     self.directory = directory
     self.underlying = underlying
+  }
+
+  /// Classifies a failure to lock the directory or to open one of its databases.
+  init(_ error: any Error, in file: DatabaseFile, directory: String) {
+    switch error {
+    case let error as OpenStorageError: self = error
+    case DirectoryLock.Refusal.held(let holder):
+      self.init(.locked(processIdentifier: holder), directory: directory)
+    case DirectoryLock.Refusal.system(let code, let operation):
+      self.init(.system(code: code, operation: operation), directory: directory)
+    case let error as FileSystem.Failure:
+      self.init(.system(code: error.code, operation: error.operation), directory: directory)
+    case let error as SQLiteError where error.isDamage:
+      self.init(.logCorrupt(findings: [error.message]), directory: directory)
+    default:
+      if let versions = (error as? SQLiteError)?.newerVersion {
+        let (found, known) = (versions.found, versions.known)
+        self.init(.newerVersion(file: file.name, found: found, known: known), directory: directory)
+      } else {
+        self.init(.database, directory: directory, underlying: error as? SQLiteError)
+      }
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -12,29 +13,18 @@ struct OpenedLog {
   let wasClosed: Bool
 
   /// Opens the file, brings its tables to the newest version and checks its content.
-  init(directory: String, cacheBytes: Int) throws(OpenFailure) {
-    let path = "\(directory)/\(LogSchema.file)"
-    let connection = try OpenFailure.wrap { () throws(SQLiteError) in
-      let connection = try SQLiteConnection(path: path, mode: .create, cacheBytes: cacheBytes)
-      try connection.execute("PRAGMA synchronous=FULL")
-      return connection
-    }
-    let isNew = try OpenedState.migrate(connection, LogSchema.migrations)
-    wasClosed = try OpenFailure.wrap { () throws(SQLiteError) in
-      let mark = try connection.integer("SELECT 1 FROM meta WHERE key = ?", [LogSchema.clean])
-      return isNew || mark != nil
-    }
+  init(directory: String, cacheBytes: Int) throws(SQLiteError) {
+    connection = try DatabaseFile.log.file(in: directory).open(.writer, cacheBytes: cacheBytes)
+    wasClosed = try LogSchema.meta(LogSchema.cleanKey, in: connection) != nil || connection.isNew
     try OpenedState.settle(connection)
     lanes = try LogReader.lanes(connection)
     outlines = try LogReader.outlines(connection, lanes: lanes)
     try LogReader.checkHeads(connection, lanes: lanes)
     proofs = try LogReader.proofs(connection)
     withheld = try WithheldTable.all(connection)
-    let finding = try OpenFailure.wrap { () throws(SQLiteError) in
-      try MetadataChecksum.metaFinding(connection)
+    if let finding = try MetadataChecksum.metaFinding(connection) {
+      throw connection.corruption(finding)
     }
-    if let finding { throw .damage(finding) }
-    self.connection = connection
   }
 
   /// The lanes with their outlines.
@@ -45,18 +35,6 @@ struct OpenedLog {
         outline: outlines[lane.index] ?? LaneOutline(base: lane.baseNumber))
     }
   }
-
-  /// Notes that from now on a program has the directory open.
-  func markOpened() throws(OpenFailure) {
-    try OpenFailure.wrap { () throws(SQLiteError) in
-      try connection.cached("DELETE FROM meta WHERE key = ?").run([LogSchema.clean])
-    }
-  }
-}
-
-extension LogSchema {
-  /// The key of the mark of an orderly close, as a parameter.
-  static let clean = ColumnValue.text(cleanKey)
 }
 
 /// `state.db` after it was opened and checked, or made anew.
@@ -67,130 +45,77 @@ struct OpenedState {
   let origin: StateOrigin
 
   /// Opens the file; what is damaged is set aside and what fits other tables is dropped.
-  static func open(
-    directory: String, tables: [TableSchema], cacheBytes: Int
-  ) throws(OpenFailure) -> OpenedState {
-    let path = "\(directory)/\(StateSchema.file)"
-    var origin = StateOrigin.kept
-    if !FileSystem.exists(path) {
-      // A crash may have left the write-ahead log of a database that was set aside.
-      try OpenFailure.wrapSystem { () throws(FileSystem.Failure) in
-        try SetAside(directory: directory).move(StateSchema.file)
-      }
+  static func open(directory: String, tables: [TableSchema], cacheBytes: Int) throws -> OpenedState
+  {
+    let file = DatabaseFile.state.file(in: directory)
+    // A crash may have left the write-ahead log of a database that was set aside.
+    if !FileSystem.exists(file.path) { try SetAside(directory: directory).move(StateSchema.file) }
+    var origin = StateOrigin.schemaChanged
+    do {
+      if let opened = try existing(file, tables, cacheBytes: cacheBytes) { return opened }
+      for suffix in FileSystem.databaseSuffixes { try FileSystem.remove(file.path + suffix) }
+    } catch let error as SQLiteError where error.isDamage {
+      origin = .damaged(findings: [error.message])
+      try SetAside(directory: directory).move(StateSchema.file)
     }
-    do throws(OpenFailure) {
-      if let opened = try existing(path, tables, cacheBytes: cacheBytes) {
-        return opened
-      }
-      origin = .schemaChanged
-      try OpenFailure.wrapSystem { () throws(FileSystem.Failure) in
-        for suffix in FileSystem.databaseSuffixes {
-          try FileSystem.remove(path + suffix)
-        }
-      }
-    } catch {
-      guard case .damage(let finding) = error else { throw error }
-      origin = .damaged(findings: [finding])
-      try OpenFailure.wrapSystem { () throws(FileSystem.Failure) in
-        try SetAside(directory: directory).move(StateSchema.file)
-      }
+    guard let opened = try existing(file, tables, cacheBytes: cacheBytes, origin: origin) else {
+      let finding = "a new state.db lacks the tables it was created with"
+      throw OpenStorageError(.logCorrupt(findings: [finding]), directory: directory)
     }
-    guard
-      let opened = try existing(
-        path, tables, cacheBytes: cacheBytes, origin: origin)
-    else { throw .damage("a new state.db lacks the tables it was created with") }
     return opened
   }
 
-  /// Opens the file; `nil` when it was made with other tables.
+  /// Opens the file and adds the tables that it lacks; `nil` when it was made with other tables.
   private static func existing(
-    _ path: String, _ tables: [TableSchema], cacheBytes: Int,
-    origin: StateOrigin = .kept
-  ) throws(OpenFailure) -> OpenedState? {
-    let connection = try OpenFailure.wrap { () throws(SQLiteError) in
-      let connection = try SQLiteConnection(path: path, mode: .create, cacheBytes: cacheBytes)
-      try connection.execute("PRAGMA synchronous=NORMAL")
-      return connection
+    _ file: SQLiteFile, _ tables: [TableSchema], cacheBytes: Int, origin: StateOrigin = .kept
+  ) throws(SQLiteError) -> OpenedState? {
+    let connection = try file.open(.writer, cacheBytes: cacheBytes)
+    var missing = StateSchema.definition(of: tables)
+    if !connection.isNew {
+      try settle(connection)
+      guard let content = try StateSchema.Content(connection, of: tables) else { return nil }
+      missing = content.missing
     }
-    let isNew = try migrate(connection, StateSchema.migrations)
-    if !isNew { try settle(connection) }
-    guard try complete(connection, tables, isNew: isNew) else { return nil }
-    let applied = try applied(connection)
-    return OpenedState(
-      connection: connection, applied: applied, rowSet: try rowSet(connection, applied: applied),
-      origin: origin == .kept && isNew ? .created : origin)
-  }
-
-  /// Adds the tables that the file lacks; false when it has others than `tables`.
-  private static func complete(
-    _ connection: SQLiteConnection, _ tables: [TableSchema], isNew: Bool
-  ) throws(OpenFailure) -> Bool {
-    try OpenFailure.wrap { () throws(SQLiteError) in
-      var missing = StateSchema.definition(of: tables)
-      if !isNew {
-        let text = try connection.text("SELECT value FROM state_meta WHERE key = 'definition'")
-        guard let content = StateSchema.Content(text, of: tables) else { return false }
-        missing = content.missing
-      }
-      guard !missing.isEmpty else { return true }
+    if !missing.isEmpty {
       try connection.transaction { () throws(SQLiteError) in
-        for statement in missing { try connection.execute(statement) }
-        try connection.cached("INSERT OR REPLACE INTO state_meta VALUES ('definition', ?)")
-          .run([.text(StateSchema.text(of: tables))])
+        try StateSchema.create(missing, of: tables, in: connection)
       }
-      return true
     }
-  }
-
-  /// Brings the tables to the newest version; whether the file was empty.
-  static func migrate(
-    _ connection: SQLiteConnection, _ migrations: [Migration]
-  ) throws(OpenFailure) -> Bool {
-    let outcome = try OpenFailure.wrap { () throws(SQLiteError) in
-      try Migration.apply(migrations, to: connection)
+    let applied = try applied(connection)
+    guard let rowSet = try rowSet(connection, applied: applied) else {
+      throw connection.corruption("the row hash does not match the applied bundles")
     }
-    switch outcome {
-    case .created: return true
-    case .current: return false
-    case .newer(let found, let known): throw .newer(found: found, known: known)
-    }
+    return OpenedState(
+      connection: connection, applied: applied, rowSet: rowSet,
+      origin: origin == .kept && connection.isNew ? .created : origin)
   }
 
   /// Makes what a file's write-ahead log holds durable.
   ///
   /// A commit that a killed run had written but not synced is seen again after the kill, and so is
   /// one whose sync failed: moving the log writes those pages anew and syncs them.
-  static func settle(_ connection: SQLiteConnection) throws(OpenFailure) {
-    try OpenFailure.wrap { () throws(SQLiteError) in try connection.checkpointAndTruncate() }
+  static func settle(_ connection: SQLiteConnection) throws(SQLiteError) {
+    try connection.checkpointAndTruncate()
   }
 
   /// How far the rows reflect the lanes.
-  static func applied(_ connection: SQLiteConnection) throws(OpenFailure) -> Frontier {
-    let entries = try OpenFailure.wrap { () throws(SQLiteError) in
-      let statement = try connection.prepare("SELECT lane, number FROM applied")
-      var entries: [(lane: Digest?, number: UInt64)] = []
-      while try statement.step() {
-        entries.append((Digest(statement.bytes(0)), statement.unsigned(1)))
-      }
-      return entries
+  static func applied(_ connection: SQLiteConnection) throws(SQLiteError) -> Frontier {
+    let entries = try connection.rows("SELECT lane, number FROM applied") {
+      (Digest($0.bytes(0)), $0.unsigned(1))
     }
     var frontier = Frontier()
-    for entry in entries {
-      guard let lane = entry.lane else { throw .damage("a lane name has the wrong length") }
-      frontier[LaneID(digest: lane)] = entry.number
+    for (lane, number) in entries {
+      guard let lane else { throw connection.corruption("a lane name has the wrong length") }
+      frontier[LaneID(digest: lane)] = number
     }
     return frontier
   }
 
-  private static func rowSet(
+  /// The state of the hash over all rows; `nil` when it does not belong to `applied`.
+  static func rowSet(
     _ connection: SQLiteConnection, applied: Frontier
-  ) throws(OpenFailure) -> [UInt8] {
-    let stored = try OpenFailure.wrap { () throws(SQLiteError) in
-      try connection.bytes("SELECT state FROM row_set WHERE id = 1")
-    }
-    guard let rowSet = MetadataChecksum.open(stored, applied: applied) else {
-      throw .damage("the row hash does not match the applied bundles")
-    }
-    return rowSet
+  ) throws(SQLiteError) -> [UInt8]? {
+    let stored = try connection.bytes("SELECT state FROM row_set WHERE id = 1")
+    return MetadataChecksum.open(stored, applied: applied)
   }
 }

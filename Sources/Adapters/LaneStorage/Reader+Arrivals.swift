@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 package import Records
 
@@ -33,21 +34,12 @@ extension Reader {
 
   /// Every lane with its row and the part of it that is held.
   private func extents() throws -> [(index: Int64, name: LaneID, base: UInt64, last: UInt64)] {
-    let statement = try log.cached(
+    let rows = try log.rows(
       """
       SELECT lanes.lane_index, lanes.lane, ifnull(lane_bases.number, 0), lanes.number
       FROM lanes LEFT JOIN lane_bases ON lane_bases.lane_index = lanes.lane_index
-      """)
-    let rows = try statement.withBound([]) { () throws(SQLiteError) in
-      var rows: [(index: Int64, name: [UInt8], base: UInt64, last: UInt64)] = []
-      while try statement.step() {
-        rows.append(
-          (
-            statement.integer(0), statement.bytes(1), statement.unsigned(2), statement.unsigned(3)
-          ))
-      }
-      return rows
-    }
+      """
+    ) { (index: $0.integer(0), name: $0.bytes(1), base: $0.unsigned(2), last: $0.unsigned(3)) }
     return try rows.map { row in
       guard let digest = Digest(row.name) else {
         throw StoredValueError("a lane name has the wrong length")
@@ -60,25 +52,16 @@ extension Reader {
   private func rows(
     of lane: LaneID, at index: Int64, after number: UInt64, countMax: Int
   ) throws(SQLiteError) -> [(row: Int64, position: LanePosition)] {
-    let statement = try log.cached(
-      "SELECT id, number FROM bundles WHERE lane_index = ? AND number > ? ORDER BY number LIMIT ?")
-    return try statement.withBound([
-      .integer(index), .integer(Int64(clamping: number)), .integer(Int64(countMax)),
-    ]) { () throws(SQLiteError) in
-      var rows: [(row: Int64, position: LanePosition)] = []
-      while try statement.step() {
-        rows.append(
-          (statement.integer(0), LanePosition(lane: lane, number: statement.unsigned(1))))
-      }
-      return rows
-    }
+    try log.rows(
+      "SELECT id, number FROM bundles WHERE lane_index = ? AND number > ? ORDER BY number LIMIT ?",
+      [.integer(index), .integer(Int64(clamping: number)), .integer(Int64(countMax))]
+    ) { ($0.integer(0), LanePosition(lane: lane, number: $0.unsigned(1))) }
   }
 
   private func stored(inRow row: Int64) throws -> StoredBundle {
-    let statement = try log.cached("SELECT header, signature, body FROM bundles WHERE id = ?")
-    let found = try statement.withBound([.integer(row)]) { () throws(SQLiteError) in
-      try statement.step() ? StoredBundle(statement, from: 0) : nil
-    }
+    let found = try log.first(
+      "SELECT header, signature, body FROM bundles WHERE id = ?", [.integer(row)]
+    ) { StoredBundle($0, from: 0) }
     guard let found else { throw StoredValueError("a bundle has vanished") }
     return found
   }

@@ -1,3 +1,4 @@
+internal import Database
 package import Records
 
 /// Rows of the live state, table by table.

@@ -1,7 +1,7 @@
+internal import Database
 internal import Merkle
 internal import Primitives
 package import Records
-internal import Wire
 
 /// What a reading thread can ask of the two files; never leaves the closure it is handed to.
 ///
@@ -17,29 +17,21 @@ package final class Reader {
   }
 
   init(directory: String, cacheBytes: Int) throws(SQLiteError) {
-    log = try SQLiteConnection(
-      path: "\(directory)/\(LogSchema.file)", mode: .readOnly, cacheBytes: cacheBytes)
-    state = try SQLiteConnection(
-      path: "\(directory)/\(StateSchema.file)", mode: .readOnly, cacheBytes: cacheBytes)
+    log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: cacheBytes)
+    state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
   }
 
   /// Runs `body` with the rows as they are at its first read.
   func inSnapshot<Value>(_ body: () throws -> Value) throws -> Value {
-    try state.cached("BEGIN").run()
-    defer {
-      // Nothing was written, so ending the transaction cannot lose anything.
-      try? state.execute("COMMIT")
-    }
+    try state.beginRead()
+    defer { state.endRead() }
     return try body()
   }
 
   /// Runs `body` with the lanes as they are at its first read.
   func withLanesOfOneMoment<Value>(_ body: () throws -> Value) throws -> Value {
-    try log.cached("BEGIN").run()
-    defer {
-      // Nothing was written, so ending the transaction cannot lose anything.
-      try? log.execute("COMMIT")
-    }
+    try log.beginRead()
+    defer { log.endRead() }
     return try body()
   }
 
@@ -55,14 +47,7 @@ package final class Reader {
   package func rows(
     _ sql: String, parameters: [ColumnValue] = [], limit: Int
   ) throws -> [[ColumnValue]] {
-    let statement = try state.cached(sql)
-    return try statement.withBound(parameters) { () throws(SQLiteError) in
-      var rows: [[ColumnValue]] = []
-      while rows.count < limit, try statement.step() {
-        rows.append(statement.row)
-      }
-      return rows
-    }
+    try state.rows(sql, parameters, limit: limit)
   }
 
   /// The wire forms of the bundles `from` to `to` of a lane, in order, until `bytesMax` is reached;
@@ -86,9 +71,7 @@ package final class Reader {
       var byteCount = 0
       while try statement.step() {
         let bundle = StoredBundle(statement, from: 1)
-        var writer = WireWriter(capacity: bundle.header.count + bundle.body.count + 80)
-        bundle.encode(into: &writer)
-        let wire = writer.bytes
+        let wire = bundle.wireForm
         guard stored.isEmpty || byteCount + wire.count <= bytesMax else { break }
         byteCount += wire.count
         stored.append((bundle, statement.unsigned(0), statement.unsigned(4), wire))
@@ -115,19 +98,12 @@ package final class Reader {
     of lane: LaneID, from first: UInt64, count: Int
   ) throws -> [SignedHeader] {
     guard let index = try laneIndex(of: lane) else { return [] }
-    let statement = try log.cached(
+    let stored = try log.rows(
       """
       SELECT header, signature FROM bundles
       WHERE lane_index = ? AND number >= ? ORDER BY number LIMIT ?
-      """)
-    let parameters: [ColumnValue] = [
-      .integer(index), .integer(Int64(clamping: first)), .integer(Int64(count)),
-    ]
-    let stored = try statement.withBound(parameters) { () throws(SQLiteError) in
-      var rows: [(header: [UInt8], signature: [UInt8])] = []
-      while try statement.step() { rows.append((statement.bytes(0), statement.bytes(1))) }
-      return rows
-    }
+      """, [.integer(index), .integer(Int64(clamping: first)), .integer(Int64(count))]
+    ) { (header: $0.bytes(0), signature: $0.bytes(1)) }
     return try stored.enumerated().map { offset, row in
       let position = LanePosition(lane: lane, number: first + UInt64(offset))
       return try StoredBundle.header(row.header, row.signature, at: position)
@@ -150,13 +126,10 @@ package final class Reader {
   /// One bundle as it is stored, or `nil`.
   func stored(at position: LanePosition) throws(SQLiteError) -> StoredBundle? {
     guard let index = try laneIndex(of: position.lane) else { return nil }
-    let statement = try log.cached(
-      "SELECT header, signature, body FROM bundles WHERE lane_index = ? AND number = ?")
-    return try statement.withBound([
-      .integer(index), .integer(Int64(clamping: position.number)),
-    ]) { () throws(SQLiteError) in
-      try statement.step() ? StoredBundle(statement, from: 0) : nil
-    }
+    return try log.first(
+      "SELECT header, signature, body FROM bundles WHERE lane_index = ? AND number = ?",
+      [.integer(index), .integer(Int64(clamping: position.number))]
+    ) { StoredBundle($0, from: 0) }
   }
 
   /// The row of a lane, or `nil` when nothing is held of it.

@@ -194,11 +194,3 @@ package struct RepairLog: Sendable {
         """)
   }
 }
-
-extension DatabaseFile {
-  /// The database of a name.
-  package init?(name: String) {
-    guard let file = DatabaseFile.allCases.first(where: { $0.name == name }) else { return nil }
-    self = file
-  }
-}

@@ -1,6 +1,6 @@
+package import Database
 internal import Primitives
 package import Records
-internal import Wire
 
 /// Sound bundles that a repair found behind damage: they wait in `rescued.db` until what they build
 /// on has come from a peer.
@@ -11,7 +11,7 @@ package final class RescuedBundles {
   /// The file's name.
   package static let file = "rescued.db"
 
-  static let migrations = [
+  private static let migrations = [
     Migration(
       version: 1,
       statements: [
@@ -31,18 +31,18 @@ package final class RescuedBundles {
   /// Opens what a repair has left in a directory; `nil` when there is nothing.
   package init?(directory: String) throws(SQLiteError) {
     self.directory = directory
-    let path = "\(directory)/\(RescuedBundles.file)"
-    guard FileSystem.exists(path) else { return nil }
-    let connection = try SQLiteConnection(path: path, mode: .create)
-    // What is forgotten twice is forgotten: a sync would only hold up the owner.
-    try connection.execute("PRAGMA synchronous=OFF")
-    let statement = try connection.prepare("SELECT DISTINCT lane FROM rescued")
-    var lanes: [LaneID] = []
-    while try statement.step() {
-      if let digest = Digest(statement.bytes(0)) { lanes.append(LaneID(digest: digest)) }
-    }
-    self.lanes = lanes
+    var database = RescuedBundles.database(in: directory)
+    guard FileSystem.exists(database.path) else { return nil }
+    // A deletion that is lost is repeated: a sync would only hold up the owner.
+    database.durability = .never
+    let connection = try database.open(.writer)
+    lanes = try connection.rows("SELECT DISTINCT lane FROM rescued") { Digest($0.bytes(0)) }
+      .compactMap { $0.map(LaneID.init(digest:)) }
     self.connection = connection
+  }
+
+  static func database(in directory: String) -> SQLiteFile {
+    SQLiteFile(path: "\(directory)/\(file)", migrations: migrations)
   }
 
   /// Takes every sound bundle of a set-aside `log.db` that the lanes of a closed directory do not
@@ -51,17 +51,13 @@ package final class RescuedBundles {
     from damaged: String, into directory: String
   ) throws -> Int {
     var held = Frontier()
-    do {
-      let log = try SQLiteConnection(path: "\(directory)/\(LogSchema.file)", mode: .readOnly)
-      let statement = try log.prepare("SELECT lane, number FROM lanes")
-      while try statement.step() {
-        guard let digest = Digest(statement.bytes(0)) else { continue }
-        held[LaneID(digest: digest)] = statement.unsigned(1)
-      }
+    for (lane, place) in try LogWriter.places(
+      in: DatabaseFile.log.file(in: directory).open(.reader))
+    {
+      held[lane] = place.number
     }
-    let path = "\(directory)/\(RescuedBundles.file)"
     do {
-      var salvage = try LogSalvage(damaged: damaged, rescued: path, held: held)
+      var salvage = try LogSalvage(damaged: damaged, rescued: database(in: directory), held: held)
       _ = try salvage.run(droppingMeta: [])
     }
     guard let rescued = try RescuedBundles(directory: directory) else { return 0 }
@@ -130,27 +126,24 @@ package final class RescuedBundles {
   private func due(
     _ lane: LaneID, _ number: UInt64, _ held: Frontier, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> [UInt8]? {
-    let statement = try connection.cached(
-      "SELECT header, signature, body FROM rescued WHERE lane = ? AND number = ?")
-    let values: [ColumnValue] = [.bytes(lane.digest.bytes), .integer(Int64(clamping: number))]
-    let stored = try statement.withBound(values) { () throws(SQLiteError) -> StoredBundle? in
-      try statement.step() ? StoredBundle(statement, from: 0) : nil
-    }
+    let stored = try connection.first(
+      "SELECT header, signature, body FROM rescued WHERE lane = ? AND number = ?",
+      [.bytes(lane.digest.bytes), .integer(Int64(clamping: number))]
+    ) { StoredBundle($0, from: 0) }
     // Bytes that went bad here too are a peer's to send.
     guard let stored,
       let bundle = try? stored.decoded(at: LanePosition(lane: lane, number: number)),
       bundle.header.context.allSatisfy({ held[$0.lane] >= $0.number })
     else { return nil }
-    var writer = WireWriter(capacity: stored.header.count + stored.body.count + 80)
-    stored.encode(into: &writer)
-    return writer.bytes
+    return stored.wireForm
   }
 
   private func forget(upTo frontier: Frontier) throws(SQLiteError) {
     guard let connection else { return }
     for lane in lanes {
-      try connection.cached("DELETE FROM rescued WHERE lane = ? AND number <= ?")
-        .run([.bytes(lane.digest.bytes), .integer(Int64(clamping: frontier[lane]))])
+      try connection.run(
+        "DELETE FROM rescued WHERE lane = ? AND number <= ?",
+        [.bytes(lane.digest.bytes), .integer(Int64(clamping: frontier[lane]))])
     }
   }
 

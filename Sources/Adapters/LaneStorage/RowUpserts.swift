@@ -1,3 +1,4 @@
+internal import Database
 internal import Records
 
 /// Stores rows of the live state, table by table and in the order of their keys.
@@ -24,7 +25,7 @@ struct RowUpserts {
         guard let removal = removals[row.table] else {
           preconditionFailure("a removal from an unknown table \(row.table)")
         }
-        try connection.cached(removal).run(row.values)
+        try connection.run(removal, row.values)
         continue
       }
       if let current, current.table == row.table {

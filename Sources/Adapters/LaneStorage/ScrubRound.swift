@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -53,7 +54,7 @@ struct ScrubRound {
       }
       rows.run(heads: lanes.map(\.head), &report)
     }
-    end(state)
+    state.endRead()
     if isStopped { return }
     settle(report, .state, &outcome)
     if outcome.damage != nil { return }
@@ -62,7 +63,7 @@ struct ScrubRound {
     if FileCheck(connection: log, file: .log, tables: tables).run(&logReport) {
       check.checkTables(&logReport)
     }
-    end(log)
+    log.endRead()
     isStopped = !readLanes(check, lanes, &logReport)
     settle(logReport, .log, &outcome)
     if isStopped { return }
@@ -72,7 +73,7 @@ struct ScrubRound {
 
   private func connect(_ file: DatabaseFile, _ outcome: inout Outcome) -> SQLiteConnection? {
     do throws(SQLiteError) {
-      return try SQLiteConnection(path: "\(directory)/\(file.name)", mode: .readOnly)
+      return try file.file(in: directory).open(.reader)
     } catch {
       note(error, file, &outcome)
       return nil
@@ -89,13 +90,8 @@ struct ScrubRound {
     }
   }
 
-  private func end(_ connection: SQLiteConnection) {
-    // Nothing was written, so ending the transaction cannot lose anything.
-    try? connection.execute("COMMIT")
-  }
-
   private func note(_ error: SQLiteError, _ file: DatabaseFile, _ outcome: inout Outcome) {
-    if error.isUnreadable {
+    if error.isDamage {
       outcome.damage = outcome.damage ?? StorageDamage(file, ["\(error)"])
     } else {
       outcome.interruption = "\(error)"

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -23,7 +24,7 @@ struct StateCheck {
   }
 
   private func checkApplied(_ heads: [LaneHead], _ report: inout VerificationReport) {
-    do throws(OpenFailure) {
+    do throws(SQLiteError) {
       let applied = try OpenedState.applied(connection)
       for entry in applied.entries {
         let head = heads.first { $0.lane == entry.lane }?.number ?? 0
@@ -38,16 +39,14 @@ struct StateCheck {
 
   /// The tables that the file has; an earlier program made it with fewer.
   private func content(_ report: inout VerificationReport) -> [TableSchema]? {
-    var stored: String?
+    var content: StateSchema.Content?
+    var isRead = false
     Verification.check(.rows, in: &report) { () throws(SQLiteError) in
-      stored = try connection.text("SELECT value FROM state_meta WHERE key = 'definition'")
+      content = try StateSchema.Content(connection, of: tables)
+      isRead = true
     }
-    guard let stored else { return nil }
-    guard let content = StateSchema.Content(stored, of: tables) else {
-      report.add(.init(.rows, "the schema is not that of swarmoracle"))
-      return nil
-    }
-    return content.tables
+    if isRead, content == nil { report.add(.init(.rows, "the schema is not that of swarmoracle")) }
+    return content?.tables
   }
 
   private func checkRows(of tables: [TableSchema], _ report: inout VerificationReport) {
@@ -82,18 +81,14 @@ struct StateCheck {
     }
     report.rows = count
     guard isRead else { return }
-    var stored: [UInt8]?
-    var applied = Frontier()
-    do throws(OpenFailure) {
-      applied = try OpenedState.applied(connection)
-      stored = try OpenFailure.wrap { () throws(SQLiteError) in
-        try connection.bytes("SELECT state FROM row_set WHERE id = 1")
-      }
+    let stored: [UInt8]?
+    do throws(SQLiteError) {
+      stored = try OpenedState.rowSet(connection, applied: OpenedState.applied(connection))
     } catch {
       report.add(error, .rows, "the row hash cannot be read")
       return
     }
-    guard let expected = MetadataChecksum.open(stored, applied: applied) else {
+    guard let expected = stored else {
       report.add(.init(.rows, "the stored hash does not match the applied bundles"))
       return
     }

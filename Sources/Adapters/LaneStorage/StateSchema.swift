@@ -1,3 +1,4 @@
+internal import Database
 internal import Records
 
 /// The tables of `state.db`: one per table schema and storage's own.
@@ -32,9 +33,9 @@ enum StateSchema {
     /// The statements that make the others.
     let missing: [String]
 
-    /// Compares the text with some tables; `nil` when the file has others.
-    init?(_ text: String?, of tables: [TableSchema]) {
-      guard let text else { return nil }
+    /// Compares a file with some tables; `nil` when it has others.
+    init?(_ state: SQLiteConnection, of tables: [TableSchema]) throws(SQLiteError) {
+      let text = try state.text("SELECT value FROM state_meta WHERE key = 'definition'")
       let found = text.split(separator: separator).map { String($0) }
       let known = StateSchema.definition(of: tables)
       guard found.allSatisfy(known.contains) else { return nil }
@@ -43,9 +44,21 @@ enum StateSchema {
     }
   }
 
-  /// The text by which a file tells its tables.
-  static func text(of tables: [TableSchema]) -> String {
-    definition(of: tables).joined(separator: separator)
+  /// Runs the statements that a file lacks for `tables`, and records that it has them all.
+  static func create(
+    _ missing: [String], of tables: [TableSchema], in state: SQLiteConnection
+  ) throws(SQLiteError) {
+    for statement in missing { try state.execute(statement) }
+    try state.run(
+      "INSERT OR REPLACE INTO state_meta VALUES ('definition', ?)",
+      [.text(definition(of: tables).joined(separator: separator))])
+  }
+
+  /// Stores the hash over all rows, with its checksum.
+  static func store(rowHash: [UInt8], in state: SQLiteConnection) throws(SQLiteError) {
+    try state.run(
+      "INSERT INTO row_set VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET state = excluded.state",
+      [.bytes(rowHash)])
   }
 
   private static let separator = ";\n"

@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -22,18 +23,19 @@ struct StateWriter {
   /// Makes durable what earlier commits left to the next checkpoint: a commit that is synced takes
   /// with it all that the write-ahead log holds.
   func sync() throws(SQLiteError) {
-    try connection.execute("PRAGMA synchronous=FULL")
+    try connection.setDurability(.commit)
     do throws(SQLiteError) {
       try connection.transaction { () throws(SQLiteError) in
         // Storing what is there already would change no page, and sync nothing.
-        try connection.cached("DELETE FROM row_set").run()
-        try storeHash(MetadataChecksum.stored(rowSet, applied: applied))
+        try connection.run("DELETE FROM row_set")
+        try StateSchema.store(
+          rowHash: MetadataChecksum.stored(rowSet, applied: applied), in: connection)
       }
     } catch {
-      try connection.execute("PRAGMA synchronous=NORMAL")
+      try connection.setDurability(.checkpoint)
       throw error
     }
-    try connection.execute("PRAGMA synchronous=NORMAL")
+    try connection.setDurability(.checkpoint)
   }
 
   /// Applies the rows of every step of `group` and records `applied` in one transaction.
@@ -53,13 +55,7 @@ struct StateWriter {
       for (lane, number) in applied {
         try advance.run([.bytes(lane.digest.bytes), .integer(Int64(bitPattern: number))])
       }
-      try storeHash(sealed)
+      try StateSchema.store(rowHash: sealed, in: connection)
     }
-  }
-
-  private func storeHash(_ sealed: [UInt8]) throws(SQLiteError) {
-    let store = try connection.cached(
-      "INSERT INTO row_set VALUES (1, ?) ON CONFLICT (id) DO UPDATE SET state = excluded.state")
-    try store.run([.bytes(sealed)])
   }
 }

@@ -1,3 +1,5 @@
+internal import Database
+
 /// A database that was found damaged: what has to be repaired before the node may go on.
 package struct StorageDamage: Error, Hashable, Sendable {
   /// Findings that are kept.

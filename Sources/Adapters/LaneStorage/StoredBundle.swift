@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Primitives
 package import Records
 internal import Wire
@@ -84,10 +85,12 @@ struct StoredBundle {
     return decoded
   }
 
-  /// Appends the wire form of `SignedBundle`.
-  func encode(into writer: inout WireWriter) {
+  /// The wire form of `SignedBundle`.
+  var wireForm: [UInt8] {
+    var writer = WireWriter(capacity: header.count + body.count + 80)
     writer.writeBytes(header)
     writer.writeRaw(signature)
     writer.writeBytes(body)
+    return writer.bytes
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import Platform
 package import Records
 package import Telemetry
@@ -70,29 +71,18 @@ private struct Opening: Sendable {
   let options: StorageOptions
 
   func lock() throws(OpenStorageError) -> DirectoryLock {
-    try wrap(LogSchema.file) { () throws(OpenFailure) in
-      try OpenFailure.wrapSystem { () throws(FileSystem.Failure) in
-        try FileSystem.makeDirectory(directory)
-      }
-    }
-    do throws(DirectoryLock.Refusal) {
+    try wrap(.log) {
+      try FileSystem.makeDirectory(directory)
       return try DirectoryLock(directory: directory)
-    } catch {
-      switch error {
-      case .held(let holder):
-        throw OpenStorageError(.locked(processIdentifier: holder), directory: directory)
-      case .system(let code, let operation):
-        throw OpenStorageError(.system(code: code, operation: operation), directory: directory)
-      }
     }
   }
 
   /// Opens both files, checks them against each other and notes that they are open now.
   func files() throws(OpenStorageError) -> (WriterCore, RecoveredContent) {
-    let log = try wrap(LogSchema.file) { () throws(OpenFailure) in
+    let log = try wrap(.log) {
       try OpenedLog(directory: directory, cacheBytes: options.logCacheBytes)
     }
-    let state = try wrap(StateSchema.file) { () throws(OpenFailure) in
+    let state = try wrap(.state) {
       try OpenedState.open(
         directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
     }
@@ -109,11 +99,9 @@ private struct Opening: Sendable {
       throw OpenStorageError(
         .rowsLost(lane: lane.head.lane, base: lane.baseNumber), directory: directory)
     }
-    let writer = try wrap(LogSchema.file) { () throws(OpenFailure) in
-      try log.markOpened()
-      return try OpenFailure.wrap { () throws(SQLiteError) in
-        try LogWriter(connection: log.connection)
-      }
+    let writer = try wrap(.log) {
+      try LogSchema.setMeta(LogSchema.cleanKey, nil, in: log.connection)
+      return try LogWriter(connection: log.connection)
     }
     let core = WriterCore(
       log: writer,
@@ -134,8 +122,7 @@ private struct Opening: Sendable {
       return (
         try Recovery(content, directory: directory),
         try DatabaseFile.allCases.map { (file) throws(SQLiteError) in
-          let path = "\(directory)/\(file.name)"
-          return (file, try Checkpointer(path: path, pagesMax: options.checkpointPages))
+          (file, try Checkpointer(file.file(in: directory), pagesMax: options.checkpointPages))
         },
         try Readers(directory: directory, options: options)
       )
@@ -146,23 +133,8 @@ private struct Opening: Sendable {
 
   /// Says what a failure on one file means for the directory.
   private func wrap<Result>(
-    _ file: String, _ body: () throws(OpenFailure) -> Result
+    _ file: DatabaseFile, _ body: () throws -> Result
   ) throws(OpenStorageError) -> Result {
-    do throws(OpenFailure) {
-      return try body()
-    } catch {
-      switch error {
-      case .damage(let finding):
-        throw OpenStorageError(.logCorrupt(findings: [finding]), directory: directory)
-      case .newer(let found, let known):
-        throw OpenStorageError(
-          .newerVersion(file: file, found: found, known: known), directory: directory)
-      case .database(let error):
-        throw OpenStorageError(.database, directory: directory, underlying: error)
-      case .system(let failure):
-        throw OpenStorageError(
-          .system(code: failure.code, operation: failure.operation), directory: directory)
-      }
-    }
+    do { return try body() } catch { throw OpenStorageError(error, in: file, directory: directory) }
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import Platform
 package import Records
 internal import Synchronization
@@ -160,7 +161,7 @@ package final class SwarmStorage: Sendable {
   package func meta(_ key: String) throws(StorageFailure) -> [UInt8]? {
     try withMeta(key) { (core) throws(StorageFailure) in
       do throws(SQLiteError) {
-        return try core.log.connection.bytes("SELECT value FROM meta WHERE key = ?", [.text(key)])
+        return try LogSchema.meta(key, in: core.log.connection)
       } catch {
         throw StorageFailure(.meta, error)
       }

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import Merkle
 internal import Platform
 internal import Primitives
@@ -38,10 +39,8 @@ package enum Verification {
     let start = MonotonicClock.nanoseconds
     var report = VerificationReport()
     var stateReport = VerificationReport()
-    let state = try SQLiteConnection(
-      path: "\(directory)/\(StateSchema.file)", mode: .readOnly, cacheBytes: 8 * 1_048_576)
-    let log = try SQLiteConnection(
-      path: "\(directory)/\(LogSchema.file)", mode: .readOnly, cacheBytes: 8 * 1_048_576)
+    let state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
+    let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.rows, in: &stateReport) { () throws(SQLiteError) in try beginSnapshot(state) }
     check(.head, in: &report) { () throws(SQLiteError) in try beginSnapshot(log) }
     _ = FileCheck(connection: state, file: .state, tables: tables).run(&stateReport)
@@ -55,7 +54,7 @@ package enum Verification {
     }
     let work = LaneWork(stretches.flatMap(\.self))
     let threads = (0..<threadCount).map { _ in
-      WorkerThread { work.run(path: "\(directory)/\(LogSchema.file)") }
+      WorkerThread { work.run(DatabaseFile.log.file(in: directory)) }
     }
     let rows = StateCheck(connection: state, tables: tables)
     rows.run(heads: lanes.map(\.head), &stateReport)
@@ -85,8 +84,8 @@ package enum Verification {
   }
 
   static func beginSnapshot(_ connection: SQLiteConnection) throws(SQLiteError) {
-    try connection.execute("BEGIN")
-    _ = try connection.integer("SELECT count(*) FROM sqlite_schema")
+    try connection.beginRead()
+    _ = try connection.isEmpty()
   }
 
   /// Grows each lane's tree from its headers and compares head, peaks and tiles.
@@ -164,9 +163,9 @@ private final class LaneWork: Sendable {
   }
 
   /// Checks stretches until none is left.
-  func run(path: String) {
+  func run(_ log: SQLiteFile) {
     do throws(SQLiteError) {
-      let connection = try SQLiteConnection(path: path, mode: .readOnly)
+      let connection = try log.open(.reader)
       while let index = claim() {
         let outcome = checks[index].run(connection)
         results.withLock { $0[index] = outcome }

@@ -1,3 +1,4 @@
+internal import Database
 package import Records
 
 /// What an offline check of a swarm's directory found.
@@ -103,17 +104,15 @@ package struct VerificationReport: Hashable, Sendable {
     _ detail: String
   ) {
     add(.init(.file, lane: lane, number: number, table: table, "\(detail): \(error)"))
-    if !error.isUnreadable { interruptionCount += 1 }
+    if !error.isDamage { interruptionCount += 1 }
   }
 
-  /// Adds what a failure to open means.
-  mutating func add(_ failure: OpenFailure, _ kind: Kind, _ detail: String) {
-    switch failure {
-    case .damage(let finding): add(.init(kind, "\(detail): \(finding)"))
-    case .database(let error): add(error, detail)
-    case .newer, .system:
-      add(.init(kind, "\(detail): \(failure)"))
-      interruptionCount += 1
+  /// Adds an error as a finding of `kind` when it is damage.
+  mutating func add(_ error: SQLiteError, _ kind: Kind, _ detail: String) {
+    if error.isDamage {
+      add(.init(kind, "\(detail): \(error.message)"))
+    } else {
+      add(error, detail)
     }
   }
 

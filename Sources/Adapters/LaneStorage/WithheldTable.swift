@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 internal import Records
 
@@ -9,26 +10,22 @@ enum WithheldTable {
     _ batch: StorageBatch, in connection: SQLiteConnection
   ) throws(SQLiteError) {
     for operation in batch.withheld {
-      try connection.cached("INSERT OR IGNORE INTO withheld (digest, operation) VALUES (?, ?)")
-        .run([.bytes(operation.digest.bytes), .bytes(operation.bytes)])
+      try connection.run(
+        "INSERT OR IGNORE INTO withheld (digest, operation) VALUES (?, ?)",
+        [.bytes(operation.digest.bytes), .bytes(operation.bytes)])
     }
     for digest in batch.released {
-      try connection.cached("DELETE FROM withheld WHERE digest = ?").run([.bytes(digest.bytes)])
+      try connection.run("DELETE FROM withheld WHERE digest = ?", [.bytes(digest.bytes)])
     }
   }
 
   /// All of them, in the order in which they came.
-  static func all(_ connection: SQLiteConnection) throws(OpenFailure) -> [WithheldOperation] {
-    let rows = try OpenFailure.wrap { () throws(SQLiteError) in
-      let statement = try connection.prepare("SELECT digest, operation FROM withheld ORDER BY id")
-      var rows: [(digest: [UInt8], operation: WithheldOperation)] = []
-      while try statement.step() {
-        rows.append((statement.bytes(0), WithheldOperation(statement.bytes(1))))
-      }
-      return rows
+  static func all(_ connection: SQLiteConnection) throws(SQLiteError) -> [WithheldOperation] {
+    let rows = try connection.rows("SELECT digest, operation FROM withheld ORDER BY id") {
+      (digest: $0.bytes(0), operation: WithheldOperation($0.bytes(1)))
     }
     guard rows.allSatisfy({ $0.operation.digest.bytes == $0.digest }) else {
-      throw .damage("a withheld operation differs from the stored one")
+      throw connection.corruption("a withheld operation differs from the stored one")
     }
     return rows.map(\.operation)
   }

@@ -1,3 +1,4 @@
+internal import Database
 internal import Platform
 internal import Records
 internal import Synchronization

@@ -1,3 +1,4 @@
+internal import Database
 internal import Platform
 internal import Records
 internal import Synchronization
@@ -66,24 +67,13 @@ struct WriterCore {
     do throws(SQLiteError) {
       try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
         try connection.transaction { () throws(SQLiteError) in
-          try WriterCore.storeMeta(key, value, in: connection)
+          try LogSchema.setMeta(key, value, in: connection)
+          try MetadataChecksum.storeMeta(connection)
         }
       }
     } catch {
       throw StorageFailure(.meta, error)
     }
-  }
-
-  private static func storeMeta(
-    _ key: String, _ value: [UInt8]?, in connection: SQLiteConnection
-  ) throws(SQLiteError) {
-    if let value {
-      try connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
-        .run([.text(key), .bytes(value)])
-    } else {
-      try connection.cached("DELETE FROM meta WHERE key = ?").run([.text(key)])
-    }
-    try MetadataChecksum.storeMeta(connection)
   }
 
   /// Lets go of bundles up to the positions given, or of a part of them.
@@ -123,8 +113,7 @@ struct WriterCore {
   func close() throws(StorageFailure) {
     do throws(SQLiteError) {
       try truncate(.state)
-      try log.connection.cached("INSERT OR REPLACE INTO meta VALUES (?, ?)")
-        .run([LogSchema.clean, .bytes([1])])
+      try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log.connection)
       try truncate(.log)
     } catch  where error.isDiskFull {
       // Without the mark the next opening looks at more.
@@ -140,22 +129,6 @@ struct WriterCore {
       // Somebody still reads, or there is no room. The write-ahead log stays beside the database:
       // longer, not less sound.
       guard error.isBusy || error.isDiskFull else { throw error }
-    }
-  }
-}
-
-/// The databases of a swarm.
-package enum DatabaseFile: CaseIterable, Hashable, Sendable {
-  /// The lanes.
-  case log
-  /// The rows that follow from them.
-  case state
-
-  /// The file's name.
-  package var name: String {
-    switch self {
-    case .log: LogSchema.file
-    case .state: StateSchema.file
     }
   }
 }

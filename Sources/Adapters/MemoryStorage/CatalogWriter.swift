@@ -1,4 +1,5 @@
-package import LaneStorage
+package import Database
+internal import LaneStorage
 internal import Primitives
 package import Records
 
@@ -19,7 +20,7 @@ package final class CatalogWriter {
 
   func run(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) {
     let texts = catalog.store.texts
-    try texts.connection.cached(sql).run(values)
+    try texts.connection.run(sql, values)
     if texts.rewrite != nil { statements.append((sql, values)) }
   }
 

@@ -1,4 +1,5 @@
-package import LaneStorage
+package import Database
+internal import LaneStorage
 internal import Primitives
 package import Records
 

@@ -1,5 +1,6 @@
 internal import Crypto
-package import LaneStorage
+package import Database
+internal import LaneStorage
 internal import Primitives
 package import Records
 
@@ -274,7 +275,7 @@ extension MemoryStore {
         try body(writer)
         return try writer.writePostings()
       }
-      for (sql, values) in writer.statements { try connection.cached(sql).run(values) }
+      for (sql, values) in writer.statements { try connection.run(sql, values) }
     }
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Records
 
@@ -5,8 +6,6 @@ internal import Records
 ///
 /// It changes nothing, and the node may be running.
 package struct MemoryCheck: Sendable {
-  private static let findingsMax = 20
-
   /// The database.
   package let file: MemoryFile
   /// The number of texts or keys.
@@ -27,9 +26,8 @@ package struct MemoryCheck: Sendable {
     let path = file.path(in: directory)
     guard FileSystem.byteCount(of: path) > 0 else { return }
     do throws(SQLiteError) {
-      let connection = try SQLiteConnection(path: path, mode: .readOnly)
       // A first start may have ended before it created the tables.
-      guard try connection.integer("SELECT count(*) FROM sqlite_schema") != 0 else { return }
+      guard try !file.database(at: path).open(.reader).isEmpty() else { return }
       try read(MemoryDatabase(reading: file, in: directory))
     } catch {
       findings.append("\(error)")
@@ -46,6 +44,6 @@ package struct MemoryCheck: Sendable {
       corruptCount += batch.rows.count { !batch.table.isIntact($0) }
     }
     if corruptCount > 0 { findings.append("\(corruptCount) of \(count) rows fail their checksum") }
-    findings += try database.connection.integrityCheck(limit: MemoryCheck.findingsMax)
+    findings += try database.connection.integrityCheck()
   }
 }

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Platform
 internal import Records
@@ -64,7 +65,7 @@ extension MemoryDatabase {
     try truncateLog()
     guard rewrite != nil else { return }
     rewrite = nil
-    connection = try SQLiteConnection(path: "", mode: .memory)
+    connection = try SQLiteFile(path: path).open(.memory)
     do {
       // The index of a log describes the file that it was made for.
       for suffix in FileSystem.databaseSuffixes.dropFirst() {

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Platform
 internal import Records
@@ -52,31 +53,19 @@ final class MemoryDatabase {
     self.directory = directory
     reserve = nil
     isReadOnly = true
-    connection = try SQLiteConnection(path: file.path(in: directory), mode: .readOnly)
+    connection = try file.database(at: file.path(in: directory)).open(.reader)
     version = try MemoryDatabase.version(of: connection, file)
   }
 
   static func connect(_ file: MemoryFile, at path: String) throws(SQLiteError) -> SQLiteConnection {
-    let connection = try SQLiteConnection(path: path, mode: .create, cacheBytes: cacheBytes)
-    // Texts are synced in groups, by `MemoryStore.sync`.
-    try connection.execute("PRAGMA synchronous=\(file == .keys ? "FULL" : "NORMAL")")
-    // What is deleted is to be gone from the file.
-    try connection.execute("PRAGMA secure_delete=ON")
-    if try connection.integer("SELECT count(*) FROM sqlite_schema") == 0 {
-      // Switching to write-ahead logging has written the header, so the mode needs a VACUUM.
-      try connection.execute("PRAGMA auto_vacuum=INCREMENTAL; VACUUM")
-    }
-    _ = try Migration.apply(file.migrations, to: connection)
-    return connection
+    try file.database(at: path).open(.writer, cacheBytes: cacheBytes)
   }
 
   /// Reads the version, and checks that the file has the tables and columns of that version.
   private static func version(
     of connection: SQLiteConnection, _ file: MemoryFile
   ) throws(SQLiteError) -> Int64 {
-    let found = try connection.integer("PRAGMA user_version") ?? 0
-    let known = file.migrations.last?.version ?? 0
-    guard found <= known else { throw SQLiteError(version: found, known: known, in: connection) }
+    let found = try connection.version(among: file.database(at: connection.path).migrations)
     for table in TableScan(file, version: found).tables {
       _ = try connection.prepare("SELECT \(table.selection(version: found)) FROM \(table.name)")
     }
@@ -97,14 +86,7 @@ final class MemoryDatabase {
 
   /// All rows of a query that bounds their number.
   func rows(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> [[ColumnValue]] {
-    try read { (connection) throws(SQLiteError) in
-      let statement = try connection.cached(sql)
-      return try statement.withBound(values) { () throws(SQLiteError) in
-        var rows: [[ColumnValue]] = []
-        while try statement.step() { rows.append(statement.row) }
-        return rows
-      }
-    }
+    try read { (connection) throws(SQLiteError) in try connection.rows(sql, values) }
   }
 
   /// The first column of the first row of a query; `nil` without a row.
@@ -116,7 +98,7 @@ final class MemoryDatabase {
 
   /// Takes note of damage that SQLite does not see, and returns the error to throw.
   func noteDamage(_ finding: String) -> SQLiteError {
-    let error = SQLiteError(corruption: finding, in: connection)
+    let error = connection.corruption(finding)
     note(damage: error)
     return error
   }

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Database
 internal import LaneStorage
 internal import Primitives
 internal import Records
@@ -13,6 +14,13 @@ package enum MemoryFile: String, CaseIterable, Sendable {
 
   /// The path of the database in a directory.
   package func path(in directory: String) -> String { "\(directory)/\(rawValue)" }
+
+  /// A database of this kind under a path. Texts are synced in groups, by `MemoryStore.sync`.
+  func database(at path: String) -> SQLiteFile {
+    SQLiteFile(
+      path: path, migrations: migrations, durability: self == .keys ? .commit : .checkpoint,
+      erasesDeletions: true)
+  }
 
   /// The table that cannot be rebuilt locally: its rows have checksums, and a repair salvages them.
   var content: MemoryTable {
@@ -32,7 +40,7 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   }
 
   /// Version 0, written by programs up to 0.7, has the tables but no checksums.
-  var migrations: [Migration] {
+  private var migrations: [Migration] {
     let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
     let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
     let catalog = self == .texts ? MemoryCatalog.statements : []

@@ -1,3 +1,4 @@
+internal import Database
 internal import Glibc
 internal import LaneStorage
 package import Primitives
@@ -163,7 +164,7 @@ package struct MemoryMaintenance {
     let corrupt = batch.rows.filter { !batch.table.isIntact($0) }
     guard database.file == .texts else {
       guard !corrupt.isEmpty else { return }
-      throw SQLiteError(corruption: "\(corrupt.count) keys fail their checksum", in: connection)
+      throw connection.corruption("\(corrupt.count) keys fail their checksum")
     }
     // A text that an index has lost cannot be read, or erased.
     for row in batch.rows {
@@ -173,7 +174,7 @@ package struct MemoryMaintenance {
           AND EXISTS (SELECT 1 FROM text INDEXED BY text_space WHERE space = ?3 AND id = ?1)
         """, Array(row.prefix(3)))
       guard isIndexed == 1 else {
-        throw SQLiteError(corruption: "a memory is missing from an index", in: connection)
+        throw connection.corruption("a memory is missing from an index")
       }
     }
     try store.discard(corrupt)

@@ -1,3 +1,4 @@
+internal import Database
 internal import Glibc
 internal import LaneStorage
 internal import Records
@@ -132,7 +133,7 @@ package struct MemoryRepair: Sendable {
       else { continue }
       salvages.append(try copyRows(of: source, into: database, didAdvance))
       try database.change { (connection) throws(SQLiteError) in
-        try connection.cached(MemoryTable.salvaged.insertion).run(name)
+        try connection.run(MemoryTable.salvaged.insertion, name)
         if file == .texts { try connection.execute("DELETE FROM place") }
       }
       try database.truncateLog()

@@ -1,4 +1,5 @@
-package import LaneStorage
+package import Database
+internal import LaneStorage
 internal import Primitives
 package import Records
 
@@ -45,8 +46,8 @@ extension MemoryStore {
         try end.run([.integer(Int64(clamping: entry.milliseconds)), .bytes(entry.memory.bytes)])
       }
       guard let place else { return }
-      try connection.cached("INSERT OR REPLACE INTO place VALUES (1, ?, ?)")
-        .run([.integer(place.row), .bytes(place.mark)])
+      try connection.run(
+        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(place.row), .bytes(place.mark)])
     }
   }
 

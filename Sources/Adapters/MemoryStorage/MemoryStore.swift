@@ -1,5 +1,6 @@
 package import Crypto
-package import LaneStorage
+package import Database
+internal import LaneStorage
 package import Platform
 package import Primitives
 package import Records
@@ -109,9 +110,9 @@ package final class MemoryStore {
       while try database.integer("SELECT 1 FROM \(table) WHERE space = ? LIMIT 1", name) != nil {
         hadAnything = true
         try change(database) { (connection) throws(SQLiteError) in
-          try connection.cached("DELETE FROM \(table) WHERE \(condition)").run(name)
+          try connection.run("DELETE FROM \(table) WHERE \(condition)", name)
           guard connection.changeCount > 0 || connection !== database.connection else {
-            throw SQLiteError(corruption: "an index refers to a missing row", in: connection)
+            throw connection.corruption("an index refers to a missing row")
           }
         }
       }

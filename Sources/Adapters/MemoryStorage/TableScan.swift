@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import Records
 
@@ -43,7 +44,7 @@ struct TableScan {
         let next = Array(row.prefix(table.key.count))
         // Otherwise the cursor could go round in circles.
         guard reached.lexicographicallyPrecedes(next, by: TableScan.precedes) else {
-          throw SQLiteError(corruption: "rows of \(table.name) are out of order", in: connection)
+          throw connection.corruption("rows of \(table.name) are out of order")
         }
         reached = next
         batch.rows.append(row)

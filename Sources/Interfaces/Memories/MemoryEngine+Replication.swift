@@ -1,5 +1,6 @@
 package import CoreKit
 internal import Crypto
+internal import Database
 internal import LaneStorage
 package import MemoryCore
 internal import MemoryStorage

@@ -2,6 +2,7 @@ import Archives
 import Configuration
 import ControlCore
 import Crypto
+import Database
 import ExecutionCore
 import FinalityStorage
 import Merkle

@@ -1,3 +1,4 @@
+internal import Database
 internal import LaneStorage
 internal import OperationCore
 internal import Primitives
@@ -10,12 +11,9 @@ final class CardIndex {
 
   /// Creates the database in a directory that the caller removes.
   init(in directory: String) throws {
-    database = try SQLiteConnection(
-      path: "\(directory)/cards.db", mode: .create, cacheBytes: 16 << 20)
-    // Nothing here has to survive a crash, so one transaction is begun and never committed.
-    _ = try database.text("PRAGMA journal_mode=MEMORY")
+    // Nothing here has to survive a crash, so the one transaction is never committed.
+    database = try SQLiteFile(path: "\(directory)/cards.db").open(.bulk, cacheBytes: 16 << 20)
     for statement in [
-      "PRAGMA synchronous=OFF", "BEGIN",
       """
       CREATE TABLE fact (memory BLOB, space BLOB, time INTEGER, lane BLOB, number INTEGER,
         place INTEGER, operation BLOB, PRIMARY KEY (memory, space, lane, number, place))
@@ -33,11 +31,13 @@ final class CardIndex {
   /// Stores a fact about a memory.
   func add(_ fact: MemoryFact, about memory: MemoryID, in space: SpaceID) throws {
     let stamp = fact.stamp
-    try database.cached("INSERT OR IGNORE INTO fact VALUES (?, ?, ?, ?, ?, ?, ?)").run([
-      .bytes(memory.bytes), .bytes(space.bytes), .integer(Int64(bitPattern: stamp.time.raw)),
-      .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
-      .integer(Int64(stamp.index)), .bytes(SwarmOperation.memory(fact.operation).encoded),
-    ])
+    try database.run(
+      "INSERT OR IGNORE INTO fact VALUES (?, ?, ?, ?, ?, ?, ?)",
+      [
+        .bytes(memory.bytes), .bytes(space.bytes), .integer(Int64(bitPattern: stamp.time.raw)),
+        .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
+        .integer(Int64(stamp.index)), .bytes(SwarmOperation.memory(fact.operation).encoded),
+      ])
   }
 
   /// Marks as missing the text of each card that `retained` returns for the facts about a memory;
@@ -51,10 +51,12 @@ final class CardIndex {
         let card = retained(memory, space, group)
       else { return }
       count += 1
-      try database.cached("INSERT INTO missing VALUES (?, ?, ?, ?)").run([
-        .bytes(memory.bytes), .bytes(space.bytes), .bytes(card.digest.bytes),
-        .integer(Int64(card.form.rawValue)),
-      ])
+      try database.run(
+        "INSERT INTO missing VALUES (?, ?, ?, ?)",
+        [
+          .bytes(memory.bytes), .bytes(space.bytes), .bytes(card.digest.bytes),
+          .integer(Int64(card.form.rawValue)),
+        ])
     }
     let rows = try database.prepare(
       "SELECT time, lane, number, place, operation FROM fact ORDER BY memory, space")
@@ -83,8 +85,9 @@ final class CardIndex {
 
   /// Marks a text as found.
   func markFound(_ memory: MemoryID, in space: SpaceID) throws {
-    try database.cached("DELETE FROM missing WHERE memory = ? AND space = ?")
-      .run([.bytes(memory.bytes), .bytes(space.bytes)])
+    try database.run(
+      "DELETE FROM missing WHERE memory = ? AND space = ?",
+      [.bytes(memory.bytes), .bytes(space.bytes)])
   }
 
   /// The spaces with missing texts, ascending.

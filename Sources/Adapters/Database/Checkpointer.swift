@@ -34,11 +34,11 @@ package final class Checkpointer: Sendable {
   /// Starts the thread.
   ///
   /// - Parameters:
-  ///   - path: the database.
+  ///   - file: the database.
   ///   - pagesMax: pages in the log from which on they are moved.
   /// - Throws: what SQLite says when the database cannot be opened.
-  package init(path: String, pagesMax: Int) throws(SQLiteError) {
-    let mover = LogMover(try SQLiteConnection(path: path, mode: .create))
+  package init(_ file: SQLiteFile, pagesMax: Int) throws(SQLiteError) {
+    let mover = LogMover(try file.open(.checkpointer))
     let phase = Monitor(Phase.idle)
     self.phase = phase
     self.pagesMax = pagesMax

@@ -5,9 +5,6 @@ package import Records
 /// Keys are mostly random, so rows as they come would each look for their place in another page of
 /// an index. In the order of the keys neighbours find it where the one before left it.
 package enum RowOrder {
-  /// Bytes of rows, as their digests hash them, that who fills a new table puts in order at a time.
-  package static let runBytes = 8 * 1_048_576
-
   /// The rows by table and the first bytes of their keys. Rows of one key keep their order, so that
   /// the last one stays; of those that become neighbours only the last is left.
   package static func sorted(_ rows: [Row], keyColumnCounts: [UInt16: Int]) -> [Row] {
@@ -48,5 +45,31 @@ package enum RowOrder {
     var number: UInt64 = 0
     for byte in bytes.prefix(8) { number = number << 8 | UInt64(byte) }
     return number << UInt64(8 * max(0, 8 - bytes.count))
+  }
+}
+
+/// A buffer that collects the rows of an import into runs, each of which is stored in key order.
+package struct RowRuns {
+  /// The page cache for a file that is filled with runs, which should hold its indexes.
+  package static let cacheBytes = 384 * 1_048_576
+  /// Encoded bytes that complete a run.
+  package static let runBytes = 8 * 1_048_576
+
+  private var rows: [Row] = []
+  private var byteCount = 0
+
+  package init() {}
+
+  /// Adds rows; returns whether the run is complete.
+  package mutating func append(_ more: [Row]) -> Bool {
+    rows += more
+    byteCount += more.reduce(0) { $0 + $1.encoded.count }
+    return byteCount >= RowRuns.runBytes
+  }
+
+  /// Removes and returns the rows collected so far, in the order of arrival.
+  package mutating func removeAll() -> [Row] {
+    defer { self = RowRuns() }
+    return rows
   }
 }

@@ -1,22 +1,11 @@
 internal import CPlatform
 internal import CSQLite
-package import Records
 
 /// One connection to one database file; used by one thread at a time.
 ///
 /// Opened without SQLite's own mutexes: a connection lives inside a `Mutex`, or belongs to the
-/// thread that made it.
+/// thread that made it. `SQLiteFile.open` makes it.
 package final class SQLiteConnection {
-  /// How a file is opened.
-  package enum Mode {
-    /// For reading and writing, made when absent.
-    case create
-    /// For reading only: the file is never changed.
-    case readOnly
-    /// For reading and writing, gone with the connection.
-    case memory
-  }
-
   /// The most statements kept compiled.
   package static let statementsMax = 64
 
@@ -38,17 +27,14 @@ package final class SQLiteConnection {
   private var frames: UnsafeMutableRawPointer?
   /// The path of the file.
   package let path: String
+  /// Whether the file had no schema before this connection migrated it.
+  package internal(set) var isNew = false
 
   /// Opens a file and sets what every connection has in common.
-  package init(path: String, mode: Mode, cacheBytes: Int = 2_097_152) throws(SQLiteError) {
+  init(opening path: String, isReadOnly: Bool, cacheBytes: Int) throws(SQLiteError) {
     SQLiteConnection.setup
-    let flags =
-      switch mode {
-      case .create, .memory: SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
-      case .readOnly: SQLITE_OPEN_READONLY
-      }
+    let flags = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
     var opened: OpaquePointer?
-    let path = mode == .memory ? ":memory:" : path
     let status = unsafe sqlite3_open_v2(path, &opened, flags | SQLITE_OPEN_NOMUTEX, nil)
     guard let handle = opened else {
       throw SQLiteError(code: status, message: "out of memory", context: path)
@@ -66,11 +52,6 @@ package final class SQLiteConnection {
     try execute("PRAGMA cell_size_check=ON")
     try execute("PRAGMA mmap_size=0")
     try execute("PRAGMA cache_size=-\(cacheBytes / 1_024)")
-    switch mode {
-    case .create: try configureWriter()
-    case .readOnly: try execute("PRAGMA query_only=ON")
-    case .memory: break
-    }
   }
 
   deinit {
@@ -82,13 +63,17 @@ package final class SQLiteConnection {
     frames?.deallocate()
   }
 
-  private func configureWriter() throws(SQLiteError) {
-    try execute("PRAGMA page_size=4096")
+  func enableWriteAheadLog() throws(SQLiteError) {
     guard try text("PRAGMA journal_mode=WAL") == "wal" else {
       throw SQLiteError(
         code: SQLITE_CANTOPEN, message: "the file system does not support write-ahead logging",
         context: path)
     }
+  }
+
+  func configureWriter() throws(SQLiteError) {
+    try execute("PRAGMA page_size=4096")
+    try enableWriteAheadLog()
     // Freed pages are not overwritten: nothing here is secret after deletion.
     try execute("PRAGMA secure_delete=OFF")
     try execute("PRAGMA temp_store=MEMORY")
@@ -99,6 +84,11 @@ package final class SQLiteConnection {
         context?.assumingMemoryBound(to: Int32.self).pointee = pages
         return SQLITE_OK
       }, walPageCount)
+  }
+
+  /// Sets the durability of the commits that follow.
+  package func setDurability(_ durability: SQLiteFile.Durability) throws(SQLiteError) {
+    try execute("PRAGMA synchronous=\(durability.rawValue)")
   }
 
   /// Pages in the write-ahead log after this connection's last commit; none once it has moved all.
@@ -134,28 +124,6 @@ package final class SQLiteConnection {
     return statement
   }
 
-  /// The first column of the first row as an integer, or `nil` without a row.
-  package func integer(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> Int64? {
-    let statement = try cached(sql)
-    return try statement.withBound(values) { () throws(SQLiteError) -> Int64? in
-      try statement.step() ? statement.integer(0) : nil
-    }
-  }
-
-  /// The first column of the first row as bytes, or `nil` without a row.
-  package func bytes(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> [UInt8]? {
-    let statement = try cached(sql)
-    return try statement.withBound(values) { () throws(SQLiteError) -> [UInt8]? in
-      try statement.step() ? statement.bytes(0) : nil
-    }
-  }
-
-  /// The first column of the first row as text; empty without a row.
-  package func text(_ sql: String) throws(SQLiteError) -> String {
-    let statement = try prepare(sql)
-    return try statement.step() ? statement.text(0) : ""
-  }
-
   /// Runs `body` in a transaction that takes the write lock at once; rolls back when it throws.
   package func transaction<Result>(
     _ body: () throws(SQLiteError) -> Result
@@ -174,7 +142,7 @@ package final class SQLiteConnection {
 
   /// Ends a transaction that has written. Its pages go to the kernel together: two calls for each
   /// were a fifth of all that a busy node does.
-  func commit() throws(SQLiteError) {
+  private func commit() throws(SQLiteError) {
     let statement = try cached("COMMIT")
     let room = frames ?? .allocate(byteCount: SQLiteConnection.framesBytes, alignment: 64)
     frames = room
@@ -226,26 +194,6 @@ package final class SQLiteConnection {
   /// Makes every commit durable that was made without a sync.
   package func syncLog() throws(SQLiteError) {
     try check(unsafe csqlite_sync_log(handle), in: "sync of the log of \(path)")
-  }
-
-  /// What `PRAGMA quick_check` finds, at most `limit` lines; empty when the file is sound.
-  package func quickCheck(limit: Int = 20) throws(SQLiteError) -> [String] {
-    let statement = try prepare("PRAGMA quick_check(\(limit))")
-    var lines: [String] = []
-    while try statement.step() {
-      lines.append(statement.text(0))
-    }
-    return lines == ["ok"] ? [] : lines
-  }
-
-  /// What `PRAGMA integrity_check` finds, which also compares every index with its table.
-  package func integrityCheck(limit: Int = 20) throws(SQLiteError) -> [String] {
-    let statement = try prepare("PRAGMA integrity_check(\(limit))")
-    var lines: [String] = []
-    while try statement.step() {
-      lines.append(statement.text(0))
-    }
-    return lines == ["ok"] ? [] : lines
   }
 
   private func check(_ status: Int32, in context: String) throws(SQLiteError) {

@@ -1,7 +1,15 @@
 internal import CSQLite
 
-/// What SQLite answered instead of doing what it was asked.
+/// A failure that SQLite reported, or corruption that a store found in what it read.
 package struct SQLiteError: Error, Hashable, Sendable {
+  /// The schema version of a file, and the last one that this program supports.
+  package struct Versions: Hashable, Sendable {
+    /// The file's.
+    package let found: Int64
+    /// The program's.
+    package let known: Int64
+  }
+
   /// SQLite's extended result code (sqlite.org/rescode.html).
   package let code: Int32
   /// SQLite's own words.
@@ -10,6 +18,8 @@ package struct SQLiteError: Error, Hashable, Sendable {
   package let context: String
   /// The database; empty when it was not opened.
   package let path: String
+  /// The schema versions, when the failure is that a newer program wrote the file.
+  package internal(set) var newerVersion: Versions?
 
   /// Describes a failure.
   package init(code: Int32, message: String, context: String, path: String = "") {
@@ -17,25 +27,6 @@ package struct SQLiteError: Error, Hashable, Sendable {
     self.message = message
     self.context = context
     self.path = path
-  }
-
-  /// Describes corruption that SQLite itself does not notice.
-  package init(corruption finding: String, in connection: SQLiteConnection) {
-    self.init(
-      code: SQLITE_CORRUPT, message: finding, context: connection.path, path: connection.path)
-  }
-
-  /// Describes a file that a newer program wrote.
-  package init(version: Int64, known: Int64, in connection: SQLiteConnection) {
-    self.init(
-      code: SQLITE_CANTOPEN,
-      message: "the file has version \(version), but this binary supports up to \(known)",
-      context: connection.path, path: connection.path)
-  }
-
-  /// Describes a failure with a file beside a database.
-  package init(_ failure: FileSystem.Failure) {
-    self.init(code: SQLITE_IOERR, message: "\(failure)", context: failure.operation)
   }
 
   /// The primary result code: the low eight bits.
@@ -57,15 +48,19 @@ package struct SQLiteError: Error, Hashable, Sendable {
       || primaryCode == SQLITE_MISMATCH
   }
 
-  /// Whether what stands in the file, or the disk below it, cannot be read.
-  var isUnreadable: Bool { isDamage || isReadFailure }
-
   /// Whether another connection was in the way.
   package var isBusy: Bool { primaryCode == SQLITE_BUSY }
 
   /// Whether the disk or a quota is full. SQLite has another code for the index of a write-ahead
   /// log that cannot grow (`SQLITE_IOERR_SHMSIZE`).
   package var isDiskFull: Bool { primaryCode == SQLITE_FULL || code == SQLITE_IOERR | 19 << 8 }
+}
+
+extension SQLiteConnection {
+  /// The error for corruption of this file that SQLite itself does not notice.
+  package func corruption(_ finding: String) -> SQLiteError {
+    SQLiteError(code: SQLITE_CORRUPT, message: finding, context: path, path: path)
+  }
 }
 
 extension SQLiteError: CustomStringConvertible {

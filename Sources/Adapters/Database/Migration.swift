@@ -1,0 +1,53 @@
+internal import CSQLite
+internal import Records
+
+/// One step that brings a database file from one version of its tables to the next.
+package struct Migration: Sendable {
+  /// The version after the step, counting from 1 without gaps.
+  package let version: Int64
+  /// What is run, in one transaction with the new version.
+  package let statements: [String]
+
+  /// What is done after the statements, in the same transaction.
+  package let action: @Sendable (SQLiteConnection) throws(SQLiteError) -> Void
+
+  package init(
+    version: Int64, statements: [String],
+    action: @escaping @Sendable (SQLiteConnection) throws(SQLiteError) -> Void = { _ in }
+  ) {
+    self.version = version
+    self.statements = statements
+    self.action = action
+  }
+}
+
+extension SQLiteConnection {
+  /// The version of the file's schema; throws when it is beyond the last of `migrations`.
+  package func version(among migrations: [Migration]) throws(SQLiteError) -> Int64 {
+    let found = try integer("PRAGMA user_version") ?? 0
+    let known = migrations.last?.version ?? 0
+    guard found <= known else {
+      var error = SQLiteError(
+        code: SQLITE_CANTOPEN,
+        message: "the file has version \(found), but this binary supports up to \(known)",
+        context: path, path: path)
+      error.newerVersion = SQLiteError.Versions(found: found, known: known)
+      throw error
+    }
+    return found
+  }
+
+  /// Applies every step beyond the file's version. Without any, the version is not read.
+  func migrate(_ migrations: [Migration]) throws(SQLiteError) {
+    guard !migrations.isEmpty else { return }
+    let found = try version(among: migrations)
+    for migration in migrations where migration.version > found {
+      try transaction { () throws(SQLiteError) in
+        for statement in migration.statements { try execute(statement) }
+        try migration.action(self)
+        try execute("PRAGMA user_version=\(migration.version)")
+      }
+    }
+    isNew = found == 0
+  }
+}

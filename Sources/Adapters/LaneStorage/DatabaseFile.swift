@@ -1,0 +1,29 @@
+package import Database
+
+/// The databases of a swarm.
+package enum DatabaseFile: CaseIterable, Hashable, Sendable {
+  /// The lanes.
+  case log
+  /// The rows that follow from them.
+  case state
+
+  /// The database with a file name.
+  package init?(name: String) {
+    guard let file = DatabaseFile.allCases.first(where: { $0.name == name }) else { return nil }
+    self = file
+  }
+
+  /// The file's name.
+  package var name: String { self == .log ? LogSchema.file : StateSchema.file }
+
+  /// The database in a swarm's directory.
+  package func file(in directory: String) -> SQLiteFile { file(at: "\(directory)/\(name)") }
+
+  /// A database of this kind under any path. The rows are not synced: the lanes lead to them.
+  package func file(at path: String) -> SQLiteFile {
+    switch self {
+    case .log: SQLiteFile(path: path, migrations: LogSchema.migrations)
+    case .state: SQLiteFile(path: path, migrations: StateSchema.migrations, durability: .checkpoint)
+    }
+  }
+}
