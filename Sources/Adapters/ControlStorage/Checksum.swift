@@ -2,18 +2,6 @@ package import Crypto
 package import Primitives
 package import Wire
 
-/// The unit in which the files are written: what a page of the kernel and a sector of most disks
-/// is.
-package enum DiskBlock {
-  /// Bytes of a block.
-  package static let byteCount = 4_096
-
-  /// The next multiple of a block.
-  package static func roundUp(_ count: Int) -> Int {
-    (count + byteCount - 1) / byteCount * byteCount
-  }
-}
-
 /// The first sixteen bytes of a BLAKE2b digest.
 package struct Checksum: Hashable, Sendable {
   /// Bytes of a checksum.

@@ -1,5 +1,4 @@
-internal import Glibc
-internal import Platform
+package import Platform
 
 /// What is wrong with a file of a control log.
 package struct ControlDamage: Hashable, Sendable {
@@ -21,31 +20,8 @@ extension ControlDamage: CustomStringConvertible {
   package var description: String { "\(file) at byte \(offset): \(finding)" }
 }
 
-/// An operation that the operating system refused. When it happens while storage runs, storage has
-/// stopped: the owner must stop too and open the directory anew.
-package struct ControlStorageFailure: Error, Hashable, Sendable {
-  /// What was tried.
-  package let operation: String
-  /// The name of the file, or the directory.
-  package let file: String
-  /// The error number; zero when storage had been closed.
-  package let code: Int32
-
-  /// Describes an operation that failed.
-  package init(_ operation: String, _ file: String, code: Int32) {
-    self.operation = operation
-    self.file = file
-    self.code = code
-  }
-
-  /// Whether the disk or a quota is full.
-  package var isDiskFull: Bool { code == ENOSPC || code == EDQUOT }
-
-  static let closed = ControlStorageFailure("use", "closed storage", code: 0)
-}
-
-extension ControlStorageFailure: CustomStringConvertible {
-  package var description: String { "could not \(operation) \(file): \(SystemError.text(code))" }
+extension IOError {
+  package static let closed = IOError("use", "closed storage", code: 0)
 }
 
 /// Why the directory of a control log could not be opened; nothing durable was changed in it.

@@ -1,48 +1,19 @@
-/// Frees large values on a thread of its own, for an owner whom others wait for.
+/// Frees large values on a background thread, for an owner that others wait for.
 ///
-/// Letting go of a hundred thousand objects takes a tenth of a second.
+/// Releasing a hundred thousand objects takes a tenth of a second.
 package final class BackgroundDeallocator: Sendable {
-  private struct Heap: Sendable {
-    var values: [any Sendable] = []
-    var weight = 0
-    var isStopping = false
-  }
+  private let worker: Worker<(value: any Sendable, weight: Int)>
 
-  private let heap: Monitor<Heap>
-  private let weightMax: Int
-  private let thread: WorkerThread
-
-  /// Starts the thread. While `weightMax` or more waits for it, owners free what is theirs.
+  /// Starts the thread. While `weightMax` or more is queued, owners free their values themselves.
   package init(weightMax: Int) {
-    let heap = Monitor(Heap())
-    self.heap = heap
-    self.weightMax = weightMax
-    thread = WorkerThread(isBackground: true) {
-      while BackgroundDeallocator.next(heap) != nil {}
-    }
+    worker = Worker(weightMax: weightMax) { $0.weight }
+    worker.start(isBackground: true) { while $0.nextBatch() != nil {} }
   }
 
-  /// Frees what waits.
-  deinit {
-    heap.update { $0.isStopping = true }
-    thread.join()
-  }
+  deinit { worker.finish() }
 
-  /// Takes a value away from its owner, who is left with `nil`.
+  /// Moves a value out of its owner, who is left with `nil`.
   package func take<Value: Sendable>(_ value: inout Value?, weight: Int) {
-    heap.update { heap in
-      guard heap.weight < weightMax, let taken = value.take() else { return }
-      heap.values.append(taken)
-      heap.weight += weight
-    }
-    value = nil
-  }
-
-  private static func next(_ heap: Monitor<Heap>) -> [any Sendable]? {
-    heap.wait { heap -> [any Sendable]?? in
-      guard !heap.values.isEmpty else { return heap.isStopping ? .some(nil) : nil }
-      defer { heap = Heap(isStopping: heap.isStopping) }
-      return heap.values
-    }
+    if let value = value.take() { _ = worker.submit((consume value, weight)) }
   }
 }

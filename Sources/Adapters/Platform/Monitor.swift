@@ -79,11 +79,8 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
   ) -> Result? {
     lock()
     defer { unlock() }
-    var deadline = timespec()
-    _ = unsafe clock_gettime(CLOCK_MONOTONIC, &deadline)
-    let sum = UInt64(deadline.tv_nsec) + min(nanoseconds, Self.nanosecondsMax)
-    deadline.tv_sec += Int(sum / 1_000_000_000)
-    deadline.tv_nsec = Int(sum % 1_000_000_000)
+    var deadline = timespec(
+      nanoseconds: SystemClock.nanoseconds + min(nanoseconds, Self.nanosecondsMax))
     while true {
       if let result = body(&state) { return result }
       let status = unsafe pthread_cond_timedwait(condition, mutex, &deadline)

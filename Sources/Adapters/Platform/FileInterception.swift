@@ -1,4 +1,4 @@
-/// An operation that changes files of a control log, about to be carried out.
+/// An imminent change to the files of a `Directory`.
 package enum FileOperation: Hashable, Sendable {
   /// A file is made or opened for writing.
   case open(file: String)
@@ -16,10 +16,10 @@ package enum FileOperation: Hashable, Sendable {
   case syncDirectory
 }
 
-/// Stands between control storage and the operating system, to fail operations where a test wants
-/// it, or to look at the files as a crash at that moment would leave them.
+/// A hook before each `FileOperation`, with which tests inject faults or copy the files as a crash
+/// at that moment would leave them.
 package struct FileInterception: Sendable {
-  /// What becomes of an operation.
+  /// The fate of an operation.
   package enum Verdict: Hashable, Sendable {
     /// It is carried out.
     case proceed
@@ -32,8 +32,15 @@ package struct FileInterception: Sendable {
   /// Decides before each operation, on the thread that does it.
   package let decide: @Sendable (FileOperation) -> Verdict
 
-  /// Takes the function that decides.
   package init(_ decide: @escaping @Sendable (FileOperation) -> Verdict) {
     self.decide = decide
+  }
+
+  /// Throws unless the operation may proceed.
+  func check(_ operation: FileOperation, _ verb: String, _ name: String) throws(IOError) {
+    switch decide(operation) {
+    case .proceed: return
+    case .fail(let code), .tear(_, let code): throw IOError(verb, name, code: code)
+    }
   }
 }

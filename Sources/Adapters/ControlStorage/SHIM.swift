@@ -1,0 +1,3 @@
+@_exported public import Platform  // SHIM
+
+package typealias ControlStorageFailure = IOError  // SHIM
