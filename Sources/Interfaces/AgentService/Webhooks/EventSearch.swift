@@ -9,13 +9,13 @@ final class EventSearch: EventFollower {
 
   private let event: String
   private let place: EventPlace?
-  private var done: ((WebhookDeliveryQueue.ReplicaBatch?) -> Void)?
+  private var done: ((WebhookDeliveryQueue.Parcel?) -> Void)?
   private var subscription: EventSubscription?
   private var service: AgentService?
   private var end = Instant.origin
 
   /// Looks for an event; `done` is called once, with `nil` when it is not found.
-  init(_ event: String, done: @escaping (WebhookDeliveryQueue.ReplicaBatch?) -> Void) {
+  init(_ event: String, done: @escaping (WebhookDeliveryQueue.Parcel?) -> Void) {
     self.event = event
     place = EventPlace(event)
     self.done = done
@@ -45,7 +45,7 @@ final class EventSearch: EventFollower {
     subscription?.cancel()
   }
 
-  private func finish(_ parcel: WebhookDeliveryQueue.ReplicaBatch?) {
+  private func finish(_ parcel: WebhookDeliveryQueue.Parcel?) {
     let done = done
     stop()
     done?(parcel)

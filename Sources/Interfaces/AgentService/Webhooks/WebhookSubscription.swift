@@ -61,7 +61,7 @@ final class WebhookSubscription: EventFollower {
     seek()
   }
 
-  private func post(_ parcel: WebhookDeliveryQueue.ReplicaBatch) {
+  private func post(_ parcel: WebhookDeliveryQueue.Parcel) {
     let terms = courier.terms
     guard let url = WebhookURL(terms.url), url.isEncrypted || service.webhookHosts.isNamed(url.host)
     else {
@@ -126,7 +126,7 @@ final class WebhookSubscription: EventFollower {
     let name = "reset-\(room.name)-\(milliseconds)"
     // The feed goes on whether or not there is room: this comes instead of all that was missed.
     _ = courier.take(
-      [WebhookDeliveryQueue.ReplicaBatch(event: name, body: writer.bytes)], cursor: nil)
+      [WebhookDeliveryQueue.Parcel(event: name, body: writer.bytes)], cursor: nil)
     goOn()
   }
 }
