@@ -112,6 +112,12 @@ package final class PendingRequests {
     for name in late { take(name, isMet: false)?.giveUp() }
   }
 
+  /// Ends the waits for some reasons as if their deadlines had passed, the oldest first.
+  package func expire(_ reasons: [WaitReason]) {
+    let late = waits.filter { reasons.contains($0.value.reason) }.map(\.key).sorted()
+    for name in late { take(name, isMet: false)?.giveUp() }
+  }
+
   private func add(_ wait: Wait) -> UInt64 {
     last += 1
     waits[last] = wait

@@ -93,7 +93,7 @@ package enum Trouble: String, CaseIterable, Sendable {
       "wait, and make sure that other nodes are running and reachable", .unanswered),
     .repairing: Row(
       "the node is repairing its databases before it serves requests",
-      "wait, and check the disk and RAM of this host", .unanswered),
+      "wait, and check the disk and RAM of this host", .lost, pause: 1...10),
     .restoring: Row(
       "the node is loading its data before it serves requests",
       "wait; startup time grows with the amount of data", .unanswered),

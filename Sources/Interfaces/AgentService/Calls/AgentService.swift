@@ -63,6 +63,8 @@ package final class AgentService {
   package var webhooks: WebhookDispatcher?
   /// What the node keeps of memories, where it keeps any; held weakly.
   package weak var memories: (any MemoryBackend)?
+  /// Whether the swarm is closed for a repair.
+  private var isSuspended = false
 
   /// Serves a node, with its final ledger if it keeps one, which is held weakly.
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
@@ -71,10 +73,34 @@ package final class AgentService {
     backend.feedWatch = events
   }
 
+  /// Ends all event subscriptions, and refuses requests for the swarm's data until `resume`.
+  package func suspend() {
+    isSuspended = true
+    events.close()
+  }
+
+  /// Serves a reopened swarm. It may hold less than before, so nothing derived from it is kept.
+  package func resume() {
+    isSuspended = false
+    events.reopen()
+    decisions.known = KnownOutcomes()
+    readAnswers = ReadAnswers()
+    estimates.last = nil
+    sessions = KnownSessions()
+  }
+
+  /// Refuses a request for the swarm's data while the swarm is closed.
+  func requireSwarm() throws(APIProblem) {
+    guard isSuspended else { return }
+    throw APIProblem(
+      .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
+  }
+
   /// Carries out what a request asks of an endpoint; `values` have passed the endpoint's rules.
   package func run(
     _ endpoint: Endpoint, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Output> {
+    if isSuspended, !Endpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
     if let agent = call.credentials.agent {
       familiar.agents.note(agent.agent, at: backend.now)
     }

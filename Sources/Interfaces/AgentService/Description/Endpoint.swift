@@ -159,6 +159,11 @@ package struct Endpoint: @unchecked Sendable {
     return min(count * Endpoint.elementBytes, Endpoint.pageBytesMax)
   }
 
+  /// The names of the endpoints that need no swarm.
+  static let ofNode = Set(
+    (keys + leases + locks + controlPlane + webhooks + node + history + members).map(\.name)
+  ).subtracting(["listLanes"])
+
   /// Every endpoint that all doors have, in the order of the description.
   package static let all: [Endpoint] =
     agents + credentials + patterns + sessions + questions + endings + explanations + estimates

@@ -77,17 +77,21 @@ package final class EventFeed: FeedWatching {
 
   init(of service: AgentService) {
     self.service = service
+    let revision = service.backend.controlRevision
+    revisions = (revision, revision)
+    arrivals = EventFeed.stored(at: service)
+  }
+
+  private static func stored(at service: AgentService) -> Arrivals<FeedUpdate> {
     let backend = service.backend
     var frontier = Frontier()
     // A node begins with what its disk holds: whatever comes there next is told.
     for lane in backend.lanes { frontier[lane.lane] = lane.syncedNumber }
-    let revision = backend.controlRevision
-    revisions = (revision, revision)
     // Only a final block has a node take back its version of a lane.
     let forked = service.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
-    arrivals = Arrivals(
+    return Arrivals(
       holding: frontier, height: service.finality?.ledgerHead.executedHeight ?? 0,
-      revision: revision, forked: forked)
+      revision: backend.controlRevision, forked: forked)
   }
 
   var backend: any AgentBackend { service.backend }
@@ -101,6 +105,7 @@ package final class EventFeed: FeedWatching {
     _ follower: any EventFollower
   ) throws(APIProblem) -> EventSubscription {
     try EventFeed.check(rooms, credentials)
+    try service.requireSwarm()
     guard !isClosed else {
       throw APIProblem(
         .notReady, "the node is shutting down; reconnect to another node", pauseSeconds: 10)
@@ -172,6 +177,15 @@ package final class EventFeed: FeedWatching {
     listeners = [:]
     curious = []
     for member in members { end(member) }
+  }
+
+  /// Accepts subscriptions again after `close`, starting from what the disk holds now.
+  func reopen() {
+    precondition(followerCount == 0, "a feed with \(followerCount) followers was reopened")
+    revisions = (backend.controlRevision, backend.controlRevision)
+    arrivals = EventFeed.stored(at: service)
+    (emptyBlockCount, look, isClosed) = (0, nil, false)
+    (speaking, queue, ahead, readers) = ([], [], [], [])
   }
 
   private func audience(of rooms: [Room]) -> SubscriberGroup {
