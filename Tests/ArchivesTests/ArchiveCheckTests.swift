@@ -1,6 +1,6 @@
 import Archives
 import Configuration
-import FinalityStorage
+import LedgerStorage
 import Primitives
 import Records
 import SnapshotCore

@@ -2,6 +2,7 @@ import ControlStorage
 import Crypto
 import FinalityStorage
 import Glibc
+import Platform
 import Primitives
 import Records
 import Synchronization

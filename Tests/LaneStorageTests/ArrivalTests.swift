@@ -1,6 +1,7 @@
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Bundles in the order in which they came, for those who follow events.

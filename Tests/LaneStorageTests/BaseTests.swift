@@ -4,6 +4,7 @@ import LaneStorage
 import Merkle
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Directories whose lanes begin after a base.

@@ -3,6 +3,7 @@ import Glibc
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Telemetry
 import Testing
 

@@ -4,53 +4,13 @@ import LaneStorage
 import Merkle
 import Primitives
 import Records
+import StorageTestKit
 import Synchronization
 import Telemetry
 import Testing
 import Wire
 
-/// A directory that is removed with its holder. In memory where the system offers that: no test can
-/// tell whether a sync reached a disk, and hundreds of them take their time on one.
-final class TemporaryDirectory: Sendable {
-  let path: String
-
-  init() throws {
-    let parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"
-    var template = Array("\(parent)/swarm-storage-XXXXXX".utf8CString)
-    let made = mkdtemp(&template)
-    try #require(made != nil)
-    path = template.withUnsafeBufferPointer { buffer in
-      buffer.baseAddress.map { String(cString: $0) } ?? ""
-    }
-  }
-
-  deinit {
-    TestFiles.removeTree(path)
-  }
-}
-
-/// Files as the tests look at them and spoil them.
-enum TestFiles {
-  static func read(_ path: String) -> [UInt8] {
-    guard let file = fopen(path, "r") else { return [] }
-    defer { fclose(file) }
-    var bytes: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 65_536)
-    while true {
-      let count = fread(&buffer, 1, buffer.count, file)
-      guard count > 0 else { return bytes }
-      bytes.append(contentsOf: buffer[0..<count])
-    }
-  }
-
-  static func write(_ bytes: [UInt8], to path: String) throws {
-    let file = try #require(fopen(path, "w"))
-    defer { fclose(file) }
-    try #require(fwrite(bytes, 1, bytes.count, file) == bytes.count)
-  }
-
-  static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
-
+extension TestFiles {
   /// Copies the databases and their write-ahead logs as a crash at this moment would leave them.
   /// The write-ahead log is taken first and the database after it would be unsound while a
   /// checkpoint runs, so the tests that copy a living directory keep checkpoints away.
@@ -61,27 +21,6 @@ enum TestFiles {
       guard exists("\(source)/\(name)") else { continue }
       try write(read("\(source)/\(name)"), to: "\(target)/\(name)")
     }
-  }
-
-  static func names(in directory: String) -> [String] {
-    guard let stream = opendir(directory) else { return [] }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-      let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      if name != "." && name != ".." { names.append(name) }
-    }
-    return names.sorted()
-  }
-
-  static func removeTree(_ path: String) {
-    for name in names(in: path) {
-      let child = "\(path)/\(name)"
-      if unlink(child) != 0 { removeTree(child) }
-    }
-    rmdir(path)
   }
 }
 

@@ -2,6 +2,7 @@ import Glibc
 import LaneStorage
 import Platform
 import Records
+import StorageTestKit
 import Synchronization
 import Testing
 

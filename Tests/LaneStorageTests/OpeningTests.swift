@@ -4,6 +4,7 @@ import Glibc
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// What is refused, what is set aside and what is noticed when a directory is opened.

@@ -3,6 +3,7 @@ import LaneStorage
 import Merkle
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 import Wire
 

@@ -3,6 +3,7 @@ import Database
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Synchronization
 import Telemetry
 import Testing

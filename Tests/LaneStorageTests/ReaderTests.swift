@@ -5,6 +5,7 @@ import Merkle
 import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Synchronization
 import Telemetry
 import Testing
@@ -283,5 +284,5 @@ extension SwarmStorage {
 
 /// A read that was not taken.
 struct StorageRefusal: Error {
-  let answer: SubmitResult
+  let answer: Admission
 }

@@ -3,6 +3,7 @@ import LaneStorage
 import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Collects answers of other threads.

@@ -4,6 +4,7 @@ import Glibc
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Opening, writing, closing and opening again.
@@ -16,6 +17,17 @@ struct SwarmStorageTests {
     #expect(recovery.content.wasClosed)
     #expect(recovery.content.stateOrigin == .created)
     try storage.close()
+  }
+
+  @Test func `closing releases every descriptor while the storage is still referenced`() throws {
+    let directory = try TemporaryDirectory()
+    let storage = try Reports().open(directory.path).0
+    var maker = StepMaker(seed: 1)
+    #expect(storage.submit(maker.next()) == .accepted)
+    #expect(!TestFiles.openFiles(below: directory.path).isEmpty)
+    try storage.close()
+    #expect(TestFiles.openFiles(below: directory.path).isEmpty)
+    #expect(storage.submit(maker.next()) == .stopped)
   }
 
   @Test(arguments: 0..<8 as Range<UInt64>)

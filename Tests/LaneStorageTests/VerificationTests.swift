@@ -3,6 +3,7 @@ import Database
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// The offline check: silent on sound directories, exact on damaged ones.

@@ -2,6 +2,7 @@ import Database
 import LaneStorage
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Operations that a node keeps to itself until it writes them into its lane.

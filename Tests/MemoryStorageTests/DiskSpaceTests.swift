@@ -1,6 +1,5 @@
 import Crypto
 import Glibc
-import LaneStorage
 import MemoryStorage
 import Platform
 import Primitives

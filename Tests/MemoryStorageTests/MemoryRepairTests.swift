@@ -1,7 +1,7 @@
 import Crypto
 import Foundation
-import LaneStorage
 import MemoryStorage
+import Platform
 import Primitives
 import Records
 import Testing

@@ -1,6 +1,5 @@
 import Database
 import Glibc
-import LaneStorage
 import MemoryStorage
 import Records
 import Synchronization

@@ -1,7 +1,6 @@
 import Crypto
 import Database
 import Foundation
-import LaneStorage
 import MemoryStorage
 import Platform
 import Primitives

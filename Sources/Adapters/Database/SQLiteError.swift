@@ -1,4 +1,5 @@
 internal import CSQLite
+package import Platform
 
 /// A failure that SQLite reported, or corruption that a store found in what it read.
 package struct SQLiteError: Error, Hashable, Sendable {
@@ -27,6 +28,11 @@ package struct SQLiteError: Error, Hashable, Sendable {
     self.message = message
     self.context = context
     self.path = path
+  }
+
+  /// Describes a failure with a file beside a database.
+  package init(_ failure: IOError) {
+    self.init(code: SQLITE_IOERR, message: "\(failure)", context: failure.operation)
   }
 
   /// The primary result code: the low eight bits.

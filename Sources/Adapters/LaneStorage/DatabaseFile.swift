@@ -27,3 +27,10 @@ package enum DatabaseFile: CaseIterable, Hashable, Sendable {
     }
   }
 }
+
+extension SetAside {
+  /// Chooses a name for both databases of a swarm.
+  init(directory: String) {
+    self.init(directory: directory, files: DatabaseFile.allCases.map(\.name))
+  }
+}

@@ -1,3 +1,4 @@
+internal import Database
 internal import Platform
 internal import Records
 
@@ -94,7 +95,7 @@ package struct DirectoryRepair {
   /// Whether the database is gone but something that belongs to it is still there.
   private func isLeftover(_ file: String) -> Bool {
     !FileSystem.exists("\(directory)/\(file)")
-      && FileSystem.databaseSuffixes.contains { FileSystem.exists("\(directory)/\(file)\($0)") }
+      && SQLiteFile.suffixes.contains { FileSystem.exists("\(directory)/\(file)\($0)") }
   }
 
   private func replaceLog(
@@ -118,19 +119,13 @@ package struct DirectoryRepair {
   }
 
   private func move(_ file: String, _ aside: SetAside) throws {
-    for suffix in FileSystem.databaseSuffixes {
-      try FileSystem.move("\(directory)/\(file)\(suffix)", to: aside.path(of: file) + suffix)
-      try FileSystem.syncDirectory(directory)
-      try didReach(.moved(file + suffix))
-    }
+    try aside.move(file) { try didReach(.moved($0)) }
   }
 
   private func salvage(_ path: String, _ withdrawal: LanePosition?) throws -> SalvageReport {
     let copy = "\(directory)/\(DirectoryRepair.copy)"
     let rescued = RescuedBundles.database(in: directory)
-    for suffix in FileSystem.databaseSuffixes {
-      try FileSystem.remove(copy + suffix)
-    }
+    try SQLiteFile(path: copy).remove()
     guard FileSystem.exists(path) else {
       // Lanes that are gone: a new file begins them anew.
       return SalvageReport()
@@ -140,9 +135,7 @@ package struct DirectoryRepair {
     salvage.didCommit = didAdvance
     let report = try salvage.run(droppingMeta: droppedMeta)
     // Both were moved into their databases and synced.
-    for suffix in FileSystem.databaseSuffixes.dropFirst() {
-      try FileSystem.remove(copy + suffix)
-    }
+    try SQLiteFile(path: copy).removeLog()
     _ = try RescuedBundles(directory: directory)?.removeIfEmpty()
     try FileSystem.syncDirectory(directory)
     return report

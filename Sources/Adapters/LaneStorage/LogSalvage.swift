@@ -95,7 +95,10 @@ struct LogSalvage {
     if report.gaps > 0 {
       let rejected = report.rejected
       report.rejected = 0
-      try PageScan(path)?.forEach { (stored) throws(SQLiteError) in try take(stored) }
+      // A file that cannot even be opened holds nothing to salvage.
+      try (try? PageScan(path))?.forEachRecord { (record) throws(SQLiteError) in
+        if let stored = StoredBundle(record: record) { try take(stored) }
+      }
       report.rejected = max(rejected, report.rejected)
     }
     try commit()

@@ -45,7 +45,7 @@ package struct OpenStorageError: Error, Sendable {
       self.init(.locked(processIdentifier: holder), directory: directory)
     case DirectoryLock.Refusal.system(let code, let operation):
       self.init(.system(code: code, operation: operation), directory: directory)
-    case let error as FileSystem.Failure:
+    case let error as IOError:
       self.init(.system(code: error.code, operation: error.operation), directory: directory)
     case let error as SQLiteError where error.isDamage:
       self.init(.logCorrupt(findings: [error.message]), directory: directory)

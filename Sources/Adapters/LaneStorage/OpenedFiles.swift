@@ -49,11 +49,11 @@ struct OpenedState {
   {
     let file = DatabaseFile.state.file(in: directory)
     // A crash may have left the write-ahead log of a database that was set aside.
-    if !FileSystem.exists(file.path) { try SetAside(directory: directory).move(StateSchema.file) }
+    if !file.exists { try SetAside(directory: directory).move(StateSchema.file) }
     var origin = StateOrigin.schemaChanged
     do {
       if let opened = try existing(file, tables, cacheBytes: cacheBytes) { return opened }
-      for suffix in FileSystem.databaseSuffixes { try FileSystem.remove(file.path + suffix) }
+      try file.remove()
     } catch let error as SQLiteError where error.isDamage {
       origin = .damaged(findings: [error.message])
       try SetAside(directory: directory).move(StateSchema.file)

@@ -1,5 +1,7 @@
 internal import Crypto
+internal import Database
 internal import Glibc
+package import Platform
 internal import Primitives
 package import Records
 
@@ -144,7 +146,7 @@ package struct RepairLog: Sendable {
 
   /// Forgets marker and history: an operator takes it from here.
   package func clear() throws(Failure) {
-    do throws(FileSystem.Failure) {
+    do throws(IOError) {
       try FileSystem.remove("\(directory)/\(RepairLog.markerName)")
       try FileSystem.remove("\(directory)/\(RepairLog.historyName)")
       try FileSystem.syncDirectory(directory)
@@ -154,7 +156,7 @@ package struct RepairLog: Sendable {
   }
 
   /// Removes the marker: what it named is repaired.
-  package func settle() throws(FileSystem.Failure) {
+  package func settle() throws(IOError) {
     try FileSystem.remove("\(directory)/\(RepairLog.markerName)")
     try FileSystem.syncDirectory(directory)
   }
@@ -162,7 +164,7 @@ package struct RepairLog: Sendable {
   private func write(_ lines: [String], to name: String) throws(Failure) {
     let text = lines.map { $0 + "\n" }.joined()
     let digest = Blake2b.hash(Array(text.utf8), .storedValues).hexadecimal
-    do throws(FileSystem.Failure) {
+    do throws(IOError) {
       try FileSystem.replace("\(directory)/\(name)", with: Array("\(digest)\n\(text)".utf8))
     } catch {
       throw Failure(description: "\(directory)/\(name): \(error)")

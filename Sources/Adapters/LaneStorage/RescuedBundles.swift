@@ -1,4 +1,5 @@
 package import Database
+package import Platform
 internal import Primitives
 package import Records
 
@@ -32,7 +33,7 @@ package final class RescuedBundles {
   package init?(directory: String) throws(SQLiteError) {
     self.directory = directory
     var database = RescuedBundles.database(in: directory)
-    guard FileSystem.exists(database.path) else { return nil }
+    guard database.exists else { return nil }
     // A deletion that is lost is repeated: a sync would only hold up the owner.
     database.durability = .never
     let connection = try database.open(.writer)
@@ -87,11 +88,9 @@ package final class RescuedBundles {
 
   /// Takes over what waits beside lanes that are set aside: it belongs to those that take their
   /// place. The database comes last, so that a crash in between leaves it where it is looked for.
-  package static func carry(from aside: String, into directory: String) throws(FileSystem.Failure) {
-    guard FileSystem.exists("\(aside)/\(file)") else { return }
-    for suffix in FileSystem.databaseSuffixes.reversed() {
-      try FileSystem.move("\(aside)/\(file)\(suffix)", to: "\(directory)/\(file)\(suffix)")
-    }
+  package static func carry(from aside: String, into directory: String) throws(IOError) {
+    guard database(in: aside).exists else { return }
+    try database(in: aside).move(to: database(in: directory).path)
     try FileSystem.syncDirectory(directory)
   }
 
@@ -151,9 +150,7 @@ package final class RescuedBundles {
   package func removeIfEmpty() throws -> Bool {
     guard try count() == 0 else { return false }
     connection = nil
-    for suffix in FileSystem.databaseSuffixes.reversed() {
-      try FileSystem.remove("\(directory)/\(RescuedBundles.file)\(suffix)")
-    }
+    try RescuedBundles.database(in: directory).remove()
     return true
   }
 }

@@ -1,7 +1,4 @@
 @_exported public import Database  // SHIM
+@_exported public import Platform  // SHIM
 
-extension SQLiteError {
-  package init(_ failure: FileSystem.Failure) {  // SHIM
-    self.init(code: 10, message: "\(failure)", context: failure.operation)
-  }
-}
+package typealias SubmitResult = Admission  // SHIM

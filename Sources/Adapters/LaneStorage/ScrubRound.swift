@@ -1,4 +1,5 @@
 internal import Database
+internal import Platform
 internal import Primitives
 internal import Records
 
@@ -30,17 +31,13 @@ struct ScrubRound {
   /// Reads the rows, then the lanes, until something is wrong.
   func run() -> Outcome {
     var outcome = Outcome()
-    guard let log = connect(.log, &outcome), let state = connect(.state, &outcome) else {
-      return outcome
-    }
-    run(state, log, &outcome)
+    // The rows first: the lanes are never behind them.
+    let state = snapshot(of: .state, &outcome)
+    if let log = snapshot(of: .log, &outcome), let state { run(state, log, &outcome) }
     return outcome
   }
 
   private func run(_ state: SQLiteConnection, _ log: SQLiteConnection, _ outcome: inout Outcome) {
-    begin(state, .state, &outcome)
-    begin(log, .log, &outcome)
-    guard outcome.damage == nil, outcome.interruption == nil else { return }
     let check = LogCheck(connection: log, isGrowing: true)
     var logReport = VerificationReport()
     let lanes = check.lanes(&logReport)
@@ -71,31 +68,17 @@ struct ScrubRound {
     outcome.isComplete = outcome.interruption == nil
   }
 
-  private func connect(_ file: DatabaseFile, _ outcome: inout Outcome) -> SQLiteConnection? {
+  private func snapshot(of file: DatabaseFile, _ outcome: inout Outcome) -> SQLiteConnection? {
     do throws(SQLiteError) {
-      return try file.file(in: directory).open(.reader)
-    } catch {
-      note(error, file, &outcome)
-      return nil
-    }
-  }
-
-  private func begin(
-    _ connection: SQLiteConnection, _ file: DatabaseFile, _ outcome: inout Outcome
-  ) {
-    do throws(SQLiteError) {
+      let connection = try file.file(in: directory).open(.reader)
       try Verification.beginSnapshot(connection)
+      return connection
+    } catch  where error.isDamage {
+      outcome.damage = StorageDamage(file, ["\(error)"])
     } catch {
-      note(error, file, &outcome)
-    }
-  }
-
-  private func note(_ error: SQLiteError, _ file: DatabaseFile, _ outcome: inout Outcome) {
-    if error.isDamage {
-      outcome.damage = outcome.damage ?? StorageDamage(file, ["\(error)"])
-    } else {
       outcome.interruption = "\(error)"
     }
+    return nil
   }
 
   /// Reads lane by lane; false when the round was ended.

@@ -1,5 +1,6 @@
 internal import Crypto
 internal import Database
+internal import Platform
 internal import Primitives
 package import Records
 
@@ -21,11 +22,7 @@ package final class StorageImport {
     self.directory = directory
     upserts = RowUpserts(tables)
     try FileSystem.makeDirectory(directory)
-    for file in [LogSchema.file, StateSchema.file] {
-      for suffix in FileSystem.databaseSuffixes {
-        try FileSystem.remove("\(directory)/\(file)\(suffix)")
-      }
-    }
+    for file in DatabaseFile.allCases { try file.file(in: directory).remove() }
     log = try DatabaseFile.log.file(in: directory).open(.bulk)
     state = try DatabaseFile.state.file(in: directory).open(.bulk, cacheBytes: RowRuns.cacheBytes)
     try StateSchema.create(StateSchema.definition(of: tables), of: tables, in: state)
@@ -43,7 +40,7 @@ package final class StorageImport {
   ///   - rowSet: the state of the hash over all rows.
   ///   - proofs: proofs of equivocation.
   ///   - values: named values, as `SwarmStorage.setMeta` stores them.
-  /// - Throws: `SQLiteError` or `FileSystem.Failure`; the directory is to be removed then.
+  /// - Throws: `SQLiteError` or `IOError`; the directory is to be removed then.
   package func finish(
     lanes: [LaneHead], rowSet: [UInt8], proofs: [EquivocationProof],
     values: [(key: String, bytes: [UInt8])]

@@ -30,11 +30,12 @@ struct StoredBundle {
   let signature: [UInt8]
   let body: [UInt8]
 
-  /// Takes the parts of a row.
-  init(header: [UInt8], signature: [UInt8], body: [UInt8]) {
-    self.header = header
-    self.signature = signature
-    self.body = body
+  /// Reads a record that a page scan found; `nil` unless it has the form of a row of `bundles`.
+  init?(record: [ColumnValue]) {
+    guard record.count == 10, record[0] == .null, case .bytes(let header) = record[7],
+      case .bytes(let signature) = record[8], case .bytes(let body) = record[9]
+    else { return nil }
+    (self.header, self.signature, self.body) = (header, signature, body)
   }
 
   /// Reads the columns `header`, `signature` and `body`, which start at `column`.

@@ -35,12 +35,9 @@ extension SwarmStorage {
         if let damage = failure.damage { onDamage(damage) }
         onFailure(failure)
       }, logger: logger)
-    let scrubber = Scrubber(
-      directory: directory, tables: tables,
-      roundNanoseconds: options.scrubSeconds > 0
-        ? UInt64(options.scrubSeconds) * 1_000_000_000 : .max,
-      isFirstSoon: !content.wasClosed, queue: Monitor(ScrubQueue()), onDamage: onDamage,
-      logger: logger)
+    let scrubber = LaneScrubber(
+      directory: directory, tables: tables, seconds: options.scrubSeconds,
+      wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock, writer: writer,
       readers: parts.readers, scrubber: scrubber)

@@ -1,5 +1,5 @@
 internal import Database
-internal import Platform
+package import Platform
 package import Records
 internal import Synchronization
 
@@ -31,14 +31,14 @@ package final class SwarmStorage: Sendable {
   private let writer: Writer
   private let writerThread: WorkerThread
   private let readers: Readers
-  private let scrubQueue: Monitor<ScrubQueue>
+  private let scrubber: LaneScrubber
   private let scrubberThread: WorkerThread
   private let onDamage: @Sendable (StorageDamage) -> Void
 
   /// Starts the threads on opened files; `open` is the way to get here.
   init(
     directory: String, options: StorageOptions, lock: DirectoryLock, writer: Writer,
-    readers: Readers, scrubber: Scrubber
+    readers: Readers, scrubber: LaneScrubber
   ) {
     self.directory = directory
     self.options = options
@@ -46,7 +46,7 @@ package final class SwarmStorage: Sendable {
     self.writer = writer
     self.readers = readers
     writerThread = WorkerThread { writer.run() }
-    scrubQueue = scrubber.queue
+    self.scrubber = scrubber
     onDamage = scrubber.onDamage
     scrubberThread = WorkerThread { scrubber.run() }
   }
@@ -63,20 +63,20 @@ package final class SwarmStorage: Sendable {
   /// ascending order of sequence; an answer other than `accepted` leaves the step with the caller.
   /// Rows are durable because the bundles are that they follow from: a step of rows alone is not
   /// synced and belongs to `submitReplay`.
-  package func submit(_ batch: StorageBatch) -> SubmitResult {
+  package func submit(_ batch: StorageBatch) -> Admission {
     enqueue(QueuedStep(batch))
   }
 
   /// Hands over the rows that follow from bundles which are stored already; `applied` says how far
   /// the rows reflect the lanes afterwards. The step may hold no bundle, head or tile.
-  package func submitReplay(_ batch: StorageBatch, applied: Frontier) -> SubmitResult {
+  package func submitReplay(_ batch: StorageBatch, applied: Frontier) -> Admission {
     precondition(
       batch.bundles.isEmpty && batch.heads.isEmpty && batch.tiles.isEmpty,
       "a replayed step brings \(batch.bundles.count) bundles")
     return enqueue(QueuedStep(batch, applied: applied))
   }
 
-  private func enqueue(_ step: QueuedStep) -> SubmitResult {
+  private func enqueue(_ step: QueuedStep) -> Admission {
     writer.queue.update { queue in
       guard case .open = queue.phase else { return .stopped }
       guard !isFull(queue) else { return .busy }
@@ -96,7 +96,7 @@ package final class SwarmStorage: Sendable {
   /// to go is damaged, which the owner hears of as of any damage. One such wish waits at a time.
   package func prune(
     to positions: [LanePosition], completion: @escaping @Sendable ([LaneHead]) -> Void
-  ) -> SubmitResult {
+  ) -> Admission {
     let request = PruneRequest(positions: positions) { [onDamage] outcome in
       if case .failure(let error) = outcome { onDamage(StorageDamage(.log, ["\(error)"])) }
       // What is damaged was told.
@@ -132,13 +132,7 @@ package final class SwarmStorage: Sendable {
 
   /// Bytes of the databases and their write-ahead logs.
   package var fileBytes: UInt64 {
-    var total: UInt64 = 0
-    for file in [LogSchema.file, StateSchema.file] {
-      for suffix in ["", "-wal"] {
-        total += FileSystem.byteCount(of: "\(directory)/\(file)\(suffix)")
-      }
-    }
-    return total
+    DatabaseFile.allCases.reduce(0) { $0 + $1.file(in: directory).byteCount }
   }
 
   /// Why storage stopped, if it did.
@@ -187,7 +181,7 @@ package final class SwarmStorage: Sendable {
   /// `completion` is called on the writing thread once it is durable.
   package func submitMeta(
     _ key: String, _ value: [UInt8]?, completion: @escaping @Sendable () -> Void = {}
-  ) -> SubmitResult {
+  ) -> Admission {
     checkMeta(key, value)
     return writer.queue.update { queue in
       guard case .open = queue.phase else { return .stopped }
@@ -221,7 +215,7 @@ package final class SwarmStorage: Sendable {
   package func read<Value: Sendable>(
     as kind: ReadKind = .short, _ work: @escaping @Sendable (Reader) throws -> Value,
     completion: @escaping @Sendable (Result<Value, any Error>) -> Void
-  ) -> SubmitResult {
+  ) -> Admission {
     readers[kind].submit { [onDamage] reader in
       guard let reader else { return completion(.failure(StorageFailure(.closed))) }
       let result = Result { try reader.inSnapshot { try work(reader) } }
@@ -243,15 +237,11 @@ package final class SwarmStorage: Sendable {
   /// Reads everything now, without pauses, and tells how that ended, on a thread of its own. What
   /// is damaged is also told to the owner as any damage is.
   package func scrub(completion: @escaping @Sendable (ScrubOutcome) -> Void) {
-    let isStopping = scrubQueue.update { queue in
-      if !queue.isStopping { queue.waiters.append(completion) }
-      return queue.isStopping
-    }
-    if isStopping { completion(.interrupted("storage is closing")) }
+    if !scrubber.schedule.request(completion) { completion(LaneScrubber.closing) }
   }
 
   /// What reading everything has found so far.
-  package var scrubStatistics: ScrubStatistics { scrubQueue.read(\.statistics) }
+  package var scrubStatistics: ScrubStatistics { scrubber.statistics.withLock { $0 } }
 
   // MARK: Closing
 
@@ -281,7 +271,7 @@ package final class SwarmStorage: Sendable {
   }
 
   private func stopThreads() {
-    scrubQueue.update { $0.isStopping = true }
+    scrubber.schedule.stop()
     scrubberThread.join()
     writerThread.join()
     for (_, checkpointer) in writer.checkpointers { checkpointer.stop() }

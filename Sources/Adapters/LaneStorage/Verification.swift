@@ -36,7 +36,7 @@ package enum Verification {
     directory: String, tables: [TableSchema], threadCount: Int = 2
   ) throws -> (log: VerificationReport, state: VerificationReport) {
     precondition(threadCount > 0, "\(threadCount) threads")
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     var report = VerificationReport()
     var stateReport = VerificationReport()
     let state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
@@ -67,7 +67,7 @@ package enum Verification {
     }
     checkTrees(check, lanes, stretches.map(\.count), outcomes, &report)
     check.checkTables(&report)
-    report.nanoseconds = MonotonicClock.nanoseconds - start
+    report.nanoseconds = SystemClock.nanoseconds - start
     return (report, stateReport)
   }
 

@@ -72,12 +72,12 @@ struct Writer: Sendable {
 
   private func write(_ group: [QueuedStep]) throws(StorageFailure) {
     guard let last = group.last?.batch.sequence else { return }
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     let pages = try holder.withCore { (core) throws(StorageFailure) in
       try core.commit(group)
       return (log: core.log.connection.walPages, state: core.state.connection.walPages)
     }
-    let elapsed = MonotonicClock.nanoseconds - start
+    let elapsed = SystemClock.nanoseconds - start
     onDurable(last)
     queue.update { queue in
       queue.durableSequence = last

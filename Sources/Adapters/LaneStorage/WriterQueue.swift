@@ -78,13 +78,3 @@ extension StorageStatistics: Measured {
     "swarmoracle_storage_groups_total": Metric("Group commits.", \.groups),
   ]
 }
-
-/// Whether a step or a read was taken.
-package enum SubmitResult: Hashable, Sendable {
-  /// It will be carried out.
-  case accepted
-  /// The queue is full; nothing was taken.
-  case busy
-  /// Storage has failed or was closed; nothing was taken.
-  case stopped
-}

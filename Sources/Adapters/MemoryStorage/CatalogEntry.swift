@@ -1,3 +1,4 @@
+internal import Database
 internal import Primitives
 package import Records
 

@@ -1,6 +1,5 @@
 internal import Crypto
 package import Database
-internal import LaneStorage
 internal import Primitives
 package import Records
 

@@ -1,5 +1,5 @@
 internal import Database
-internal import LaneStorage
+internal import Platform
 internal import Records
 
 /// The offline check of one memory database: every page, index and checksum.
@@ -35,7 +35,7 @@ package struct MemoryCheck: Sendable {
   }
 
   private mutating func read(_ database: MemoryDatabase) throws(SQLiteError) {
-    var scan = TableScan(file, version: database.version)
+    var scan = MemoryScan(file, version: database.version)
     var corruptCount = 0
     while let batch = try scan.next(from: database.connection) {
       guard batch.table.name == file.content.name else { continue }

@@ -1,5 +1,4 @@
 internal import Database
-internal import LaneStorage
 internal import Platform
 internal import Records
 
@@ -13,7 +12,7 @@ extension MemoryDatabase {
   /// A copy in progress.
   struct Rewrite {
     let copy: SQLiteConnection
-    var scan: TableScan
+    var scan: MemoryScan
   }
 
   /// Disk space that a rewrite leaves free.
@@ -45,7 +44,7 @@ extension MemoryDatabase {
   private func copyBatch() throws {
     if rewrite == nil {
       let copy = try MemoryDatabase.connect(file, at: rewritePath)
-      rewrite = Rewrite(copy: copy, scan: TableScan(file, version: version))
+      rewrite = Rewrite(copy: copy, scan: MemoryScan(file, version: version))
     }
     guard var scan = rewrite?.scan else { return }
     let batch = try read { (connection) throws(SQLiteError) in try scan.next(from: connection) }
@@ -68,10 +67,7 @@ extension MemoryDatabase {
     connection = try SQLiteFile(path: path).open(.memory)
     do {
       // The index of a log describes the file that it was made for.
-      for suffix in FileSystem.databaseSuffixes.dropFirst() {
-        try FileSystem.remove(path + suffix)
-        try FileSystem.remove(rewritePath + suffix)
-      }
+      for path in [path, rewritePath] { try SQLiteFile(path: path).removeLog() }
       try FileSystem.move(rewritePath, to: path)
       try FileSystem.syncDirectory(directory)
       connection = try MemoryDatabase.connect(file, at: path)
@@ -97,9 +93,7 @@ extension MemoryDatabase {
   /// Deletes the copy.
   func removeRewrite() {
     rewrite = nil
-    for suffix in FileSystem.databaseSuffixes.reversed() {
-      // A directory in which nothing can be removed fails the next write, which reports it.
-      try? FileSystem.remove(rewritePath + suffix)
-    }
+    // A directory in which nothing can be removed fails the next write, which reports it.
+    try? SQLiteFile(path: rewritePath).remove()
   }
 }

@@ -1,5 +1,4 @@
 internal import Database
-internal import LaneStorage
 internal import Platform
 internal import Records
 
@@ -66,7 +65,7 @@ final class MemoryDatabase {
     of connection: SQLiteConnection, _ file: MemoryFile
   ) throws(SQLiteError) -> Int64 {
     let found = try connection.version(among: file.database(at: connection.path).migrations)
-    for table in TableScan(file, version: found).tables {
+    for table in file.tables(version: found) {
       _ = try connection.prepare("SELECT \(table.selection(version: found)) FROM \(table.name)")
     }
     return found
@@ -161,5 +160,5 @@ final class MemoryDatabase {
   }
 
   /// The size of the database and its write-ahead log.
-  var byteCount: UInt64 { FileSystem.byteCount(of: path) + FileSystem.byteCount(of: path + "-wal") }
+  var byteCount: UInt64 { SQLiteFile(path: path).byteCount }
 }

@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Database
-internal import LaneStorage
 internal import Primitives
 internal import Records
 
@@ -163,9 +162,4 @@ struct MemoryTable: Sendable {
     for column in checksummed { bytes += row[column].blob }
     return Array(Blake2b.hash(bytes, .storedValues).bytes.prefix(MemoryTable.checksumBytes))
   }
-}
-
-extension ColumnValue {
-  /// The bytes of a blob; empty for any other value.
-  var blob: [UInt8] { if case .bytes(let bytes) = self { bytes } else { [] } }
 }

@@ -1,6 +1,6 @@
 internal import Database
 internal import Glibc
-internal import LaneStorage
+internal import Platform
 package import Primitives
 internal import Records
 
@@ -32,7 +32,7 @@ package struct MemoryMaintenance {
   /// A scrub in progress. It has connections of its own: the store's cache could hide damage.
   private struct Scrub {
     var files = MemoryFile.allCases[...]
-    var reading: (database: MemoryDatabase, scan: TableScan)?
+    var reading: (database: MemoryDatabase, scan: MemoryScan)?
     var byteCount: UInt64 = 0
   }
 
@@ -114,7 +114,7 @@ package struct MemoryMaintenance {
       if try database.needsRewrite() {
         let before = database.byteCount
         guard try database.continueRewrite() else {
-          throw FileSystem.Failure(code: ENOSPC, operation: "rewrite \(database.path)")
+          throw IOError(code: ENOSPC, operation: "rewrite \(database.path)")
         }
         // Its connection would outlive the file.
         scrub = nil
@@ -140,7 +140,7 @@ package struct MemoryMaintenance {
         if let reading = round.reading { reading } else {
           (
             database: try MemoryDatabase(reading: file, in: own.directory),
-            scan: TableScan(file, version: own.version)
+            scan: MemoryScan(file, version: own.version)
           )
         }
       guard let batch = try reading.scan.next(from: reading.database.connection) else {
@@ -159,7 +159,7 @@ package struct MemoryMaintenance {
     }
   }
 
-  private func check(_ batch: TableScan.Batch, of database: MemoryDatabase) throws(SQLiteError) {
+  private func check(_ batch: MemoryScan.Batch, of database: MemoryDatabase) throws(SQLiteError) {
     let connection = database.connection
     let corrupt = batch.rows.filter { !batch.table.isIntact($0) }
     guard database.file == .texts else {

@@ -1,6 +1,5 @@
 internal import Database
-internal import Glibc
-internal import LaneStorage
+internal import Platform
 internal import Records
 
 /// The repair of memory databases that no process has open.
@@ -59,7 +58,7 @@ package struct MemoryRepair: Sendable {
     guard FileSystem.byteCount(of: path) > 0 else {
       // A repair that a crash interrupted is no new damage: `salvage` completes it.
       let isInterrupted =
-        !SetAsideFiles.paths(of: file, in: directory).isEmpty
+        !SetAside.paths(of: file.rawValue, in: directory).isEmpty
         && FileSystem.byteCount(of: path + "-wal") == 0
       return isInterrupted ? nil : findingOfLoss(file)
     }
@@ -77,7 +76,7 @@ package struct MemoryRepair: Sendable {
   /// Renames a damaged database, and removes its marker.
   package func setAside(_ file: MemoryFile) throws {
     let path = file.path(in: directory)
-    if !FileSystem.exists(path), SetAsideFiles.paths(of: file, in: directory).isEmpty {
+    if !FileSystem.exists(path), SetAside.paths(of: file.rawValue, in: directory).isEmpty {
       // Its write-ahead log may still be there, and is salvaged under this name.
       try FileSystem.replace(path, with: [])
     }
@@ -97,13 +96,11 @@ package struct MemoryRepair: Sendable {
     }
     for file in MemoryFile.allCases {
       let own = file.path(in: other)
-      for source in [own] + SetAsideFiles.paths(of: file, in: other) {
+      for source in [own] + SetAside.paths(of: file.rawValue, in: other) {
         // The same name each time, and the database last, so that an interrupted move is completed.
         let end = "\(mark)-rejoin\(source.dropFirst(own.count))"
         let target = SetAside(directory: directory, mark: end).path(of: file.rawValue)
-        for suffix in FileSystem.databaseSuffixes.reversed() {
-          try FileSystem.move(source + suffix, to: target + suffix)
-        }
+        try SQLiteFile(path: source).move(to: target)
       }
     }
     try FileSystem.syncDirectory(directory)
@@ -115,12 +112,12 @@ package struct MemoryRepair: Sendable {
   /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,
   /// which is created if necessary. `didAdvance` is called after each batch.
   package func salvage(_ file: MemoryFile, didAdvance: () -> Void = {}) throws -> [Salvage] {
-    let paths = SetAsideFiles.paths(of: file, in: directory)
+    let paths = SetAside.paths(of: file.rawValue, in: directory)
     guard let newest = paths.last else { return [] }
     let path = file.path(in: directory)
     if !FileSystem.exists(path) {
       // A crash interrupted `setAside`: SQLite would delete a log that has no database.
-      for suffix in FileSystem.databaseSuffixes.dropFirst()
+      for suffix in SQLiteFile.suffixes.dropFirst()
       where !FileSystem.exists(newest + suffix) {
         try FileSystem.move(path + suffix, to: newest + suffix)
       }
@@ -144,18 +141,16 @@ package struct MemoryRepair: Sendable {
   private func copyRows(
     of source: String, into database: MemoryDatabase, _ didAdvance: () -> Void
   ) throws -> Salvage {
-    guard let pages = PageScan(source, readsLog: true) else {
-      throw FileSystem.Failure(code: errno, operation: "open \(source)")
-    }
+    let pages = try PageScan(source, readsLog: true)
     var salvage = Salvage(path: source)
-    var batch = TableScan.Batch(table: database.file.content)
+    var batch = MemoryScan.Batch(table: database.file.content)
     try pages.forEachRecord(inIndexes: database.file == .keys) { (record) throws(SQLiteError) in
       guard let row = MemoryRepair.row(of: database.file, in: record) else { return }
       guard batch.table.isIntact(row) else { return salvage.corruptCount += 1 }
       salvage.keptCount += 1
       batch.rows.append(row)
       batch.byteCount += row.reduce(0) { $0 + $1.blob.count }
-      if batch.rows.count >= TableScan.rowsMax || batch.byteCount >= TableScan.bytesMax {
+      if batch.rows.count >= MemoryScan.rowsMax || batch.byteCount >= MemoryScan.bytesMax {
         try MemoryRepair.flush(&batch, to: database)
         didAdvance()
       }
@@ -165,14 +160,14 @@ package struct MemoryRepair: Sendable {
   }
 
   private static func flush(
-    _ batch: inout TableScan.Batch, to database: MemoryDatabase
+    _ batch: inout MemoryScan.Batch, to database: MemoryDatabase
   ) throws(SQLiteError) {
     let (table, rows) = (batch.table, batch.rows)
     try database.change { (connection) throws(SQLiteError) in
       let insert = try connection.cached(table.insertion)
       for row in rows { try insert.run(table.withChecksum(row)) }
     }
-    batch = TableScan.Batch(table: table)
+    batch = MemoryScan.Batch(table: table)
   }
 
   /// The row of the content table that a record is; `nil` for records of other tables.

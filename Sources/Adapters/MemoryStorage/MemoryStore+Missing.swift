@@ -1,5 +1,4 @@
 package import Database
-internal import LaneStorage
 internal import Primitives
 package import Records
 

@@ -1,6 +1,5 @@
 package import Crypto
 package import Database
-internal import LaneStorage
 package import Platform
 package import Primitives
 package import Records
@@ -123,7 +122,7 @@ package final class MemoryStore {
   }
 
   private func removeSetAsideFiles(containing names: [[UInt8]]) throws(SQLiteError) {
-    do throws(FileSystem.Failure) {
+    do throws(IOError) {
       try setAside.remove(containing: names)
     } catch {
       throw SQLiteError(error)

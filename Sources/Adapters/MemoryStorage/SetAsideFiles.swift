@@ -1,5 +1,6 @@
+internal import Database
 internal import Glibc
-internal import LaneStorage
+internal import Platform
 
 /// The damaged databases that repairs have set aside, as far as erasure concerns them.
 ///
@@ -26,21 +27,12 @@ struct SetAsideFiles {
   init(directory: String) {
     self.directory = directory
     files = MemoryFile.allCases.flatMap { kind in
-      SetAsideFiles.paths(of: kind, in: directory).map { File(kind: kind, path: $0) }
+      SetAside.paths(of: kind.rawValue, in: directory).map { File(kind: kind, path: $0) }
     }
-  }
-
-  /// The set-aside copies of a database, oldest first.
-  static func paths(of file: MemoryFile, in directory: String) -> [String] {
-    let names = FileSystem.names(in: directory).filter { name in
-      name.hasPrefix(file.rawValue + SetAside.infix)
-        && !FileSystem.databaseSuffixes.dropFirst().contains(where: name.hasSuffix)
-    }
-    return names.sorted().map { "\(directory)/\($0)" }
   }
 
   /// Removes, durably, every file that contains one of these memories or spaces.
-  mutating func remove(containing names: [[UInt8]]) throws(FileSystem.Failure) {
+  mutating func remove(containing names: [[UInt8]]) throws(IOError) {
     for index in files.indices.reversed() {
       let file = files[index]
       let held = file.names ?? SetAsideFiles.names(in: file)
@@ -48,9 +40,7 @@ struct SetAsideFiles {
       // One that cannot be read may contain anything.
       guard held.map({ held in names.contains { held.contains(Self.key($0[...])) } }) ?? true
       else { continue }
-      for suffix in FileSystem.databaseSuffixes.reversed() {
-        try FileSystem.remove(file.path + suffix)
-      }
+      try SQLiteFile(path: file.path).remove()
       try FileSystem.syncDirectory(directory)
       files.remove(at: index)
     }
@@ -65,14 +55,14 @@ struct SetAsideFiles {
   private static func names(in file: File) -> Set<UInt64>? {
     var names: Set<UInt64> = []
     for path in [file.path, file.path + "-wal"] where FileSystem.exists(path) {
-      let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-      guard descriptor >= 0 else { return nil }
-      defer { _ = close(descriptor) }
-      var chunk = [UInt8](repeating: 0, count: chunkBytes + overlapBytes)
-      for offset in stride(from: 0, to: FileSystem.byteCount(of: path), by: chunkBytes) {
-        let count = unsafe pread(descriptor, &chunk, chunk.count, off_t(offset))
-        guard count >= 0 else { return nil }
-        search(chunk, count: count, file.kind, into: &names)
+      // The caller treats a file that cannot be read as one that contains everything.
+      guard let source = try? DiskFile(reading: path) else { return nil }
+      for offset in stride(from: 0, to: Int(FileSystem.byteCount(of: path)), by: chunkBytes) {
+        // As above.
+        guard let chunk = try? source.read(at: offset, upTo: chunkBytes + overlapBytes) else {
+          return nil
+        }
+        search(chunk, file.kind, into: &names)
       }
     }
     return names
@@ -81,9 +71,10 @@ struct SetAsideFiles {
   /// Finds records by the serial types that follow the length of their header
   /// (sqlite.org/fileformat2.html, 2.1): 0 is NULL, 44 a blob of 16 bytes, 76 one of 32.
   private static func search(
-    _ bytes: [UInt8], count: Int, _ kind: MemoryFile, into names: inout Set<UInt64>
+    _ bytes: [UInt8], _ kind: MemoryFile, into names: inout Set<UInt64>
   ) {
     let (types, nameCount): ([UInt8], Int) = kind == .texts ? ([0, 44, 44], 2) : ([44, 76], 1)
+    let count = bytes.count
     var start = 1
     while start < count {
       let match = bytes.withUnsafeBytes { (buffer) -> Int? in

@@ -2,7 +2,7 @@ package import Configuration
 internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Merkle
 internal import Primitives
 internal import Records

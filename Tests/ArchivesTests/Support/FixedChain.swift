@@ -4,7 +4,7 @@ import ControlCore
 import Crypto
 import Database
 import ExecutionCore
-import FinalityStorage
+import LedgerStorage
 import Merkle
 import Primitives
 import Records

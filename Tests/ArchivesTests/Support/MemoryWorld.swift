@@ -1,7 +1,7 @@
 import Archives
 import Configuration
 import Crypto
-import FinalityStorage
+import LedgerStorage
 import OperationCore
 import Primitives
 import Records

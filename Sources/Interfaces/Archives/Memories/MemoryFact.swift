@@ -1,4 +1,4 @@
-internal import FinalityStorage
+internal import LedgerStorage
 internal import MemoryCore
 package import OperationCore
 internal import Primitives

@@ -1,0 +1,35 @@
+package import Platform
+
+/// The files of a database. All but the queries require that no connection is open.
+extension SQLiteFile {
+  /// The suffixes of the files of one database: itself, its write-ahead log and the log's index.
+  package static let suffixes = ["", "-wal", "-shm"]
+
+  /// Whether the database exists.
+  package var exists: Bool { FileSystem.exists(path) }
+
+  /// The size of the database and its write-ahead log.
+  package var byteCount: UInt64 {
+    FileSystem.byteCount(of: path) + FileSystem.byteCount(of: path + "-wal")
+  }
+
+  /// Removes the write-ahead log and its index.
+  package func removeLog() throws(IOError) {
+    for suffix in SQLiteFile.suffixes.dropFirst().reversed() {
+      try FileSystem.remove(path + suffix)
+    }
+  }
+
+  /// Removes all files, the database last, so that a crash leaves no log without its database.
+  package func remove() throws(IOError) {
+    try removeLog()
+    try FileSystem.remove(path)
+  }
+
+  /// Renames all files, the database last, so that an interrupted move is found and repeated.
+  package func move(to newPath: String) throws(IOError) {
+    for suffix in SQLiteFile.suffixes.reversed() {
+      try FileSystem.move(path + suffix, to: newPath + suffix)
+    }
+  }
+}

@@ -1,0 +1,79 @@
+internal import Glibc
+package import Platform
+
+/// The quarantine of damaged databases: they are renamed with the time of the finding, not deleted.
+package struct SetAside: Hashable, Sendable {
+  /// What every such name has between that of the file and the time.
+  package static let infix = ".damaged-"
+
+  /// The directory of the files.
+  package let directory: String
+  /// The end of the names: the time of the finding.
+  package let mark: String
+
+  /// Chooses a name by the time, which none of `files` was given earlier.
+  package init(directory: String, files: [String]) {
+    var seconds = time_t(SystemClock.wallMilliseconds / 1_000)
+    var mark = SetAside.text(of: seconds)
+    // Two findings within a second: the later one gets a later name.
+    while files.contains(where: {
+      FileSystem.exists(SetAside(directory: directory, mark: mark).path(of: $0))
+    }) {
+      seconds += 1
+      mark = SetAside.text(of: seconds)
+    }
+    self.init(directory: directory, mark: mark)
+  }
+
+  /// Names files as an earlier finding did.
+  package init(directory: String, mark: String) {
+    self.directory = directory
+    self.mark = mark
+  }
+
+  /// Where a file goes.
+  package func path(of file: String) -> String { "\(directory)/\(file)\(SetAside.infix)\(mark)" }
+
+  /// Moves a database and what belongs to it, the database first.
+  ///
+  /// Once the database has its new name the finding is settled, and what a crash left behind of it
+  /// can follow later: nobody takes a write-ahead log without its database for a new one's, because
+  /// the new one comes last. `didMove` is called with each name once its move is durable.
+  package func move(_ file: String, didMove: (String) throws -> Void) throws {
+    for suffix in SQLiteFile.suffixes {
+      try move(file, suffix)
+      try didMove(file + suffix)
+    }
+  }
+
+  /// Moves a database and what belongs to it, in the same order.
+  package func move(_ file: String) throws(IOError) {
+    for suffix in SQLiteFile.suffixes { try move(file, suffix) }
+  }
+
+  /// The paths of the copies of a database that were set aside, oldest first.
+  package static func paths(of file: String, in directory: String) -> [String] {
+    let names = FileSystem.names(in: directory).filter { name in
+      name.hasPrefix(file + infix)
+        && !SQLiteFile.suffixes.dropFirst().contains(where: name.hasSuffix)
+    }
+    return names.sorted().map { "\(directory)/\($0)" }
+  }
+
+  private func move(_ file: String, _ suffix: String) throws(IOError) {
+    try FileSystem.move("\(directory)/\(file)\(suffix)", to: path(of: file) + suffix)
+    try FileSystem.syncDirectory(directory)
+  }
+
+  private static func text(of seconds: time_t) -> String {
+    var seconds = seconds
+    var parts = tm()
+    _ = unsafe gmtime_r(&seconds, &parts)
+    func digits(_ number: Int32, _ count: Int) -> String {
+      let text = "\(number)"
+      return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
+    }
+    return digits(parts.tm_year + 1_900, 4) + digits(parts.tm_mon + 1, 2) + digits(parts.tm_mday, 2)
+      + "T" + digits(parts.tm_hour, 2) + digits(parts.tm_min, 2) + digits(parts.tm_sec, 2) + "Z"
+  }
+}

@@ -1,0 +1,99 @@
+internal import Database
+internal import Platform
+package import Primitives
+internal import Records
+internal import Synchronization
+internal import Telemetry
+
+/// What the scrubber has done since storage was opened.
+package struct ScrubStatistics: Hashable, Sendable {
+  package internal(set) var rounds: UInt64 = 0
+  package internal(set) var interruptions: UInt64 = 0
+  package internal(set) var bytes: UInt64 = 0
+  package internal(set) var findings: UInt64 = 0
+  package internal(set) var lastNanoseconds: UInt64 = 0
+}
+
+extension ScrubStatistics: Measured {
+  package static let metrics: Metrics<ScrubStatistics> = [
+    "swarmoracle_scrub_rounds_total": Metric("Completed scrubs of log.db and state.db.", \.rounds),
+    "swarmoracle_scrub_interruptions_total": Metric(
+      "Scrubs that were interrupted for a reason other than corruption.", \.interruptions),
+    "swarmoracle_scrub_bytes_total": Metric("Database bytes checked by scrubs.", \.bytes),
+    "swarmoracle_scrub_findings_total": Metric("Corruptions found by scrubs.", \.findings),
+    "swarmoracle_scrub_round_nanoseconds": Metric(
+      "Duration of the last completed scrub.", \.lastNanoseconds),
+  ]
+}
+
+/// How a round that somebody asked for ended.
+package enum ScrubOutcome: Hashable, Sendable {
+  /// Everything was read and is sound: so many bytes.
+  case sound(bytes: UInt64)
+  /// Something is damaged; the owner has been told.
+  case damaged(StorageDamage)
+  /// The round did not come to its end.
+  case interrupted(String)
+}
+
+/// The background scrub of `log.db` and `state.db`, which reports damage to the owner.
+///
+/// The first round begins soon when the files were not closed: opening has read only what it needs.
+/// A round spends at most half of its time reading while it holds a snapshot, and spreads the lanes
+/// over half of the interval.
+final class LaneScrubber: Sendable {
+  static let closing = ScrubOutcome.interrupted("storage is closing")
+  /// How long a node that has just started has disk and processors for itself.
+  private static let soonNanoseconds: UInt64 = 10_000_000_000
+
+  let schedule: Scrubber<ScrubOutcome>
+  let statistics = Mutex(ScrubStatistics())
+  let onDamage: @Sendable (StorageDamage) -> Void
+  private let directory: String
+  private let tables: [TableSchema]
+  private let logger: Logger
+
+  /// Schedules a round every so many `seconds`; 0 means only on request.
+  init(
+    directory: String, tables: [TableSchema], seconds: Int, wasClosed: Bool, logger: Logger,
+    onDamage: @escaping @Sendable (StorageDamage) -> Void
+  ) {
+    let interval = seconds > 0 ? UInt64(seconds) * 1_000_000_000 : .max
+    schedule = Scrubber(
+      firstNanoseconds: wasClosed ? interval : LaneScrubber.soonNanoseconds,
+      intervalNanoseconds: interval)
+    (self.directory, self.tables, self.logger, self.onDamage) = (
+      directory, tables, logger, onDamage
+    )
+  }
+
+  /// Scrubs until the schedule is stopped.
+  func run() { schedule.run(whenStopped: LaneScrubber.closing, scrub) }
+
+  private func scrub(_ round: Scrubber<ScrubOutcome>.Round) -> ScrubOutcome {
+    var last = round.start
+    let outcome = ScrubRound(directory: directory, tables: tables) { share, isHolding in
+      let now = SystemClock.nanoseconds
+      let due = isHolding ? 0 : round.start + UInt64(share * Double(round.intervalNanoseconds / 2))
+      defer { last = SystemClock.nanoseconds }
+      return round.pause(nanoseconds: max(now - last, due > now ? due - now : 0))
+    }.run()
+    if let damage = outcome.damage {
+      statistics.withLock { $0.findings += UInt64(damage.findings.count) }
+      onDamage(damage)
+      return .damaged(damage)
+    }
+    guard outcome.isComplete else {
+      let reason = outcome.interruption ?? "storage is closing"
+      statistics.withLock { $0.interruptions += 1 }
+      logger.log(.warning, "the database scrub could not finish", [LogField("reason", reason)])
+      return .interrupted(reason)
+    }
+    statistics.withLock { statistics in
+      statistics.rounds += 1
+      statistics.bytes += outcome.bytes
+      statistics.lastNanoseconds = SystemClock.nanoseconds - round.start
+    }
+    return .sound(bytes: outcome.bytes)
+  }
+}

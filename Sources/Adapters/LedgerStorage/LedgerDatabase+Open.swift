@@ -1,0 +1,171 @@
+internal import Database
+internal import Platform
+internal import Primitives
+package import Records
+
+/// A database that was opened and checked.
+struct OpenedLedger {
+  let directory: String
+  let connection: SQLiteConnection
+  let reads: LedgerReads
+  var isUnchecked = false
+}
+
+extension LedgerDatabase {
+  /// Bytes of a file that is checked whole when it was not closed in good order: some 0.1 s.
+  private static let checkedBytesMax: UInt64 = 64 << 20
+
+  /// Opens or makes the database of a chain.
+  ///
+  /// - Parameters:
+  ///   - directory: a directory for it alone, whose parent must exist.
+  ///   - chain: the chain.
+  ///   - tables: the tables of the rows. A file that was made with fewer takes the others, too; one
+  ///     that holds rows of tables unknown here is refused.
+  ///   - options: sizes.
+  /// - Returns: the database, which belongs to the caller's thread.
+  /// - Throws: `LedgerError`; when `isDamage`, `setAside` is the way on.
+  package static func open(
+    directory: String, chain: ChainID, tables: [TableSchema],
+    options: LedgerOptions = LedgerOptions()
+  ) throws(LedgerError) -> LedgerDatabase {
+    let lock = try LedgerError.wrapping(in: directory) {
+      try FileSystem.makeDirectory(directory)
+      return try DirectoryLock(directory: directory)
+    }
+    do throws(LedgerError) {
+      // What a program that was killed has not finished only takes up room.
+      try LedgerError.wrapping(in: directory) { try TreeFile.removeUnfinished(from: directory) }
+      let opened = try openFile(directory, chain, tables, options)
+      return try LedgerDatabase(opened, lock: lock, options: options)
+    } catch {
+      lock.release()
+      throw error
+    }
+  }
+
+  /// Moves a damaged file out of the way, under a name with the time, so that the next opening
+  /// begins with an empty one; its new path.
+  @discardableResult
+  package static func setAside(_ directory: String) throws(LedgerError) -> String {
+    try LedgerError.wrapping(in: directory) {
+      let lock = try DirectoryLock(directory: directory)
+      defer { lock.release() }
+      // The tree over its rows is of no use to another one.
+      try TreeFile.remove(from: directory)
+      let aside = SetAside(directory: directory, files: [LedgerSchema.file])
+      try aside.move(LedgerSchema.file)
+      return aside.path(of: LedgerSchema.file)
+    }
+  }
+
+  /// What SQLite finds wrong with the file while nobody has it open; empty when it is whole or
+  /// does not exist. Whether its content is right is the business of `LedgerVerification`.
+  package static func findings(_ directory: String) -> [String] {
+    let file = LedgerSchema.database(in: directory)
+    guard file.exists else { return [] }
+    do throws(SQLiteError) {
+      return try file.open(.reader).integrityCheck()
+    } catch {
+      return ["\(error)"]
+    }
+  }
+
+  private static func openFile(
+    _ directory: String, _ chain: ChainID, _ tables: [TableSchema], _ options: LedgerOptions
+  ) throws(LedgerError) -> OpenedLedger {
+    let connection = try LedgerError.wrapping(in: directory) {
+      try LedgerSchema.database(in: directory).open(.writer, cacheBytes: options.cacheBytes)
+    }
+    let reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
+    var opened = OpenedLedger(directory: directory, connection: connection, reads: reads)
+    if !connection.isNew { try check(&opened) }
+    try adopt(reads, directory)
+    return opened
+  }
+
+  /// Checks a file that was there, after an unclean stop all of it unless it is large. What its log
+  /// holds is made durable: a killed program may have left it in the kernel's memory.
+  private static func check(_ opened: inout OpenedLedger) throws(LedgerError) {
+    let (reads, directory) = (opened.reads, opened.directory)
+    let wasClosed = try reads.value(LedgerMeta.clean) != nil
+    let isLarge = FileSystem.byteCount(of: reads.connection.path) > checkedBytesMax
+    let findings = try LedgerError.wrapping(in: directory) {
+      let findings = wasClosed || isLarge ? [] : try reads.connection.quickCheck()
+      if findings.isEmpty { try reads.connection.checkpointAndTruncate() }
+      return findings
+    }
+    guard findings.isEmpty else {
+      let list = findings.map { LedgerFinding("database", "pages", $0) }
+      throw LedgerError(.damaged(list), directory: directory)
+    }
+    try checkHeights(reads, countsAll: !wasClosed && !isLarge, directory)
+    opened.isUnchecked = !wasClosed && isLarge
+  }
+
+  /// Checks that the newest of everything belongs together, and after an unclean stop that nothing
+  /// is missing below, which takes reading all of an index.
+  private static func checkHeights(
+    _ reads: LedgerReads, countsAll: Bool, _ directory: String
+  ) throws(LedgerError) {
+    let tip = try reads.tip()?.height ?? 0
+    let executed = try reads.executedTip()?.height ?? 0
+    let below = try reads.firstHeight() - 1
+    let counts =
+      countsAll
+      ? try reads.select(
+        """
+        SELECT (SELECT count(*) FROM blocks), (SELECT count(*) FROM executed WHERE height > 0)
+        """, []) : []
+    var findings: [LedgerFinding] = []
+    if executed > tip {
+      findings.append(LedgerFinding("executed", "\(executed)", "the last block is \(tip)"))
+    }
+    if let count = counts.first?[0].unsigned, count + below != max(tip, below) {
+      findings.append(LedgerFinding("blocks", "\(tip)", "blocks below it are missing"))
+    }
+    if let count = counts.first?[1].unsigned, count + below != max(executed, below) {
+      findings.append(LedgerFinding("executed", "\(executed)", "heights below it are missing"))
+    }
+    guard findings.isEmpty else { throw LedgerError(.damaged(findings), directory: directory) }
+  }
+
+  /// Notes whose file it is and that it is in use.
+  private static func adopt(_ reads: LedgerReads, _ directory: String) throws(LedgerError) {
+    let chain = reads.chain.digest.bytes
+    if let found = try reads.value(LedgerMeta.chain), found != chain, let other = Digest(found) {
+      throw LedgerError(.otherChain(found: ChainID(digest: other)), directory: directory)
+    }
+    try checkTables(reads, directory)
+    let isNew = try reads.value(LedgerMeta.tables) == nil
+    do throws(SQLiteError) {
+      let connection = reads.connection
+      try connection.transaction { () throws(SQLiteError) in
+        try LedgerMeta.write(LedgerMeta.chain, chain, connection)
+        if isNew {
+          let definition = LedgerSchema.definition(of: reads.tables)
+          try LedgerMeta.write(LedgerMeta.tables, definition, connection)
+        }
+        try LedgerMeta.write(LedgerMeta.clean, nil, connection)
+      }
+    } catch {
+      throw LedgerError(error, directory: directory)
+    }
+  }
+
+  /// Refuses rows of tables that this program does not know: a newer one has written them.
+  private static func checkTables(
+    _ reads: LedgerReads, _ directory: String
+  ) throws(LedgerError) {
+    var last: Int64 = -1
+    // One step per table: the numbers lead the index over all rows.
+    while let row = try reads.select(
+      "SELECT min(table_number) FROM rows WHERE table_number > ?", [.integer(last)]
+    ).first, case .integer(let number) = row[0] {
+      guard reads.tables.contains(where: { Int64($0.number) == number }) else {
+        throw LedgerError(.unknownTable(number), directory: directory)
+      }
+      last = number
+    }
+  }
+}

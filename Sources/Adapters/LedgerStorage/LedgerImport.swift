@@ -1,0 +1,94 @@
+internal import Database
+internal import Platform
+internal import Primitives
+package import Records
+internal import Wire
+
+/// Makes the ledger of a chain from a state, without what led there: that of a snapshot, or the one
+/// with which the chain begins.
+///
+/// Nothing is durable before `finish`, so the caller works in a directory of another name and
+/// renames it then. It checks nothing of what it is given but its form: the caller has.
+package final class LedgerImport {
+  private let connection: SQLiteConnection
+  private let directory: String
+  private let tables: [TableSchema]
+  private let keyColumnCounts: [UInt16: Int]
+  private var pending = RowRuns()
+
+  /// Makes the directory, whose parent must exist, and the file; what stands there under its name
+  /// is removed.
+  package init(directory: String, tables: [TableSchema]) throws {
+    self.directory = directory
+    self.tables = tables
+    keyColumnCounts = Dictionary(
+      uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
+    try FileSystem.makeDirectory(directory)
+    try LedgerSchema.database(in: directory).remove()
+    connection = try LedgerSchema.database(in: directory).open(
+      .bulk, cacheBytes: RowRuns.cacheBytes)
+  }
+
+  /// Adds rows of the tables, each key once.
+  ///
+  /// - Throws: `SQLiteError` when a key comes twice or the disk fails, for earlier rows too.
+  package func add(_ rows: [Row]) throws {
+    if pending.append(rows) { try flush() }
+  }
+
+  private func flush() throws(SQLiteError) {
+    let insert = try connection.cached("INSERT INTO rows VALUES (?, ?, ?, ?)")
+    let run = pending.removeAll()
+    let rows = RowOrder.sorted(run, keyColumnCounts: keyColumnCounts)
+    guard rows.count == run.count else {
+      throw SQLiteError(code: 19, message: "duplicate key", context: directory)
+    }
+    for row in rows {
+      let key = row.values.prefix(keyColumnCounts[row.table] ?? 0)
+      try insert.run([
+        .integer(Int64(row.table)), .bytes(RowCoding.key(key)), .bytes(row.encoded),
+        .bytes(row.digest.bytes),
+      ])
+    }
+  }
+
+  /// Adds the rest and makes everything durable.
+  ///
+  /// - Parameters:
+  ///   - chain: the chain.
+  ///   - block: the last block that is executed in the state; `nil` when the chain begins with it.
+  ///   - state: its roots.
+  ///   - cut: the end of every lane below the cut.
+  ///   - epochs: all epochs up to the block's, or the one that follows it.
+  ///   - values: named values.
+  /// - Throws: `SQLiteError` or `IOError`; the directory is to be removed then.
+  package func finish(
+    chain: ChainID, block: Block?, state: ExecutedState, cut: [CutAdvance],
+    epochs: [LedgerEpoch], values: [(name: String, bytes: [UInt8]?)] = []
+  ) throws {
+    precondition(
+      state.height == block?.header.height ?? 0, "roots of height \(state.height)")
+    try flush()
+    let writer = LedgerWriter(importing: connection, chain: chain, tables: tables)
+    var transaction = LedgerTransaction()
+    // The block's own advances are part of the cut.
+    transaction.executed = [state]
+    transaction.epochs = epochs
+    transaction.values = values
+    try writer.store(transaction)
+    for end in cut { try writer.store(end, at: state.height) }
+    if let block {
+      try writer.storeHeader(of: FinalBlock(block: block, certificate: nil))
+      var first = WireWriter()
+      first.write(block.header.height)
+      try LedgerMeta.write(LedgerMeta.first, first.bytes, connection)
+    }
+    try LedgerMeta.write(LedgerMeta.chain, chain.digest.bytes, connection)
+    try LedgerMeta.write(
+      LedgerMeta.tables, LedgerSchema.definition(of: tables), connection)
+    try connection.endBulk { () throws(SQLiteError) in
+      try LedgerMeta.write(LedgerMeta.clean, [1], connection)
+    }
+    try FileSystem.syncDirectory(directory)
+  }
+}

@@ -1,0 +1,117 @@
+internal import Database
+internal import Merkle
+internal import Primitives
+internal import Records
+
+/// The checks of single records.
+extension LedgerScrub {
+  mutating func check(
+    _ values: [ColumnValue], of table: Table, _ reads: LedgerReads, _ result: inout LedgerScrubStep
+  ) throws(LedgerError) {
+    switch table {
+    case .blocks:
+      let block = result.record(StoredBlock(values).decoded())?.block
+      if let block { try check(block, values, reads, &result) }
+      lastHash = block?.hash
+    case .cut:
+      if let finding = try finding(inCut: values, reads) { result.findings.append(finding) }
+    case .executed:
+      let expected = if let lastHeight { lastHeight + 1 } else { try reads.firstHeight() }
+      if values[0].unsigned != expected {
+        result.findings.append(LedgerFinding("executed", "\(expected)", "it is missing"))
+      }
+      lastHeight = values[0].unsigned
+      result.record(StoredRoots.decoded(values))
+    case .rows: check(row: values, reads, &result)
+    case .outcomes: result.record(StoredOutcome.decoded(values))
+    case .events: result.record(LedgerEvents.decoded(values))
+    case .epochs: result.record(StoredEpoch.decoded(values))
+    case .meta:
+      guard case .text(let name) = values[0] else { return }
+      if LedgerChecksum.value(name, values[1].blob) != values[2].blob {
+        result.findings.append(LedgerFinding("meta", name, "it fails its checksum"))
+      }
+    }
+  }
+
+  private func check(
+    _ block: Block, _ values: [ColumnValue], _ reads: LedgerReads,
+    _ result: inout LedgerScrubStep
+  ) throws(LedgerError) {
+    let header = block.header
+    let name = "\(header.height)"
+    if values[6].unsigned != header.epoch || values[7].unsigned != header.view {
+      result.findings.append(
+        LedgerFinding("blocks", name, "its epoch or view does not match its header"))
+    }
+    let expected = header.height == 1 ? reads.chain.digest : lastHash
+    if let expected, header.parentHash != expected {
+      result.findings.append(LedgerFinding("blocks", name, "it does not follow its predecessor"))
+    }
+    for advance in block.body.advances {
+      let found = try reads.select(
+        "SELECT height FROM advances WHERE lane = ? AND number = ?",
+        [.bytes(advance.lane.digest.bytes), .integer(Int64(clamping: advance.number))])
+      if found.first?.first?.unsigned != header.height {
+        result.findings.append(
+          LedgerFinding(
+            "advances", "\(advance.lane.digest.short) \(advance.number)",
+            "block \(header.height) is not referenced"))
+      }
+    }
+    let executed = try reads.select(
+      "SELECT root FROM executed WHERE height = ?",
+      [.integer(Int64(clamping: header.executedHeight))])
+    if let root = executed.first?.first?.blob, root != header.executedRoot.bytes {
+      result.findings.append(
+        LedgerFinding(
+          "executed", "\(header.executedHeight)", "block \(header.height) has a different root"))
+    }
+  }
+
+  private func finding(
+    inCut values: [ColumnValue], _ reads: LedgerReads
+  ) throws(LedgerError) -> LedgerFinding? {
+    let last = try reads.select(
+      "SELECT number, height FROM advances WHERE lane = ? ORDER BY number DESC LIMIT 1", [values[0]]
+    )
+    guard let advance = last.first, advance[0] == values[1] else {
+      return LedgerFinding("cut", values[0].name, "it is not the last advance of the lane")
+    }
+    // What a snapshot brought is that of many blocks, which are not held. Nor are those that led to
+    // the state with which a chain begins, at height 0.
+    let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
+    if height == 0 || first > 1 && height == first { return nil }
+    let isNamed = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
+      $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob
+    }
+    return isNamed == true
+      ? nil : LedgerFinding("cut", values[0].name, "its block has a different digest")
+  }
+
+  private func check(
+    row values: [ColumnValue], _ reads: LedgerReads, _ result: inout LedgerScrubStep
+  ) {
+    let stored = StoredRow(key: values[1], value: values[2], digest: values[3])
+    guard let row = result.record(stored.decoded(reads.tables)) else { return }
+    guard UInt64(row.table) == values[0].unsigned else {
+      return result.findings.append(
+        LedgerFinding("rows", values[1].name, "it is stored in the wrong table"))
+    }
+    let count = reads.tables.first { $0.number == row.table }?.keyColumnCount ?? 0
+    result.leaves.append(TriePart.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
+  }
+}
+
+extension LedgerScrubStep {
+  /// Returns a decoded record, or adds the finding.
+  @discardableResult
+  fileprivate mutating func record<Record>(_ decoded: Result<Record, LedgerFinding>) -> Record? {
+    switch decoded {
+    case .success(let record): return record
+    case .failure(let finding):
+      findings.append(finding)
+      return nil
+    }
+  }
+}
