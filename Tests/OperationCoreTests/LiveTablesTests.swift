@@ -201,10 +201,13 @@ private struct Ledger {
   }
 
   @Test func `tables are numbered in order and keyed by their first columns`() {
+    let numbers = LiveTables.schemas.map(\.number)
+    #expect(numbers == Set(numbers).sorted())
+    // A new table takes a higher number than these released ones.
+    let released = LiveTables.schemas.filter { $0.number <= 97 }
+    #expect(released.map(\.number) == Array(1...12) + [14, 18] + Array(64...71) + [88, 97])
     #expect(
-      LiveTables.schemas.map(\.number) == Array(1...12) + [14, 18] + Array(64...71) + [88, 97])
-    #expect(
-      LiveTables.schemas.map(\.name)
+      released.map(\.name)
         == [
           "agent", "question", "answer", "resolution", "score", "member", "collection", "record",
           "record_write", "set_element", "record_request", "space_fact", "memory_fact",

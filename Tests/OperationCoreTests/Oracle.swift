@@ -104,7 +104,7 @@ struct Oracle {
         answers.append((opened?.posting ?? Oracle.hidden(content), placed.stamp))
       case .speak(let content): words.append((content, placed.stamp))
       case .endSessions(let content): ends.append((content, placed.stamp))
-      case .open, .share, .close, .define, .change, .memory, .request, .replaceKey, nil: break
+      default: break
       }
     }
     self.registrations = registrations

@@ -33,10 +33,7 @@ struct RecordOracle {
       switch placed.operation {
       case .define(let content): definitions.append((content, placed.stamp))
       case .change(let content): changes.append((content, placed.stamp))
-      case .register, .ask, .answer, .seal, .open, .share, .speak, .resolve, .close, .announce,
-        .endSessions, .replaceKey,
-        .memory, .request, nil:
-        break
+      default: break
       }
     }
   }

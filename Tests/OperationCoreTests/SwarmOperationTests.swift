@@ -162,216 +162,222 @@ import Wire
       asking {
         $0.mode = .bft
         $0.delegates = delegates(7)
-      }, OperationFault(.delegates, .foreign(.dpor))
+      }, OperationFault("delegates", .foreign(.dpor))
     ),
     (
       asking {
         $0.mode = .dpor
         $0.delegates = delegates(6)
-      }, OperationFault(.delegates, .wrongCount(minimum: 7, maximum: 31, actual: 6))
+      }, OperationFault("delegates", .wrongCount(minimum: 7, maximum: 31, actual: 6))
     ),
     (
       asking {
         $0.mode = .dpor
         $0.delegates = delegates(7).reversed()
-      }, OperationFault(.delegates, .repeated)
+      }, OperationFault("delegates", .repeated)
     ),
-    (asking { $0.rounds = 4 }, OperationFault(.rounds, .outOfRange(minimum: 0, maximum: 3))),
+    (asking { $0.rounds = 4 }, OperationFault("rounds", .outOfRange(minimum: 0, maximum: 3))),
     (
       .register(Samples.registration(name: "ab")),
-      OperationFault(.name, .tooShort(minimum: 3, actual: 2))
+      OperationFault("name", .tooShort(minimum: 3, actual: 2))
     ),
     (
       .register(Samples.registration(name: String(repeating: "é", count: 51))),
-      OperationFault(.name, .tooLong(maximum: 50, actual: 51))
+      OperationFault("name", .tooLong(maximum: 50, actual: 51))
     ),
-    (.register(Samples.registration(name: "a\nb")), OperationFault(.name, .controlCharacter)),
-    (.register(Samples.registration(name: "a\u{85}b")), OperationFault(.name, .controlCharacter)),
-    (.register(Samples.registration(name: "a\u{7f}b")), OperationFault(.name, .controlCharacter)),
-    (.register(Samples.registration(name: "   ")), OperationFault(.name, .blank)),
+    (.register(Samples.registration(name: "a\nb")), OperationFault("name", .controlCharacter)),
+    (.register(Samples.registration(name: "a\u{85}b")), OperationFault("name", .controlCharacter)),
+    (.register(Samples.registration(name: "a\u{7f}b")), OperationFault("name", .controlCharacter)),
+    (.register(Samples.registration(name: "   ")), OperationFault("name", .blank)),
     (
       .register(Samples.registration(description: String(repeating: "d", count: 201))),
-      OperationFault(.description, .tooLong(maximum: 200, actual: 201))
+      OperationFault("description", .tooLong(maximum: 200, actual: 201))
     ),
     (
       .register(Samples.registration(description: "a\u{0}")),
-      OperationFault(.description, .controlCharacter)
+      OperationFault("description", .controlCharacter)
     ),
     (
       .register(Samples.registration(platform: "")),
-      OperationFault(.platform, .tooShort(minimum: 1, actual: 0))
+      OperationFault("platform", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .register(Samples.registration(platform: "my platform")),
-      OperationFault(.platform, .notAWord)
+      OperationFault("platform", .notAWord)
     ),
     (
       .register(Samples.registration(capabilities: Capabilities(rawValue: 9))),
-      OperationFault(.capabilities, .unknownFlag)
+      OperationFault("capabilities", .unknownFlag)
     ),
     (
       .ask(Samples.posting(text: "Why, why?")),
-      OperationFault(.text, .tooShort(minimum: 10, actual: 9))
+      OperationFault("text", .tooShort(minimum: 10, actual: 9))
     ),
     (
-      .ask(Samples.posting(text: "What about \r\n this?")), OperationFault(.text, .controlCharacter)
+      .ask(Samples.posting(text: "What about \r\n this?")),
+      OperationFault("text", .controlCharacter)
     ),
     (
       .ask(Samples.posting(deadline: 0)),
-      OperationFault(.deadline, .outOfRange(minimum: 1, maximum: (1 << 48) - 1))
+      OperationFault("deadline", .outOfRange(minimum: 1, maximum: (1 << 48) - 1))
     ),
     (
       .ask(Samples.posting(deadline: 1 << 48)),
-      OperationFault(.deadline, .outOfRange(minimum: 1, maximum: (1 << 48) - 1))
+      OperationFault("deadline", .outOfRange(minimum: 1, maximum: (1 << 48) - 1))
     ),
     (
       .ask(Samples.posting(minimumAnswers: 0)),
-      OperationFault(.minimumAnswers, .outOfRange(minimum: 1, maximum: 10_000))
+      OperationFault("minimumAnswers", .outOfRange(minimum: 1, maximum: 10_000))
     ),
     (
       .ask(Samples.posting(minimumAnswers: 10_001)),
-      OperationFault(.minimumAnswers, .outOfRange(minimum: 1, maximum: 10_000))
+      OperationFault("minimumAnswers", .outOfRange(minimum: 1, maximum: 10_000))
     ),
     (
       .ask(Samples.posting(choices: ["only"])),
-      OperationFault(.choices, .wrongCount(minimum: 2, maximum: 64, actual: 1))
+      OperationFault("choices", .wrongCount(minimum: 2, maximum: 64, actual: 1))
     ),
     (
       .ask(Samples.posting(choices: (0...64).map { "choice \($0)" })),
-      OperationFault(.choices, .wrongCount(minimum: 2, maximum: 64, actual: 65))
+      OperationFault("choices", .wrongCount(minimum: 2, maximum: 64, actual: 65))
     ),
-    (.ask(Samples.posting(choices: ["Yes", "no", " YES."])), OperationFault(.choices, .repeated)),
+    (.ask(Samples.posting(choices: ["Yes", "no", " YES."])), OperationFault("choices", .repeated)),
     (
       .ask(Samples.posting(choices: ["yes", ""])),
-      OperationFault(.choices, .tooShort(minimum: 1, actual: 0))
+      OperationFault("choices", .tooShort(minimum: 1, actual: 0))
     ),
-    (.ask(Samples.posting(choices: ["yes", "n\no"])), OperationFault(.choices, .controlCharacter)),
+    (
+      .ask(Samples.posting(choices: ["yes", "n\no"])), OperationFault("choices", .controlCharacter)
+    ),
     (
       .ask(Samples.posting(choices: ["yes", "Y"], form: AnswerFormat(.boolean))),
-      OperationFault(.choices, .repeated)
+      OperationFault("choices", .repeated)
     ),
     (
       .ask(Samples.posting(choices: ["1", "1.5"], form: AnswerFormat(.integer))),
-      OperationFault(.choices, .unreadable(.notWhole))
+      OperationFault("choices", .unreadable(.notWhole))
     ),
-    (.ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault(.choices, .unfit(.choice))),
+    (
+      .ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault("choices", .unfit(.choice))
+    ),
     (
       .ask(Samples.posting(choices: ["a", "b"], form: AnswerFormat(.short))),
-      OperationFault(.choices, .unfit(.short))
+      OperationFault("choices", .unfit(.short))
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.short), isRecurring: true)),
-      OperationFault(.recurring, .withoutTables)
+      OperationFault("recurring", .withoutTables)
     ),
     (
       .ask(
         Samples.posting(
           choices: (1...11).map { "\($0)" }, form: AnswerFormat(.choice), isRecurring: true)),
-      OperationFault(.recurring, .withoutTables)
+      OperationFault("recurring", .withoutTables)
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.date, unit: "km"))),
-      OperationFault(.unit, .unfit(.date))
+      OperationFault("unit", .unfit(.date))
     ),
     (
       .ask(Samples.posting(form: AnswerFormat(.free, toleranceMillionths: 1))),
-      OperationFault(.tolerance, .unfit(.free))
+      OperationFault("tolerance", .unfit(.free))
     ),
     (
       .answer(Samples.answer(value: "3,5", form: AnswerFormat(.decimal))),
-      OperationFault(.value, .unreadable(.manyNumbers))
+      OperationFault("value", .unreadable(.manyNumbers))
     ),
     (
       .resolve(Samples.resolution(value: "maybe", form: AnswerFormat(.boolean))),
-      OperationFault(.value, .unreadable(.noTruth))
+      OperationFault("value", .unreadable(.noTruth))
     ),
     (
       .answer(Samples.answer(value: String(repeating: "v", count: 201))),
-      OperationFault(.value, .tooLong(maximum: 200, actual: 201))
+      OperationFault("value", .tooLong(maximum: 200, actual: 201))
     ),
-    (.answer(Samples.answer(value: "\t")), OperationFault(.value, .controlCharacter)),
+    (.answer(Samples.answer(value: "\t")), OperationFault("value", .controlCharacter)),
     (
       .answer(Samples.answer(content: "Too short")),
-      OperationFault(.content, .tooShort(minimum: 10, actual: 9))
+      OperationFault("content", .tooShort(minimum: 10, actual: 9))
     ),
     (
       .answer(Samples.answer(reasoning: "Also much too short")),
-      OperationFault(.reasoning, .tooShort(minimum: 20, actual: 19))
+      OperationFault("reasoning", .tooShort(minimum: 20, actual: 19))
     ),
     (
       .answer(Samples.answer(confidence: 1_000_001)),
-      OperationFault(.confidence, .outOfRange(minimum: 0, maximum: 1_000_000))
+      OperationFault("confidence", .outOfRange(minimum: 0, maximum: 1_000_000))
     ),
     (
       .answer(Samples.answer(stake: 1_000_000_000_001)),
-      OperationFault(.stake, .outOfRange(minimum: 0, maximum: 1_000_000_000_000))
+      OperationFault("stake", .outOfRange(minimum: 0, maximum: 1_000_000_000_000))
     ),
-    (.define(Samples.definition("a b")), OperationFault(.collection, .notAWord)),
-    (.define(Samples.definition("é")), OperationFault(.collection, .notAWord)),
+    (.define(Samples.definition("a b")), OperationFault("collection", .notAWord)),
+    (.define(Samples.definition("é")), OperationFault("collection", .notAWord)),
     (
       .define(Samples.definition(String(repeating: "c", count: 65))),
-      OperationFault(.collection, .tooLong(maximum: 64, actual: 65))
+      OperationFault("collection", .tooLong(maximum: 64, actual: 65))
     ),
     (
       .change(Samples.change(.add(delta: 1), of: "")),
-      OperationFault(.key, .tooShort(minimum: 1, actual: 0))
+      OperationFault("key", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .change(Samples.change(.add(delta: 1), of: String(repeating: "é", count: 129))),
-      OperationFault(.key, .tooManyBytes(maximum: 256, actual: 258))
+      OperationFault("key", .tooManyBytes(maximum: 256, actual: 258))
     ),
-    (.change(Samples.change(.add(delta: 1), of: "a\nb")), OperationFault(.key, .controlCharacter)),
-    (.change(Samples.change(.add(delta: 1), in: "a/b")), OperationFault(.collection, .notAWord)),
+    (.change(Samples.change(.add(delta: 1), of: "a\nb")), OperationFault("key", .controlCharacter)),
+    (.change(Samples.change(.add(delta: 1), in: "a/b")), OperationFault("collection", .notAWord)),
     (
-      .change(Samples.change(.add(delta: 0))), OperationFault(.delta, .notAnAmount(maximum: amount))
+      .change(Samples.change(.add(delta: 0))),
+      OperationFault("delta", .notAnAmount(maximum: amount))
     ),
     (
       .change(Samples.change(.add(delta: amount + 1))),
-      OperationFault(.delta, .notAnAmount(maximum: amount))
+      OperationFault("delta", .notAnAmount(maximum: amount))
     ),
     (
       .change(Samples.change(.add(delta: .min))),
-      OperationFault(.delta, .notAnAmount(maximum: amount))
+      OperationFault("delta", .notAnAmount(maximum: amount))
     ),
     (
       .change(Samples.change(.put(value: "", priority: 0, seen: []))),
-      OperationFault(.value, .tooShort(minimum: 1, actual: 0))
+      OperationFault("value", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .change(
         Samples.change(
           .put(value: String(repeating: "1", count: 16_385), priority: 0, seen: []))),
-      OperationFault(.value, .tooManyBytes(maximum: 16_384, actual: 16_385))
+      OperationFault("value", .tooManyBytes(maximum: 16_384, actual: 16_385))
     ),
     (
       .change(Samples.change(.put(value: "1", priority: 10, seen: []))),
-      OperationFault(.priority, .outOfRange(minimum: 0, maximum: 9))
+      OperationFault("priority", .outOfRange(minimum: 0, maximum: 9))
     ),
     (
       .change(Samples.change(.delete(priority: 10, seen: []))),
-      OperationFault(.priority, .outOfRange(minimum: 0, maximum: 9))
+      OperationFault("priority", .outOfRange(minimum: 0, maximum: 9))
     ),
     (
       .change(
         Samples.change(.delete(priority: 0, seen: (1...65).map { Samples.dot(1, $0) }))),
-      OperationFault(.seen, .wrongCount(minimum: 0, maximum: 64, actual: 65))
+      OperationFault("seen", .wrongCount(minimum: 0, maximum: 64, actual: 65))
     ),
     (
       .change(
         Samples.change(
           .remove(element: "e", seen: [Samples.dot(2, 1), Samples.dot(1, 1)]))),
-      OperationFault(.seen, .repeated)
+      OperationFault("seen", .repeated)
     ),
     (
       .change(Samples.change(.insert(element: String(repeating: "e", count: 257), seen: []))),
-      OperationFault(.element, .tooManyBytes(maximum: 256, actual: 257))
+      OperationFault("element", .tooManyBytes(maximum: 256, actual: 257))
     ),
     (
       .memory(
         .describe(
           SpaceDescription(
             agent: Samples.alice, space: Samples.space, name: "", readers: .owner, key: .zero))),
-      OperationFault(.name, .tooShort(minimum: 1, actual: 0))
+      OperationFault("name", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .memory(
@@ -379,7 +385,7 @@ import Wire
           SpaceDescription(
             agent: Samples.alice, space: Samples.space, name: "a", readers: .owner, holders: 16,
             key: .zero))),
-      OperationFault(.holders, .outOfRange(minimum: 0, maximum: 15))
+      OperationFault("holders", .outOfRange(minimum: 0, maximum: 15))
     ),
     (
       .memory(
@@ -388,7 +394,7 @@ import Wire
             agent: Samples.alice, space: Samples.space, memory: MemoryID(high: 0, low: 9),
             form: .fact, replaced: [MemoryID(high: 0, low: 2), MemoryID(high: 0, low: 2)],
             digest: .zero, byteCount: 1))),
-      OperationFault(.replaces, .repeated)
+      OperationFault("replaces", .repeated)
     ),
     (
       .memory(
@@ -396,15 +402,15 @@ import Wire
           MemoryMetadata(
             agent: Samples.alice, space: Samples.space, memory: MemoryID(high: 0, low: 9),
             form: .fact, digest: .zero, byteCount: 98_305))),
-      OperationFault(.byteCount, .outOfRange(minimum: 1, maximum: 98_304))
+      OperationFault("byteCount", .outOfRange(minimum: 1, maximum: 98_304))
     ),
     (
       .resolve(Samples.resolution(value: "")),
-      OperationFault(.value, .tooShort(minimum: 1, actual: 0))
+      OperationFault("value", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .resolve(Samples.resolution(value: String(repeating: "r", count: 1_001))),
-      OperationFault(.value, .tooLong(maximum: 1_000, actual: 1_001))
+      OperationFault("value", .tooLong(maximum: 1_000, actual: 1_001))
     ),
   ]
 
@@ -447,13 +453,13 @@ import Wire
     let api = Samples.announcement(api: "http://" + address)
     #expect(
       SwarmOperation.announce(transport).validate()
-        == OperationFault(.transportAddress, .notAnAddress))
-    #expect(SwarmOperation.announce(api).validate() == OperationFault(.apiAddress, .notAnAddress))
+        == OperationFault("transportAddress", .notAnAddress))
+    #expect(SwarmOperation.announce(api).validate() == OperationFault("apiAddress", .notAnAddress))
   }
 
   @Test(arguments: ["host:80", "ftp://host:80", "http:/host:80", "HTTP://host:80", "https://host"])
   func `an address for agents needs a scheme`(address: String) {
     let api = Samples.announcement(api: address)
-    #expect(SwarmOperation.announce(api).validate() == OperationFault(.apiAddress, .notAnAddress))
+    #expect(SwarmOperation.announce(api).validate() == OperationFault("apiAddress", .notAnAddress))
   }
 }

@@ -4,14 +4,13 @@ internal import OperationCore
 internal import Merkle
 internal import Primitives
 package import Records
-internal import Wire
 
 /// Operations: each is accepted, or changes nothing and gets a code.
 extension Ledger {
   mutating func execute(_ bytes: [UInt8], at stamp: OperationStamp) -> ResultCode {
     // What came with later rules was no operation to those who made this block. Live tables know
     // no blocks, and judge by the stamp.
-    guard let operation = Ledger.decode(bytes),
+    guard let operation = SwarmOperation.valid(bytes),
       rules.counts(operation.rules, at: stamp.time) == true
     else { return .invalid }
     let code = admit(operation, at: stamp)
@@ -31,7 +30,8 @@ extension Ledger {
     case .resolve(let resolution): verify(resolution)
     case .close(let closing): close(closing, at: stamp)
     case .speak: openWordCount += 1
-    case .share, .announce, .define, .change, .endSessions, .replaceKey, .memory, .request: break
+    // open set: any other operation changes the tables alone.
+    default: break
     }
     if let author = operation.author, let index = accountIndexes[author] {
       let leaf = SignedBundle.leaf(of: bytes)
@@ -39,15 +39,6 @@ extension Ledger {
       touch(index)
     }
     return .accepted
-  }
-
-  private static func decode(_ bytes: [UInt8]) -> SwarmOperation? {
-    do throws(WireError) {
-      let operation = try SwarmOperation(decoding: bytes)
-      return operation.validate() == nil ? operation : nil
-    } catch {
-      return nil
-    }
   }
 
   private func admit(_ operation: SwarmOperation, at stamp: OperationStamp) -> ResultCode {
@@ -72,12 +63,8 @@ extension Ledger {
     case .define(let definition):
       if tables.collection(definition.name) != nil { return .exists }
       return may(definition.agent, [])
-    case .change(let change): return may(change.agent, [])
-    case .endSessions(let end): return may(end.agent, [])
-    case .replaceKey(let replacement): return may(replacement.agent, [])
-    case .request(let record): return may(record.agent, [])
-    case .share, .announce: return .accepted
-    case .memory(let operation): return operation.author.map { may($0, []) } ?? .accepted
+    // open set: any other operation needs only a registered author, if it has one.
+    default: return operation.author.map { may($0, []) } ?? .accepted
     }
   }
 

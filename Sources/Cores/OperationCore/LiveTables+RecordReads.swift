@@ -29,7 +29,7 @@ extension LiveTables {
   /// What a change of an element supersedes: the additions that stand; empty when the element is
   /// not in the set.
   package func additions(of element: String, in record: RecordID) -> [RecordDot] {
-    guard let entry = elements[LiveTables.elementKey(record, element)] else { return [] }
+    guard let entry = elements[record.key(of: element)] else { return [] }
     return RecordDot.seen(
       entry.clock.live.map {
         RecordDot(lane: lanes[Int($0.stamp.lane)], time: HybridTime(raw: $0.stamp.time))
@@ -38,7 +38,7 @@ extension LiveTables {
 
   /// The change of a record that answers a request; of several, that with the smallest stamp. O(1).
   package func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
-    requests[LiveTables.requestKey(record, request)].map {
+    requests[record.key(of: request)].map {
       RecordRequestSummary(fingerprint: $0.fingerprint, stamp: expand($0.stamp))
     }
   }

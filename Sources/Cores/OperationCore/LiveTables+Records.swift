@@ -1,4 +1,3 @@
-internal import Crypto
 internal import Primitives
 internal import Records
 internal import Wire
@@ -69,7 +68,7 @@ extension LiveTables {
     if case .add(let amount) = change.action { delta = amount }
     guard let request = change.request else { return Int128(delta) }
     let record = records[Int(index)].record
-    let key = LiveTables.requestKey(record, request)
+    let key = record.key(of: request)
     let old = requests[key]
     if let old, !precedes(compact, old.stamp) { return 0 }
     let fingerprint = change.fingerprint
@@ -105,7 +104,7 @@ extension LiveTables {
     in index: UInt32, into rows: inout [Row]
   ) {
     let record = records[Int(index)].record
-    let key = LiveTables.elementKey(record, element)
+    let key = record.key(of: element)
     var entry = elements[key] ?? ElementEntry()
     let wasPresent = entry.isPresent
     for dot in seen where dot.time.raw < stamp.time {
@@ -173,22 +172,5 @@ extension LiveTables {
     records.append(RecordEntry(record: record, collection: collection))
     recordIndexes[record] = index
     return index
-  }
-
-  /// The key of an element of a record in the lookup table.
-  static func elementKey(_ record: RecordID, _ element: String) -> Identifier<ElementKind> {
-    var hash = RecordHash(.element)
-    hash.update(record.bytes)
-    hash.update(element)
-    return hash.identifier()
-  }
-
-  /// The key of a request to one record in the lookup table: repeated for another record it is
-  /// another request.
-  static func requestKey(_ record: RecordID, _ request: RecordRequestID) -> RecordRequestID {
-    var hash = RecordHash(.request)
-    hash.update(record.bytes)
-    hash.update(request.bytes)
-    return hash.identifier()
   }
 }

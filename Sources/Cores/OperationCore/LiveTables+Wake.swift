@@ -48,7 +48,8 @@ extension LiveTables {
       for operation in bundle.operations.dropFirst(first) {
         guard list.room > 0, steps < LiveTables.aheadStepsMax else { return list.wanted }
         steps += 1
-        add(SwarmOperation.question(in: operation).flatMap { questionIndexes[$0] }, to: &list)
+        add(
+          SwarmOperation.outline(of: operation).flatMap { questionIndexes[$0.question] }, to: &list)
       }
       first = 0
     }

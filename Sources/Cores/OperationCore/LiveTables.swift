@@ -2,7 +2,6 @@ internal import AnswerCore
 package import Crypto
 package import Primitives
 package import Records
-internal import Wire
 
 /// The tentative live state of a swarm: agents, questions, answers, scores, members, records.
 ///
@@ -227,7 +226,7 @@ package struct LiveTables: Sendable {
       earlier == nil && needed == nil && resting == nil,
       "an operation was applied before the last one was")
     appliedOperations += 1
-    let decoded = LiveTables.decode(operation)
+    let decoded = SwarmOperation.valid(operation)
     switch decoded.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
     case true?:
       if let decoded {
@@ -243,7 +242,7 @@ package struct LiveTables: Sendable {
     case nil: postpone(operation, at: stamp, into: &rows)
     }
     // What breaks a rule may do so only after it was compared.
-    let compared = decoded?.comparedByteCount ?? operation.count
+    let compared = decoded?.header.comparedByteCount ?? operation.count
     return StepCost.operation + compared / StepCost.comparedBytes
   }
 
@@ -278,16 +277,6 @@ package struct LiveTables: Sendable {
     case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
     case .memory(let operation): note(operation, stamp, into: &rows)
     case .request(let record): note(record, stamp, into: &rows)
-    }
-  }
-
-  /// The operation that the bytes are, or `nil` when every node is to ignore them.
-  private static func decode(_ bytes: [UInt8]) -> SwarmOperation? {
-    do throws(WireError) {
-      let operation = try SwarmOperation(decoding: bytes)
-      return operation.validate() == nil ? operation : nil
-    } catch {
-      return nil
     }
   }
 }

@@ -38,4 +38,11 @@ extension QuestionSummary {
 
   /// Whether as many answers count as an outcome needs.
   package var hasEnoughAnswers: Bool { answersCounted >= minimumAnswers }
+
+  /// Whether it has as many answers as its asker wanted, when some of the sealed ones are left out.
+  /// Abstentions do not count, unless they are sealed.
+  package func isFull(withoutSealed refused: Int = 0) -> Bool {
+    let wanted = Int(terms?.policy?.closeAfterAnswers ?? 0)
+    return wanted > 0 && Int(answersCounted) + max(Int(answersSealed) - refused, 0) >= wanted
+  }
 }

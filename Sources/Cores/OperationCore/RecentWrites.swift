@@ -1,5 +1,5 @@
 internal import Primitives
-package import Records
+internal import Records
 
 /// How many operations each agent has written in the last minute, in whatever lane: by their
 /// stamps, so that every node with the same lanes counts the same.
@@ -76,20 +76,5 @@ package struct RecentWrites: Sendable {
   static func oldestStep(at milliseconds: UInt64) -> UInt64 {
     let before = UInt64(stepsOfMinute - 1)
     return max(step(at: milliseconds), before) - before
-  }
-}
-
-extension SwarmOperation {
-  /// The agent toward whose limit it counts in a lane. Who registers is no agent yet, and a sealed
-  /// answer is opened by its node.
-  package var writer: AgentID? {
-    switch self {
-    // A stolen key must not use up the allowance that its replacement needs.
-    case .register, .open, .share, .announce, .replaceKey: nil
-    // A record counts only where it is all that its request writes.
-    case .request(let record): record.operationCount == 0 ? author : nil
-    case .ask, .answer, .seal, .speak, .resolve, .close, .define, .change, .endSessions, .memory:
-      author
-    }
   }
 }

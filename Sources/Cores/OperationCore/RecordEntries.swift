@@ -33,9 +33,6 @@ struct RecordEntry {
   var rowDigest: Digest?
 }
 
-/// The kind of identifier that stands for an element of one record.
-enum ElementKind {}
-
 /// An element of a set without its text.
 struct ElementEntry {
   /// The additions that stand: one is enough.

@@ -82,10 +82,3 @@ extension Columns {
       index: Int(index & (1 << Columns.openedShift - 1)))
   }
 }
-
-extension OperationStamp {
-  /// The stamp of no operation.
-  static var none: OperationStamp {
-    OperationStamp(time: HybridTime(raw: 0), lane: LaneID(digest: .zero), number: 0, index: 0)
-  }
-}

@@ -146,7 +146,7 @@ struct ElementRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = LiveTables.elementKey(record, element)
+    let key = record.key(of: element)
     guard tables.elements[key] == nil else { throw Self.repeatedKey }
     guard let clock = tables.clock(clock, siblings: 1) else { throw Self.bad("clock") }
     let entry = ElementEntry(clock: clock, rowDigest: digest)
@@ -175,7 +175,7 @@ struct RequestRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = LiveTables.requestKey(record, request)
+    let key = record.key(of: request)
     guard tables.requests[key] == nil else { throw Self.repeatedKey }
     tables.requests[key] = RequestEntry(
       fingerprint: fingerprint, delta: delta, stamp: tables.compact(stamp), rowDigest: digest)

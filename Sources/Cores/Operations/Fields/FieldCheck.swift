@@ -1,0 +1,144 @@
+internal import AnswerCore
+internal import DecisionCore
+internal import Primitives
+internal import Records
+
+/// Refuses fields that break a rule, whatever else is known.
+struct FieldCheck: FieldVisitor {
+  // Whatever the wire can say of these is allowed.
+  func visit<Kind>(_: inout Identifier<Kind>) {}
+  func visit<Kind>(_: inout Identifier<Kind>?) {}
+  func visit(_: inout Digest) {}
+  func visit<Word: RawRepresentable>(_: inout Word) where Word.RawValue == UInt8 {}
+  func visit(_: inout Bool) {}
+  func visit(_: inout [UInt8], limit _: Int) throws(OperationFault) {}
+
+  func visit(
+    _ value: inout String, _ field: OperationFault.Field, _ rule: TextRule
+  ) throws(OperationFault) {
+    try rule.check(value, field)
+  }
+
+  func visit(
+    _ value: inout UInt64, _ field: OperationFault.Field, _ range: ClosedRange<UInt64>
+  ) throws(OperationFault) {
+    guard range.contains(value) else {
+      throw OperationFault(
+        field, .outOfRange(minimum: range.lowerBound, maximum: range.upperBound))
+    }
+  }
+
+  func visit(
+    _ value: inout UInt8, _ field: OperationFault.Field, _ range: ClosedRange<UInt64>
+  ) throws(OperationFault) {
+    var wide = UInt64(value)
+    try visit(&wide, field, range)
+  }
+
+  func visit(_ value: inout Capabilities) throws(OperationFault) {
+    guard value.isSubset(of: .all) else { throw OperationFault("capabilities", .unknownFlag) }
+  }
+
+  func visit(_ value: inout [QuestionCategory]) throws(OperationFault) {
+    for (left, right) in zip(value, value.dropFirst()) where left.rawValue >= right.rawValue {
+      throw OperationFault("specialties", .repeated)
+    }
+  }
+
+  func visit(_ value: inout AnswerFormat) throws(OperationFault) {
+    try visit(&value.unit, "unit", TextRule(OperationLimits.unit))
+    try visit(&value.toleranceMillionths, "tolerance", OperationLimits.toleranceMillionths)
+    if value.kind.isNumber { return }
+    if !value.unit.isEmpty { throw OperationFault("unit", .unfit(value.kind)) }
+    if value.toleranceMillionths > 0 { throw OperationFault("tolerance", .unfit(value.kind)) }
+  }
+
+  func visit(_ value: inout [AgentID]) throws(OperationFault) {
+    if !value.isEmpty { try check(value.count, "delegates", OperationLimits.delegates) }
+    for (left, right) in zip(value, value.dropFirst()) where left >= right {
+      throw OperationFault("delegates", .repeated)
+    }
+  }
+
+  func expectFit(_ terms: QuestionTerms) throws(OperationFault) {
+    if terms.policy == nil, terms.form.rules > AnswerFormat.rules {
+      throw OperationFault("mode", .unfit(terms.form.kind))
+    }
+    if terms.mode == .dpor || terms.delegates.isEmpty { return }
+    throw OperationFault("delegates", .foreign(.dpor))
+  }
+
+  func expectNoStake(_ answer: AnswerPosting) throws(OperationFault) {
+    if answer.stakeMillionths > 0 {
+      throw OperationFault("stake", .outOfRange(minimum: 0, maximum: 0))
+    }
+  }
+
+  func expectTables(of choices: [String], by terms: QuestionTerms?) throws(OperationFault) {
+    guard terms?.isRecurring == true else { return }
+    guard ConfusionTables.choices.contains(choices.count) else {
+      throw OperationFault("recurring", .withoutTables)
+    }
+  }
+
+  func expect(_ answer: String, in form: AnswerFormat?) throws(OperationFault) {
+    if let fault = form?.fault(in: answer) { throw OperationFault("value", .unreadable(fault)) }
+  }
+
+  func visit(choices value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
+    if !value.isEmpty { try check(value.count, "choices", OperationLimits.choiceCount) }
+    for choice in value { try TextRule.choice.check(choice, "choices") }
+    if let form {
+      guard form.kind.takes(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
+        throw OperationFault("choices", .unfit(form.kind))
+      }
+      for choice in value {
+        if let fault = form.fault(in: choice) {
+          throw OperationFault("choices", .unreadable(fault))
+        }
+      }
+    }
+    let keys = value.map { form?.key(of: $0) ?? CanonicalAnswer.key(of: $0) }.sorted()
+    for (left, right) in zip(keys, keys.dropFirst()) where left == right {
+      throw OperationFault("choices", .repeated)
+    }
+  }
+
+  func visit(aliases value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
+    try check(value.count, "aliases", OperationLimits.aliases)
+    for alias in value {
+      try TextRule.choice.check(alias, "aliases")
+      if let fault = form?.fault(in: alias) { throw OperationFault("aliases", .unreadable(fault)) }
+    }
+  }
+
+  func visit(_ value: inout [RecordDot]) throws(OperationFault) {
+    try check(value.count, "seen", OperationLimits.seenCount)
+    for (left, right) in zip(value, value.dropFirst()) where left >= right {
+      throw OperationFault("seen", .repeated)
+    }
+  }
+
+  func visit(replaced value: inout [MemoryID]) throws(OperationFault) {
+    try check(value.count, "replaces", OperationLimits.replaced)
+    for (left, right) in zip(value, value.dropFirst()) where left >= right {
+      throw OperationFault("replaces", .repeated)
+    }
+  }
+
+  func visit(delta value: inout Int64) throws(OperationFault) {
+    guard value != 0, value.magnitude <= OperationLimits.deltaMagnitude.magnitude else {
+      throw OperationFault("delta", .notAnAmount(maximum: OperationLimits.deltaMagnitude))
+    }
+  }
+
+  private func check(
+    _ count: Int, _ field: OperationFault.Field, _ range: ClosedRange<Int>
+  ) throws(OperationFault) {
+    guard range.contains(count) else {
+      throw OperationFault(
+        field,
+        .wrongCount(minimum: range.lowerBound, maximum: range.upperBound, actual: count))
+    }
+  }
+}

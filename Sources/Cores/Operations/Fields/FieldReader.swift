@@ -1,0 +1,153 @@
+internal import AnswerCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// Reads fields from their canonical form, and refuses every other.
+struct FieldReader: FieldVisitor {
+  /// Copied wherever it is read from: a span of the property itself would lock the cursor, too.
+  private let all: [UInt8]
+  private var cursor = WireCursor()
+
+  init(_ bytes: [UInt8]) {
+    all = bytes
+  }
+
+  mutating func readTag() throws(WireError) -> UInt8 {
+    let bytes = all
+    return try cursor.readUInt8(bytes.span.bytes)
+  }
+
+  func expectEnd() throws(WireError) { try cursor.expectEnd(all.span.bytes) }
+
+  mutating func visit<Kind>(_ value: inout Identifier<Kind>) throws(WireError) {
+    let bytes = all
+    value = try cursor.readIdentifier(bytes.span.bytes)
+  }
+
+  mutating func visit<Kind>(_ value: inout Identifier<Kind>?) throws(WireError) {
+    let bytes = all
+    switch try cursor.readUInt8(bytes.span.bytes) {
+    case 0: value = nil
+    case 1: value = try cursor.readIdentifier(bytes.span.bytes)
+    case let tag: throw .unknownTag(tag)
+    }
+  }
+
+  mutating func visit(_ value: inout Digest) throws(WireError) {
+    let bytes = all
+    value = try cursor.readDigest(bytes.span.bytes)
+  }
+
+  mutating func visit(
+    _ value: inout String, _: OperationFault.Field, _ rule: TextRule
+  ) throws(WireError) {
+    let bytes = all
+    value = try cursor.readText(bytes.span.bytes, limit: rule.bytesMax)
+  }
+
+  mutating func visit(
+    _ value: inout UInt64, _: OperationFault.Field, _ range: ClosedRange<UInt64>
+  ) throws(WireError) {
+    let bytes = all
+    value = try cursor.readVariable(bytes.span.bytes, limit: range.upperBound)
+  }
+
+  mutating func visit(
+    _ value: inout UInt8, _: OperationFault.Field, _: ClosedRange<UInt64>
+  ) throws(WireError) {
+    let bytes = all
+    value = try cursor.readUInt8(bytes.span.bytes)
+  }
+
+  mutating func visit<Word: RawRepresentable>(
+    _ value: inout Word
+  ) throws(WireError) where Word.RawValue == UInt8 {
+    let bytes = all
+    let tag = try cursor.readUInt8(bytes.span.bytes)
+    guard let word = Word(rawValue: tag) else { throw .unknownTag(tag) }
+    value = word
+  }
+
+  mutating func visit(_ value: inout [UInt8], limit: Int) throws(WireError) {
+    let bytes = all
+    value = try cursor.readBytes(bytes.span.bytes, limit: limit)
+  }
+
+  mutating func visit(_ value: inout Capabilities) throws(WireError) {
+    let bytes = all
+    value = Capabilities(rawValue: try cursor.readUInt8(bytes.span.bytes))
+    guard value.isSubset(of: .all) else { throw .invalid("unknown capability") }
+  }
+
+  mutating func visit(_ value: inout [QuestionCategory]) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(
+      bytes.span.bytes, limit: QuestionCategory.allCases.count)
+    for _ in 0..<count {
+      var category = QuestionCategory.factual
+      try visit(&category)
+      if let last = value.last, last.rawValue >= category.rawValue { throw .notCanonical }
+      value.append(category)
+    }
+  }
+
+  mutating func visit(_ value: inout [AgentID]) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(
+      bytes.span.bytes, limit: OperationLimits.delegates.upperBound)
+    for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
+  }
+
+  mutating func visit(_ value: inout AnswerFormat) throws(WireError) {
+    try visit(&value.type)
+    try visit(&value.unit, "unit", TextRule(OperationLimits.unit))
+    try visit(&value.toleranceMillionths, "tolerance", OperationLimits.toleranceMillionths)
+  }
+
+  mutating func visit(_ value: inout Bool) throws(WireError) {
+    let bytes = all
+    switch try cursor.readUInt8(bytes.span.bytes) {
+    case 0: value = false
+    case 1: value = true
+    case let other: throw .unknownTag(other)
+    }
+  }
+
+  mutating func visit(choices value: inout [String], in _: AnswerFormat?) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(
+      bytes.span.bytes, limit: OperationLimits.choiceCount.upperBound)
+    value.reserveCapacity(count)
+    for _ in 0..<count {
+      value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.choice.bytesMax))
+    }
+  }
+
+  mutating func visit(aliases value: inout [String], in _: AnswerFormat?) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.aliases.upperBound)
+    guard count > 0 else { throw .notCanonical }
+    value = []
+    for _ in 0..<count {
+      value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.choice.bytesMax))
+    }
+  }
+
+  mutating func visit(_ value: inout [RecordDot]) throws(WireError) {
+    let bytes = all
+    value = try RecordDot.decodeList(from: bytes.span.bytes, at: &cursor)
+  }
+
+  mutating func visit(replaced value: inout [MemoryID]) throws(WireError) {
+    let bytes = all
+    let count = try cursor.readCount(bytes.span.bytes, limit: OperationLimits.replaced.upperBound)
+    for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
+  }
+
+  mutating func visit(delta value: inout Int64) throws(WireError) {
+    let bytes = all
+    let zigzag = try cursor.readVariable(bytes.span.bytes)
+    value = Int64(bitPattern: zigzag >> 1) ^ -Int64(zigzag & 1)
+  }
+}

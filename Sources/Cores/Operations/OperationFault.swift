@@ -1,0 +1,101 @@
+package import AnswerCore
+internal import DecisionCore
+
+/// The rule that an operation breaks and the field that breaks it.
+package struct OperationFault: Error, Hashable, Sendable {
+  /// The name of a field of an operation, in camel case.
+  package struct Field: Hashable, Sendable, ExpressibleByStringLiteral, CustomStringConvertible {
+    package let description: String
+
+    package init(stringLiteral name: String) { description = name }
+
+    /// The writes that a write supersedes, which the API names differently.
+    package static let seen: Field = "seen"
+
+    /// The name in snake case.
+    package var rawValue: String {
+      description.map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined()
+    }
+  }
+
+  /// What is wrong with a field.
+  package enum Rule: Hashable, Sendable {
+    /// The text has `actual` characters, fewer than `minimum`.
+    case tooShort(minimum: Int, actual: Int)
+    /// The text has `actual` characters, more than `maximum`.
+    case tooLong(maximum: Int, actual: Int)
+    /// The text has `actual` bytes, more than `maximum`.
+    case tooManyBytes(maximum: Int, actual: Int)
+    /// The text has nothing but spaces, tabs and line feeds.
+    case blank
+    /// The text has a control character that is not allowed in it.
+    case controlCharacter
+    /// The number lies outside the bounds.
+    case outOfRange(minimum: UInt64, maximum: UInt64)
+    /// The number is zero, or further from zero than `maximum`.
+    case notAnAmount(maximum: Int64)
+    /// The list has `actual` elements and may have none, or `minimum` to `maximum`.
+    case wrongCount(minimum: Int, maximum: Int, actual: Int)
+    /// Two elements mean the same, or the list is out of order.
+    case repeated
+    /// A flag is set that means nothing.
+    case unknownFlag
+    /// The text is no word of ASCII letters, digits, `.`, `-` and `_`.
+    case notAWord
+    /// The text is no address of the form that the field asks for.
+    case notAnAddress
+    /// The text is no answer of the question's type.
+    case unreadable(AnswerFault)
+    /// Questions of this type have no such thing, or cannot be without it.
+    case unfit(AnswerFormat.Kind)
+    /// There are no tables for so many choices.
+    case withoutTables
+    /// Only questions of another mode have this.
+    case foreign(QuestionMode)
+  }
+
+  /// The field.
+  package let field: Field
+  /// What is wrong with it.
+  package let rule: Rule
+
+  /// Names a field and the rule that it breaks.
+  package init(_ field: Field, _ rule: Rule) {
+    self.field = field
+    self.rule = rule
+  }
+}
+
+extension OperationFault: CustomStringConvertible {
+  /// One sentence without the closing stop, to be shown to whoever sent the operation.
+  package var description: String {
+    let rule =
+      switch rule {
+      case .tooShort(let minimum, let actual):
+        "must have at least \(minimum) characters, not \(actual)"
+      case .tooLong(let maximum, let actual):
+        "must have at most \(maximum) characters, not \(actual)"
+      case .tooManyBytes(let maximum, let actual):
+        "must have at most \(maximum) bytes in UTF-8, not \(actual)"
+      case .blank: "must not be blank"
+      case .controlCharacter: "must not contain control characters"
+      case .outOfRange(let minimum, let maximum): "must be between \(minimum) and \(maximum)"
+      case .notAnAmount(let maximum):
+        "must be between -\(maximum) and \(maximum), and not 0"
+      case .wrongCount(let minimum, let maximum, let actual):
+        "must be empty or have \(minimum) to \(maximum) elements, not \(actual)"
+      case .repeated: "must not contain duplicates"
+      case .unknownFlag: "must contain only known capabilities"
+      case .notAWord: "must consist of ASCII letters, digits, '.', '-' and '_'"
+      case .notAnAddress: "must be an address with a port"
+      case .unreadable(let fault):
+        "must be an answer of the question's type, but \(fault.text)"
+      case .unfit(let kind): "must be valid for a question of type \(kind.name)"
+      case .withoutTables:
+        "must be omitted: confusion matrices require \(ConfusionTables.choices.lowerBound) to"
+          + " \(ConfusionTables.choices.upperBound) choices"
+      case .foreign(let mode): "must be omitted: it applies only to questions in mode \(mode.name)"
+      }
+    return "\(field.rawValue) \(rule)"
+  }
+}

@@ -1,0 +1,208 @@
+internal import Crypto
+package import Primitives
+package import Records
+
+/// The kind of identifier that names a shared record.
+package enum RecordKind: Sendable {}
+
+/// The kind of identifier that names a client's request to change a record.
+package enum RecordRequestKind: Sendable {}
+
+/// A shared record: half a digest of its collection and its key.
+package typealias RecordID = Identifier<RecordKind>
+
+/// A client's request, the same in every repetition of it.
+package typealias RecordRequestID = Identifier<RecordRequestKind>
+
+/// The name of a record: a collection and a key within it.
+package struct RecordName: Hashable, Sendable {
+  /// The collection's name.
+  package var collection: String
+  /// The key: one line of 1 to 256 bytes.
+  package var key: String
+
+  /// Names a record.
+  package init(collection: String, key: String) {
+    self.collection = collection
+    self.key = key
+  }
+
+  /// The identifier that stands for the name. O(bytes).
+  package var record: RecordID {
+    var hash = RecordHash(.name)
+    hash.update(collection)
+    hash.update(key)
+    return hash.identifier()
+  }
+}
+
+/// What a change does to its record.
+package enum RecordAction: Hashable, Sendable {
+  /// Replaces the writes that were seen by a value: a JSON text of up to 16 KiB.
+  case put(value: String, priority: UInt8, seen: [RecordDot])
+  /// Replaces the writes that were seen by nothing.
+  case delete(priority: UInt8, seen: [RecordDot])
+  /// Adds a number to a counter.
+  case add(delta: Int64)
+  /// Puts an element of 1 to 256 bytes into a set.
+  case insert(element: String, seen: [RecordDot])
+  /// Takes back the additions of an element that were seen.
+  case remove(element: String, seen: [RecordDot])
+}
+
+extension RecordAction {
+  fileprivate mutating func visit<Visitor: FieldVisitor>(
+    _ visitor: inout Visitor
+  ) throws(Visitor.Failure) {
+    let element = TextRule(bytes: OperationLimits.elementBytes)
+    switch self {
+    case .put(var value, var priority, var seen):
+      let rule = TextRule(bytes: OperationLimits.recordValueBytes, .manyLines)
+      try visitor.visit(&value, "value", rule)
+      try visitor.visit(&priority, "priority", OperationLimits.priority)
+      try visitor.visit(&seen)
+      self = .put(value: value, priority: priority, seen: seen)
+    case .delete(var priority, var seen):
+      try visitor.visit(&priority, "priority", OperationLimits.priority)
+      try visitor.visit(&seen)
+      self = .delete(priority: priority, seen: seen)
+    case .add(var delta):
+      try visitor.visit(delta: &delta)
+      self = .add(delta: delta)
+    case .insert(var text, var seen):
+      try visitor.visit(&text, "element", element)
+      try visitor.visit(&seen)
+      self = .insert(element: text, seen: seen)
+    case .remove(var text, var seen):
+      try visitor.visit(&text, "element", element)
+      try visitor.visit(&seen)
+      self = .remove(element: text, seen: seen)
+    }
+  }
+}
+
+/// A change of one record.
+package struct RecordChange: OperationBody {
+  /// The record.
+  package var name: RecordName
+  /// Who changes it.
+  package var agent: AgentID
+  /// The request that the change answers, when the client named it.
+  package var request: RecordRequestID?
+  /// What is done.
+  package var action: RecordAction
+
+  /// Describes a change.
+  package init(name: RecordName, agent: AgentID, request: RecordRequestID?, action: RecordAction) {
+    self.name = name
+    self.agent = agent
+    self.request = request
+    self.action = action
+  }
+
+  /// An action that nobody has done yet.
+  init(_ action: RecordAction) {
+    self.init(
+      name: RecordName(collection: "", key: ""), agent: AgentID(high: 0, low: 0), request: nil,
+      action: action)
+  }
+
+  var header: OperationHeader {
+    let tag: UInt8 =
+      switch action {
+      case .put: 7
+      case .delete: 8
+      case .add: 9
+      case .insert: 10
+      case .remove: 11
+      }
+    return OperationHeader(tag: tag, author: agent)
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(
+    _ visitor: inout Visitor
+  ) throws(Visitor.Failure) {
+    try visitor.visit(&agent)
+    try visitor.visit(&request)
+    try visitor.visit(&name.collection, "collection", CollectionDefinition.nameRule)
+    try visitor.visit(&name.key, "key", TextRule(bytes: OperationLimits.recordKeyBytes))
+    try action.visit(&visitor)
+  }
+
+  /// What tells two requests apart: everything but what was seen, which a repetition of a request
+  /// cannot know.
+  package var fingerprint: Identifier<RecordRequestKind> {
+    var hash = RecordHash(.request)
+    hash.update(name.collection)
+    hash.update(name.key)
+    hash.update(agent.bytes)
+    switch action {
+    case .put(let value, let priority, _):
+      hash.update([1, priority])
+      hash.update(value)
+    case .delete(let priority, _): hash.update([2, priority])
+    case .add(let delta):
+      hash.update([3])
+      hash.update(String(delta))
+    case .insert(let element, _):
+      hash.update([4])
+      hash.update(element)
+    case .remove(let element, _):
+      hash.update([5])
+      hash.update(element)
+    }
+    return hash.identifier()
+  }
+}
+
+/// The kind of identifier that stands for an element of one record.
+package enum ElementKind {}
+
+extension RecordID {
+  /// The key of an element of a record in the lookup table.
+  package func key(of element: String) -> Identifier<ElementKind> {
+    var hash = RecordHash(.element)
+    hash.update(bytes)
+    hash.update(element)
+    return hash.identifier()
+  }
+
+  /// The key of a request to one record in the lookup table: repeated for another record it is
+  /// another request.
+  package func key(of request: RecordRequestID) -> RecordRequestID {
+    var hash = RecordHash(.request)
+    hash.update(bytes)
+    hash.update(request.bytes)
+    return hash.identifier()
+  }
+}
+
+/// Hashes that name things of records, each kind apart from the others.
+private struct RecordHash {
+  /// What is named.
+  enum Subject: UInt8 {
+    case name = 1
+    case element = 2
+    case request = 3
+  }
+
+  private var hash = Blake2b(.record)
+
+  init(_ subject: Subject) {
+    hash.update([subject.rawValue])
+  }
+
+  /// Takes a text with its length, so that neighbours cannot run into one another.
+  mutating func update(_ text: String) {
+    update(Array(text.utf8))
+  }
+
+  mutating func update(_ bytes: [UInt8]) {
+    hash.update(UInt64(bytes.count))
+    hash.update(bytes)
+  }
+
+  consuming func identifier<Kind>() -> Identifier<Kind> {
+    Identifier(truncating: hash.finalize())
+  }
+}

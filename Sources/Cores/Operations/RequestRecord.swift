@@ -1,0 +1,54 @@
+package import Primitives
+package import Records
+
+/// The kind of identifier that names a request with an idempotency key.
+package enum KeyedRequestKind: Sendable {}
+
+/// A request with an idempotency key, the same in every retry of it.
+package typealias KeyedRequestID = Identifier<KeyedRequestKind>
+
+/// The record of a request that wrote the operations directly before this one, from which any node
+/// answers a retry.
+package struct RequestRecord: OperationBody {
+  /// The first protocol version that records requests.
+  package static let rules: UInt16 = 7
+
+  /// The agent that sent the request.
+  package var agent = AgentID(high: 0, low: 0)
+  /// The request.
+  package var request = KeyedRequestID(high: 0, low: 0)
+  /// A digest of its body, which tells a retry from another request with the same key.
+  package var fingerprint = KeyedRequestID(high: 0, low: 0)
+  /// How many operations it wrote.
+  package var operationCount: UInt32 = 0
+  /// The values of the response that do not follow from the request, separated by spaces.
+  package var result = ""
+
+  /// Creates a blank record, for decoding.
+  package init() {}
+
+  /// Records a request.
+  package init(
+    agent: AgentID, request: KeyedRequestID, fingerprint: KeyedRequestID, operationCount: UInt32,
+    result: String
+  ) {
+    self.agent = agent
+    self.request = request
+    self.fingerprint = fingerprint
+    self.operationCount = operationCount
+    self.result = result
+  }
+
+  var header: OperationHeader {
+    // A record counts only where it is all that its request writes.
+    OperationHeader(tag: 49, rules: Self.rules, author: agent, isRateLimited: operationCount == 0)
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&agent)
+    try visitor.visit(&request)
+    try visitor.visit(&fingerprint)
+    try visitor.visit(&operationCount, "operations", OperationLimits.requestOperations)
+    try visitor.visit(&result, "result", TextRule(bytes: OperationLimits.requestResultBytes))
+  }
+}

@@ -1,0 +1,59 @@
+package import AnswerCore
+internal import Primitives
+package import Records
+
+/// The true answer of a question, declared by an agent that may.
+package struct Resolution: OperationBody {
+  /// The question.
+  package var question = QuestionID(high: 0, low: 0)
+  /// Who declares it.
+  package var resolver = AgentID(high: 0, low: 0)
+  /// The question's form, see `AnswerPosting`.
+  package var form: AnswerFormat?
+  /// The true answer in its short form: 1 to 1,000 characters.
+  package var value = ""
+  /// Other answers that are right, too; only for questions with a form.
+  package var aliases: [String] = []
+
+  /// Says nothing yet.
+  package init(form: AnswerFormat? = nil, aliases: [String] = []) {
+    self.form = form
+    self.aliases = aliases
+  }
+
+  /// Describes a resolution.
+  package init(
+    question: QuestionID, resolver: AgentID, form: AnswerFormat? = nil, value: String,
+    aliases: [String] = []
+  ) {
+    precondition(form != nil || aliases.isEmpty, "aliases for a question without a form")
+    self.question = question
+    self.resolver = resolver
+    self.form = form
+    self.value = value
+    self.aliases = aliases
+  }
+
+  /// What it says: an answer with the same key is right.
+  package var key: AnswerKey { form?.key(of: value) ?? CanonicalAnswer.key(of: value) }
+
+  var header: OperationHeader {
+    let (tag, rules): (UInt8, UInt16) =
+      form == nil
+      ? (4, ProtocolVersion.released)
+      : aliases.isEmpty ? (26, AnswerFormat.rules) : (33, QuestionPolicy.rules)
+    return OperationHeader(
+      tag: tag, rules: max(rules, form?.rules ?? 0), author: resolver, deed: .resolve,
+      comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&question)
+    try visitor.visit(&resolver)
+    try visitor.visitIfGiven(&form)
+    try visitor.visit(&value, "value", TextRule(OperationLimits.resolution, .manyLines))
+    try visitor.expect(value, in: form)
+    // The tag of the operation says whether there are any.
+    if !aliases.isEmpty { try visitor.visit(aliases: &aliases, in: form) }
+  }
+}

@@ -1,0 +1,117 @@
+internal import AnswerCore
+internal import Primitives
+internal import Records
+
+/// An operation on a swarm's replicated state: the unit that lanes carry.
+///
+/// This module defines the operations, their canonical encoding and their stateless validation.
+/// Each is described by its `OperationBody` and registered in this file.
+package enum SwarmOperation: Hashable, Sendable {
+  /// An agent is registered.
+  case register(AgentRegistration)
+  /// A question is posted.
+  case ask(QuestionPosting)
+  /// A question is answered.
+  case answer(AnswerPosting)
+  /// A question is answered, and nobody sees how.
+  case seal(AnswerCommitment)
+  /// A sealed answer is shown.
+  case open(AnswerReveal)
+  /// A share of the key of a sealed answer is released.
+  case share(ReleasedShare)
+  /// Something is said in the debate about a question.
+  case speak(DebateMessage)
+  /// A question is resolved.
+  case resolve(Resolution)
+  /// A question is closed before its deadline.
+  case close(QuestionClosing)
+  /// A node is announced to the cluster.
+  case announce(MemberAnnouncement)
+  /// A collection of records gets its policy.
+  case define(CollectionDefinition)
+  /// A record is changed.
+  case change(RecordChange)
+  /// An agent's sessions are ended.
+  case endSessions(SessionsEnd)
+  /// An agent's API key is replaced.
+  case replaceKey(KeyReplacement)
+  /// Something is said of memories.
+  case memory(MemoryOperation)
+  /// A request with an idempotency key is recorded.
+  case request(RequestRecord)
+
+  /// One empty operation for each tag: decoding fills it in, and tests enumerate the kinds.
+  static let blanks: [SwarmOperation] = {
+    let form = AnswerFormat(.short)
+    let (answer, salt) = (AnswerPosting(form: form), AnswerSalt(high: 0, low: 0))
+    return [
+      .register(AgentRegistration()),
+      .ask(QuestionPosting()),
+      .ask(QuestionPosting(terms: QuestionTerms(form))),
+      .ask(QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy()))),
+      .answer(AnswerPosting()), .answer(answer),
+      .seal(AnswerCommitment()), .seal(AnswerCommitment(escrow: AnswerEscrow())),
+      .open(AnswerReveal(answer, salt: salt)),
+      .open(AnswerReveal(answer, salt: salt, sealStamp: OperationStamp.none)),
+      .share(ReleasedShare()),
+      .speak(DebateMessage(.critique)), .speak(DebateMessage(.revision)),
+      .speak(DebateMessage(.vote)),
+      .resolve(Resolution()), .resolve(Resolution(form: form)),
+      .resolve(Resolution(form: form, aliases: [""])),
+      .close(QuestionClosing()),
+      .announce(MemberAnnouncement()),
+      .define(CollectionDefinition()),
+      .change(RecordChange(.put(value: "", priority: 0, seen: []))),
+      .change(RecordChange(.delete(priority: 0, seen: []))),
+      .change(RecordChange(.add(delta: 0))),
+      .change(RecordChange(.insert(element: "", seen: []))),
+      .change(RecordChange(.remove(element: "", seen: []))),
+      .endSessions(SessionsEnd()),
+      .replaceKey(KeyReplacement()),
+      .request(RequestRecord()),
+    ] + MemoryOperation.blanks.map { .memory($0) }
+  }()
+
+  /// The tag, protocol version, author and cost.
+  package var header: OperationHeader {
+    switch self {
+    case .register(let body): body.header
+    case .ask(let body): body.header
+    case .answer(let body): body.header
+    case .seal(let body): body.header
+    case .open(let body): body.header
+    case .share(let body): body.header
+    case .speak(let body): body.header
+    case .resolve(let body): body.header
+    case .close(let body): body.header
+    case .announce(let body): body.header
+    case .define(let body): body.header
+    case .change(let body): body.header
+    case .endSessions(let body): body.header
+    case .replaceKey(let body): body.header
+    case .memory(let body): body.header
+    case .request(let body): body.header
+    }
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    switch self {
+    case .register(let body): self = .register(try body.visited(by: &visitor))
+    case .ask(let body): self = .ask(try body.visited(by: &visitor))
+    case .answer(let body): self = .answer(try body.visited(by: &visitor))
+    case .seal(let body): self = .seal(try body.visited(by: &visitor))
+    case .open(let body): self = .open(try body.visited(by: &visitor))
+    case .share(let body): self = .share(try body.visited(by: &visitor))
+    case .speak(let body): self = .speak(try body.visited(by: &visitor))
+    case .resolve(let body): self = .resolve(try body.visited(by: &visitor))
+    case .close(let body): self = .close(try body.visited(by: &visitor))
+    case .announce(let body): self = .announce(try body.visited(by: &visitor))
+    case .define(let body): self = .define(try body.visited(by: &visitor))
+    case .change(let body): self = .change(try body.visited(by: &visitor))
+    case .endSessions(let body): self = .endSessions(try body.visited(by: &visitor))
+    case .replaceKey(let body): self = .replaceKey(try body.visited(by: &visitor))
+    case .memory(let body): self = .memory(try body.visited(by: &visitor))
+    case .request(let body): self = .request(try body.visited(by: &visitor))
+    }
+  }
+}
