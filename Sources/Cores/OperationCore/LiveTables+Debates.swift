@@ -1,4 +1,4 @@
-internal import AnswerCore
+package import AnswerCore
 internal import Primitives
 package import Records
 
@@ -77,18 +77,27 @@ extension LiveTables {
 }
 
 /// A word in a debate as it is stored.
-struct DebateRow: LiveRow {
-  static var schema: TableSchema { LiveTables.debateSchema }
+package struct DebateRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.debateSchema }
 
   var question = QuestionID(high: 0, low: 0)
-  var round: UInt8 = 1
-  var kind = DebateWordKind.critique
-  var agent = AgentID(high: 0, low: 0)
-  var target = AgentID(high: 0, low: 0)
-  var answerOf = AgentID(high: 0, low: 0)
-  var key = AnswerKey(high: 0, low: 0)
-  var said = AnswerPosting()
-  var stamp = OperationStamp.none
+  /// The round, from 1.
+  package var round: UInt8 = 1
+  /// The kind of message.
+  package var kind = DebateWordKind.critique
+  /// The author.
+  package var agent = AgentID(high: 0, low: 0)
+  /// The agent whose answer is criticized; the author for a revision or a vote.
+  package var target = AgentID(high: 0, low: 0)
+  /// The agent whose answer the message is about.
+  package var answerOf = AgentID(high: 0, low: 0)
+  /// The key of the answer that is given or voted for.
+  package var key = AnswerKey(high: 0, low: 0)
+  /// The revised answer; only the reasoning for a critique or a vote.
+  package var said = AnswerPosting()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&question, "question")

@@ -40,13 +40,19 @@ package struct StoredAnswer: Hashable, Sendable {
     guard row.table == LiveTables.answerSchema.number else {
       throw RestoreError(row.table, .unknownTable)
     }
-    let answer = try AnswerRow(row)
+    self.init(try AnswerRow(row), digest: row.digest)
+  }
+
+  /// Summarizes a decoded row.
+  package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
+
+  private init(_ answer: AnswerRow, digest: Digest) {
     question = answer.posting.question
     agent = answer.posting.agent
     key = answer.key
     confidenceMillionths = answer.posting.confidenceMillionths
     stamp = answer.stamp
-    rowDigest = row.digest
+    rowDigest = digest
     spelling = AnswerSpelling.mark(value: answer.posting.value, content: answer.posting.content)
     isSealed = answer.posting.said.isEmpty
     openedAfter = answer.openedAfter

@@ -1,12 +1,16 @@
-internal import AnswerCore
+package import AnswerCore
 internal import Primitives
-internal import Records
+package import Records
 
-struct AgentRow: LiveRow {
-  static var schema: TableSchema { LiveTables.agentSchema }
+/// An agent as it registered.
+package struct AgentRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.agentSchema }
 
-  var registration = AgentRegistration()
-  var stamp = OperationStamp.none
+  /// The registration.
+  package var registration = AgentRegistration()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
 
   /// A bit for each category, that of the first lowest.
   private var specialties: Int64 {
@@ -40,16 +44,20 @@ struct AgentRow: LiveRow {
   }
 }
 
-struct QuestionRow: LiveRow {
-  static var schema: TableSchema { LiveTables.questionSchema }
+/// A question as it was posted, without its terms.
+package struct QuestionRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.questionSchema }
 
-  var posting = QuestionPosting()
-  var stamp = OperationStamp.none
+  /// The posting.
+  package var posting = QuestionPosting()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
 
   /// One per line: they have no control characters.
   private var choices: String {
     get { posting.choices.joined(separator: "\n") }
-    set { posting.choices = newValue.split(separator: "\n").map(String.init) }
+    set { posting.choices = newValue.utf8.split(separator: 0x0a).map { String(Substring($0)) } }
   }
 
   mutating func visit(_ columns: inout Columns) {
@@ -77,12 +85,17 @@ struct QuestionRow: LiveRow {
   }
 }
 
-struct AnswerRow: LiveRow {
-  static var schema: TableSchema { LiveTables.answerSchema }
+/// An answer as it was posted, or its commitment.
+package struct AnswerRow: LiveRow, Equatable {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.answerSchema }
 
-  var posting = AnswerPosting()
-  var key = AnswerKey(high: 0, low: 0)
-  var stamp = OperationStamp.none
+  /// The posting; its texts are empty until a commitment is revealed.
+  package var posting = AnswerPosting()
+  /// The canonical key of the answer, or the commitment.
+  package var key = AnswerKey(high: 0, low: 0)
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
   /// After how many milliseconds a sealed answer was opened; 0 for others.
   var openedAfter: UInt64 = 0
 
@@ -141,13 +154,19 @@ struct ResolutionRow: LiveRow {
   }
 }
 
-struct ScoreRow: LiveRow {
-  static var schema: TableSchema { LiveTables.scoreSchema }
+/// An agent's results on questions with ground truth.
+package struct ScoreRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.scoreSchema }
 
-  var agent = AgentID(high: 0, low: 0)
-  var resolved: UInt32 = 0
-  var correct: UInt32 = 0
-  var accuracyBound: UInt32 = 0
+  /// The agent.
+  package var agent = AgentID(high: 0, low: 0)
+  /// The number of its answers to such questions.
+  package var resolved: UInt32 = 0
+  /// The number of those that were correct.
+  package var correct: UInt32 = 0
+  /// A lower bound on its accuracy, in millionths.
+  package var accuracyBound: UInt32 = 0
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&agent, "agent")

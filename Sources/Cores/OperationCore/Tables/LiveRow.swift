@@ -39,12 +39,18 @@ extension LiveRow {
 
   /// Reads a stored row, refusing values that no row of ours has.
   init(_ row: Row) throws(RestoreError) {
-    self.init()
     // order: an array of columns, no hash table.
     let stored = row.values
-    let count = Self.schema.columns.count
-    guard stored.count == count else { throw Self.bad(stored.count) }
-    if Self.schema.isSealed && !row.hasSeal { throw Self.bad(count - 1) }
+    if Self.schema.isSealed && stored.count == Self.schema.columns.count && !row.hasSeal {
+      throw Self.bad(stored.count - 1)
+    }
+    try self.init(stored: stored)
+  }
+
+  /// Decodes the values of all columns.
+  init(stored: [ColumnValue]) throws(RestoreError) {
+    self.init()
+    guard stored.count == Self.schema.columns.count else { throw Self.bad(stored.count) }
     var columns = Columns(.read, stored)
     visit(&columns)
     if let column = columns.fault { throw Self.bad(column) }

@@ -1,12 +1,16 @@
 internal import Primitives
-internal import Records
+package import Records
 internal import Wire
 
-struct CollectionRow: LiveRow {
-  static var schema: TableSchema { LiveTables.collectionSchema }
+/// A collection as it was defined.
+package struct CollectionRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.collectionSchema }
 
-  var definition = CollectionDefinition()
-  var stamp = OperationStamp.none
+  /// The definition.
+  package var definition = CollectionDefinition()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&definition.name, "name")
@@ -26,14 +30,19 @@ struct CollectionRow: LiveRow {
   }
 }
 
-struct RecordRow: LiveRow {
-  static var schema: TableSchema { LiveTables.recordSchema }
+/// A record as its changes leave it.
+package struct RecordRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.recordSchema }
   /// The most that 2^63 additions come to.
   private static var totalMagnitude: Int128 { 1 << 116 }
 
-  var name = RecordName(collection: "", key: "")
-  var record = RecordID(high: 0, low: 0)
-  var conflict: UInt64 = 0
+  /// The collection and the key.
+  package var name = RecordName(collection: "", key: "")
+  /// The identifier derived from the name.
+  package var record = RecordID(high: 0, low: 0)
+  /// The time of the last of several concurrent writes, or 0.
+  package var conflict: UInt64 = 0
   var total = ""
   var elements: UInt32 = 0
   var clock: [UInt8] = []
@@ -67,21 +76,33 @@ struct RecordRow: LiveRow {
   }
 }
 
-struct WriteRow: LiveRow {
-  static var schema: TableSchema { LiveTables.recordWriteSchema }
+/// A put or a deletion of a record.
+package struct WriteRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.recordWriteSchema }
 
   enum Kind: UInt8, ColumnCoded {
     case put = 1
     case delete = 2
   }
 
-  var record = RecordID(high: 0, low: 0)
-  var stamp = OperationStamp.none
-  var agent = AgentID(high: 0, low: 0)
+  /// The record.
+  package var record = RecordID(high: 0, low: 0)
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+  /// The writer.
+  package var agent = AgentID(high: 0, low: 0)
   var kind = Kind.delete
-  var value = ""
-  var priority: UInt8 = 0
+  /// The JSON value; empty for a deletion.
+  package var value = ""
+  /// The rank among concurrent writes.
+  package var priority: UInt8 = 0
   var seen = SeenWrites()
+
+  /// Whether it deletes the record.
+  package var isDelete: Bool { kind == .delete }
+  /// The writes that it supersedes.
+  package var superseded: [RecordDot] { seen.dots }
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&record, "record")
