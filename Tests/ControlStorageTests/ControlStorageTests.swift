@@ -39,7 +39,8 @@ import Testing
     try storage.write(.step(1, term: 1, entries: RaftEntry.run(1...9, term: 1)))
     let gate = storage.statistics
     try storage.write(.step(2, term: 1, commit: 4), .step(3, term: 1, commit: 9), .step(4))
-    #expect(storage.statistics.syncs <= gate.syncs + 1, "only the second copy of the vote")
+    #expect(
+      storage.statistics.syncs.count <= gate.syncs.count + 1, "only the second copy of the vote")
     #expect(reports.lastDurable == 4)
     try storage.close()
     #expect(try ControlStorage.open(directory.control).recovery.hardState.commit == 9)

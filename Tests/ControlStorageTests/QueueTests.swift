@@ -22,15 +22,15 @@ import Testing
       let entries = RaftEntry.run(index...index, term: 1)
       #expect(storage.submit(.step(index, term: 1, entries: entries)) == .accepted)
     }
-    #expect(storage.statistics.queuedSteps >= 48)
+    #expect(storage.statistics.queue.queuedSteps >= 48)
     let before = storage.statistics
     gate.open()
     try storage.flush()
     try storage.close()
     let after = storage.statistics
-    #expect(after.groups <= before.groups + 2)
-    #expect(after.syncs <= before.syncs + 2 + 3, "two groups, and the slots at closing")
-    #expect(after.steps == 50)
+    #expect(after.queue.groups <= before.queue.groups + 2)
+    #expect(after.syncs.count <= before.syncs.count + 2 + 3, "two groups, and the slots at closing")
+    #expect(after.queue.steps == 50)
     #expect(reports.durable == reports.durable.sorted())
     #expect(reports.lastDurable == 50)
     let recovery = try ControlStorage.open(directory.control).recovery
@@ -57,7 +57,7 @@ import Testing
     #expect(sequence <= 8)
     #expect(storage.isFull)
     #expect(storage.submit(.step(sequence)) == .busy)
-    #expect(storage.statistics.refusals == 2)
+    #expect(storage.statistics.queue.refusals == 2)
     gate.open()
     try storage.flush()
     #expect(!storage.isFull)

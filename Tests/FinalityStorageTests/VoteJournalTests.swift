@@ -104,7 +104,7 @@ import Testing
     gate.open()
     try journal.flush()
     #expect(reports.durable.last == 12 && reports.durable == reports.durable.sorted())
-    #expect(journal.statistics.groups <= 3 && journal.statistics.steps == 12)
+    #expect(journal.statistics.queue.groups <= 3 && journal.statistics.queue.steps == 12)
     try journal.close()
     #expect(try VoteJournal.records(in: directory) == (1...12).map { [$0] })
   }
@@ -139,7 +139,7 @@ import Testing
     #expect(journal.submit(VoteStep(sequence: 2, records: [[2]])) == .accepted)
     #expect(journal.submit(VoteStep(sequence: 3, records: [[3]])) == .accepted)
     #expect(journal.submit(VoteStep(sequence: 4, records: [[4]])) == .busy)
-    #expect(journal.statistics.refusals == 1 && journal.statistics.queuedSteps == 2)
+    #expect(journal.statistics.queue.refusals == 1 && journal.statistics.queue.queuedSteps == 2)
     gate.open()
     try journal.flush()
     #expect(journal.submit(VoteStep(sequence: 4, records: [[4]])) == .accepted)

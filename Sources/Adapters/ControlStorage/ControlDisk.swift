@@ -1,3 +1,4 @@
+internal import Journal
 internal import Platform
 internal import Records
 
@@ -9,10 +10,27 @@ internal import Records
 /// - D3: a slot of the hard state names the last frame before it, a frame the last slot before it:
 ///   what either file has lost at its end shows in the other.
 /// - D4: a file gets its final name when it is whole and durable.
-struct ControlDisk: Sendable {
+struct ControlDisk: GroupLog {
+  /// The state that the owner and the writer thread share.
+  struct Shared: Sendable {
+    /// The number that a snapshot's file must state now.
+    var voidFrames: UInt64 = 0
+    /// The snapshot whose file waits for its step.
+    var prepared: PreparedSnapshot?
+    var statistics = ControlStorageStatistics()
+
+    mutating func observe(_ disk: borrowing ControlDisk) {
+      voidFrames = disk.voidFrames
+      statistics.syncs = disk.blocks.syncs
+      statistics.logBytes = disk.log.byteCount
+      statistics.segments = disk.log.segmentCount
+      statistics.snapshotBytes = disk.snapshotBytes
+    }
+  }
+
   private let directory: Directory
   let life: UInt64
-  private let buffer: AlignedBuffer
+  let blocks: BlockWriter
   /// Where writes wait when the disk is full.
   private let reserve: DiskReserve?
   private var hard: HardStateFile
@@ -24,36 +42,45 @@ struct ControlDisk: Sendable {
   private(set) var snapshotBytes: Int
   /// The newest commit that the owner named.
   private var commit: UInt64
-  /// How long the disk took.
-  private(set) var meter = SyncMeter()
 
   /// Opens what a scan has found sound; `recovery` is what it led to.
   init(
     _ directory: Directory, _ scan: DirectoryScan, _ slots: FoundSlots, log found: LogScan,
     _ recovery: ControlRecovery, segmentBytes: Int, reserve: DiskReserve?
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     self.directory = directory
     self.reserve = reserve
     life = slots.newest.life
-    buffer = AlignedBuffer(byteCount: Frame.byteCountMax)
+    blocks = BlockWriter(zeroStepBytes: SegmentPreparation.stepBytes)
     voidFrames = scan.snapshot?.voidFrames ?? 0
     snapshotIndex = scan.snapshot?.index ?? 0
     snapshotBytes = scan.snapshotBytes
     commit = recovery.hardState.commit
-    hard = try HardStateFile(directory, buffer, slots)
+    hard = try HardStateFile(directory, blocks, slots)
     log = try LogWriter(
       directory, found, life: life, segmentBytes: segmentBytes,
-      lastIndex: recovery.entries.last?.index ?? snapshotIndex, buffer, reserve)
+      lastIndex: recovery.entries.last?.index ?? snapshotIndex, blocks, reserve)
     for name in scan.obsolete { try directory.remove(name) }
     // Names that a killed process has given may not be durable yet.
     try directory.sync()
   }
 
+  static var closed: IOError { IOError("use", "closed storage", code: 0) }
+
+  mutating func write(_ steps: [ControlWrite], for writer: GroupWriter<Self>) throws(IOError) {
+    for run in WriteRun.split(steps) {
+      try write(
+        run, prepared: run.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
+      writer.acknowledge(through: run.lastSequence, stepCount: run.stepCount) { $0.observe(self) }
+    }
+    if log.needsPreparation { try log.prepare() }
+  }
+
   /// Carries out the steps of a run; all of it is durable when this returns. The file of a snapshot
   /// that was taken may be `prepared`.
-  mutating func write(
+  private mutating func write(
     _ run: WriteRun, prepared: PreparedSnapshot?
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     try writeHardState(run)
     if let snapshot = run.installedSnapshot { try install(snapshot) }
     if let first = run.entries.first, let last = run.entries.last {
@@ -64,7 +91,7 @@ struct ControlDisk: Sendable {
         last.term <= hard.slot.state.term,
         "D1: an entry of term \(last.term) in term \(hard.slot.state.term)")
       let newCommit = max(commit, run.hardState?.commit ?? 0)
-      try log.append(run.entries, hardCounter: hard.slot.counter, commit: newCommit, &meter)
+      try log.append(run.entries, hardCounter: hard.slot.counter, commit: newCommit)
     }
     commit = max(commit, run.hardState?.commit ?? 0)
     if let snapshot = run.takenSnapshot { try take(snapshot, prepared) }
@@ -73,7 +100,7 @@ struct ControlDisk: Sendable {
 
   /// Writes a slot when term, vote or incarnation changed. A commit alone waits for the next write:
   /// it may lag behind (`RaftHardState`), and each would cost a sync.
-  private mutating func writeHardState(_ run: WriteRun) throws(ControlStorageFailure) {
+  private mutating func writeHardState(_ run: WriteRun) throws(IOError) {
     let old = hard.slot
     let new = run.hardState ?? old.state
     precondition(new.term >= old.state.term, "term \(new.term) after \(old.state.term)")
@@ -96,36 +123,35 @@ struct ControlDisk: Sendable {
   /// committed.
   private mutating func writeSlot(
     _ change: (inout HardStateSlot) -> Void
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     let (commit, frame) = (min(commit, log.lastIndex), log.lastFrame)
-    try hard.write(
-      { slot in
-        slot.state.commit = max(slot.state.commit, commit)
-        slot.durableFrame = frame
-        change(&slot)
-      }, &meter)
+    try hard.write { slot in
+      slot.state.commit = max(slot.state.commit, commit)
+      slot.durableFrame = frame
+      change(&slot)
+    }
   }
 
   /// Puts a leader's snapshot in the place of everything. The moment is the renaming of its file,
   /// which says how many frames it makes void.
-  private mutating func install(_ snapshot: RaftSnapshot) throws(ControlStorageFailure) {
+  private mutating func install(_ snapshot: RaftSnapshot) throws(IOError) {
     precondition(
       snapshot.head.index >= snapshotIndex,
       "a snapshot of \(snapshot.head.index) after \(snapshotIndex)")
     voidFrames = log.lastFrame
-    try reserve.whenRoom(\.isDiskFull) { () throws(ControlStorageFailure) in try store(snapshot) }
+    try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
     try log.voidEntries(before: snapshot.head.index)
   }
 
   /// Stores a snapshot that this node made; the log stays.
   private mutating func take(
     _ snapshot: RaftSnapshot, _ prepared: PreparedSnapshot?
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     precondition(
       snapshot.head.index <= log.lastIndex,
       "a snapshot of \(snapshot.head.index) while the log ends at \(log.lastIndex)")
     guard snapshot.head.index > snapshotIndex else { return }
-    do throws(ControlStorageFailure) {
+    do throws(IOError) {
       // One that was prepared before an install states too few void frames.
       if let prepared, prepared.index == snapshot.head.index, prepared.voidFrames == voidFrames {
         try publish(prepared.index, byteCount: prepared.byteCount)
@@ -137,17 +163,17 @@ struct ControlDisk: Sendable {
     }
   }
 
-  private mutating func store(_ snapshot: RaftSnapshot) throws(ControlStorageFailure) {
+  private mutating func store(_ snapshot: RaftSnapshot) throws(IOError) {
     let file = SnapshotFile(life: life, voidFrames: voidFrames, snapshot: snapshot)
-    let byteCount = try meter.measure { () throws(ControlStorageFailure) in
-      try file.prepare(in: directory, buffer)
+    let byteCount = try blocks.measure { () throws(IOError) in
+      try file.prepare(in: directory)
     }
     try publish(file.index, byteCount: byteCount)
   }
 
   private mutating func publish(
     _ index: UInt64, byteCount: Int
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     try SnapshotFile.publish(index, in: directory)
     if snapshotIndex > 0 && snapshotIndex != index {
       try directory.remove(SnapshotFile.file(snapshotIndex))
@@ -156,31 +182,32 @@ struct ControlDisk: Sendable {
     snapshotBytes = byteCount
   }
 
-  /// Whether there is something to do while no step waits.
-  var hasIdleWork: Bool { !hard.isMirrored || log.wantsPreparation }
+  var idleDelay: UInt64? { !hard.isMirrored || log.wantsPreparation ? 0 : nil }
 
-  /// Does one such thing: a second copy of the newest slot before everything else, then a step of
-  /// preparing the next segment.
-  mutating func idle() throws(ControlStorageFailure) {
+  /// Writes a second copy of the newest slot first, and then prepares the next segment in steps.
+  mutating func idle() throws(IOError) {
     if hard.isMirrored {
       try log.prepare()
     } else {
-      try hard.mirror(&meter)
+      try hard.mirror()
     }
   }
 
-  /// Does a step of preparing the next segment if it must not wait for an idle moment.
-  mutating func prepareInTime() throws(ControlStorageFailure) {
-    if log.needsPreparation { try log.prepare() }
-  }
-
   /// Writes last slots, so that the next opening knows how far the log went.
-  mutating func finish() throws(ControlStorageFailure) {
+  mutating func finish(for writer: GroupWriter<Self>) throws(IOError) {
     let slot = hard.slot
     let reached = min(commit, log.lastIndex)
     if slot.durableFrame != log.lastFrame || slot.state.commit < reached {
       try writeSlot { _ in }
     }
-    if !hard.isMirrored { try hard.mirror(&meter) }
+    if !hard.isMirrored { try hard.mirror() }
+    writer.update { $0.observe(self) }
   }
+}
+
+/// A snapshot whose file is whole and durable, and has no name yet.
+struct PreparedSnapshot: Hashable, Sendable {
+  let index: UInt64
+  let voidFrames: UInt64
+  let byteCount: Int
 }

@@ -1,4 +1,5 @@
-internal import Platform
+internal import Journal
+package import Platform
 package import Records
 package import Telemetry
 
@@ -28,27 +29,22 @@ extension ControlStorage {
   package static func open(
     directory path: String, newLife: UInt64, options: ControlStorageOptions = .init(),
     logger: Logger = .silent, onDurable: @escaping @Sendable (UInt64) -> Void,
-    onFailure: @escaping @Sendable (ControlStorageFailure) -> Void
+    onFailure: @escaping @Sendable (IOError) -> Void
   ) throws(OpenControlStorageError) -> Opened {
     options.check()
     let directory = Directory(path, interception: options.interception)
-    try translate(path) { () throws(ControlStorageFailure) in try directory.make() }
+    try translate(path) { () throws(IOError) in try directory.make() }
     let lock = try takeLock(path)
-    var scan = try translate(path) { () throws(ControlStorageFailure) in
-      try DirectoryScan(directory)
-    }
-    let isNew = scan.isNew
-    if isNew {
-      scan = try translate(path) { () throws(ControlStorageFailure) in
-        let buffer = AlignedBuffer(byteCount: HardStateSlot.byteCount)
-        try HardStateFile.create(directory, buffer, life: newLife)
-        return try DirectoryScan(directory)
-      }
+    let (scan, isNew) = try translate(path) { () throws(IOError) in
+      let scan = try DirectoryScan(directory)
+      guard scan.isNew else { return (scan, false) }
+      try HardStateFile.create(directory, BlockWriter(), life: newLife)
+      return (try DirectoryScan(directory), true)
     }
     guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
       throw OpenControlStorageError(.damaged(scan.damages), directory: path)
     }
-    let disk = try translate(path) { () throws(ControlStorageFailure) in
+    let disk = try translate(path) { () throws(IOError) in
       try ControlDisk(
         directory, scan, slots, log: log, recovery, segmentBytes: options.segmentBytes,
         reserve: options.reserve)
@@ -58,12 +54,16 @@ extension ControlStorage {
         .warning, "discarded a torn write at the end of the Raft log",
         [LogField("file", torn.file), LogField("offset", String(torn.end))])
     }
-    var queue = StepQueue()
-    queue.observe(disk)
-    let writer = StepWriter(
-      queue: Monitor(queue), onDurable: onDurable, onFailure: onFailure, logger: logger)
-    let storage = ControlStorage(
-      directory: path, options: options, lock: lock, disk: disk, writer: writer)
+    var shared = ControlDisk.Shared()
+    shared.observe(disk)
+    let writer = GroupWriter(
+      disk, shared: shared, stepsMax: options.queuedStepsMax, bytesMax: options.queuedBytesMax,
+      onDurable: onDurable
+    ) { failure in
+      logger.log(.error, "Raft storage failed; stopping", [LogField("cause", failure.description)])
+      onFailure(failure)
+    }
+    let storage = ControlStorage(files: directory, life: disk.life, lock: lock, writer: writer)
     return Opened(storage: storage, recovery: recovery, isNew: isNew)
   }
 
@@ -77,15 +77,15 @@ extension ControlStorage {
           .locked(processIdentifier: processIdentifier), directory: path)
       case .system(let code, let operation):
         throw OpenControlStorageError(
-          .system(ControlStorageFailure(operation, path, code: code)), directory: path)
+          .system(IOError(operation, path, code: code)), directory: path)
       }
     }
   }
 
   private static func translate<Result>(
-    _ path: String, _ body: () throws(ControlStorageFailure) -> Result
+    _ path: String, _ body: () throws(IOError) -> Result
   ) throws(OpenControlStorageError) -> Result {
-    do throws(ControlStorageFailure) {
+    do throws(IOError) {
       return try body()
     } catch {
       throw OpenControlStorageError(.system(error), directory: path)

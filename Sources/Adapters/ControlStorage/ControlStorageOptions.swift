@@ -16,7 +16,7 @@ package struct ControlStorageOptions: Sendable {
   package var interception: FileInterception?
 
   /// The smallest segment: one that holds the largest entry.
-  package static let segmentBytesMin = SegmentHeader.byteCount + Frame.entryBytesMax
+  package static let segmentBytesMin = SegmentHeader.byteCount + LogRecord.entryBytesMax
 
   /// The default limits.
   package init() {}
@@ -26,8 +26,5 @@ package struct ControlStorageOptions: Sendable {
     precondition(
       segmentBytes >= ControlStorageOptions.segmentBytesMin
         && segmentBytes.isMultiple(of: DiskBlock.byteCount), "segments of \(segmentBytes) bytes")
-    precondition(
-      queuedStepsMax > 0 && queuedBytesMax > 0,
-      "a queue of \(queuedStepsMax) steps and \(queuedBytesMax) bytes")
   }
 }

@@ -1,7 +1,9 @@
+package import Journal
+package import Platform
 package import Records
 internal import Wire
 
-/// What an offline check of a control log's directory found.
+/// The result of an offline check of a control log's directory.
 package struct ControlStorageReport: Hashable, Sendable {
   /// Whether no control log was ever begun there.
   package internal(set) var isNew = false
@@ -22,16 +24,16 @@ package struct ControlStorageReport: Hashable, Sendable {
   /// The log's segments, with one that is prepared.
   package internal(set) var segments = 0
   /// A write that a crash has torn and that the next opening drops: no damage.
-  package internal(set) var tornWrite: ControlDamage?
+  package internal(set) var tornWrite: JournalDamage?
   /// What is wrong; empty when a node can start from the directory.
-  package internal(set) var damages: [ControlDamage] = []
+  package internal(set) var damages: [JournalDamage] = []
 }
 
 extension ControlStorage {
   /// Checks a directory without changing it: a copy, or that of a node that does not run.
   package static func inspect(
     _ directory: String
-  ) throws(ControlStorageFailure) -> ControlStorageReport {
+  ) throws(IOError) -> ControlStorageReport {
     let scan = try DirectoryScan(Directory(directory))
     var report = ControlStorageReport()
     report.isNew = scan.isNew
@@ -56,9 +58,9 @@ extension ControlStorage {
       report.terms = min(first.term, last.term)...max(first.term, last.term)
     }
     if let torn = log.torn, log.damage == nil {
-      report.tornWrite = ControlDamage(torn.file, at: torn.end, "a torn write")
+      report.tornWrite = JournalDamage(torn.file, at: torn.end, "a torn write")
     } else if let slots = scan.slots, slots.other == nil, scan.damages.isEmpty {
-      report.tornWrite = ControlDamage(HardStateSlot.file, "a torn slot")
+      report.tornWrite = JournalDamage(HardStateSlot.file, "a torn slot")
     }
     return report
   }
@@ -68,7 +70,7 @@ extension ControlStorage {
   /// tells.
   package static func recovery(
     in directory: String
-  ) throws(ControlStorageFailure) -> ControlRecovery? {
+  ) throws(IOError) -> ControlRecovery? {
     try DirectoryScan(Directory(directory)).recovery
   }
 }

@@ -1,6 +1,8 @@
+internal import Journal
+internal import Platform
 internal import Records
 
-/// What the files of a control log hold, read without changing any.
+/// The content of the files of a control log, read without changing any.
 struct DirectoryScan: Sendable {
   /// Whether no control log was ever begun here.
   private(set) var isNew = false
@@ -11,10 +13,10 @@ struct DirectoryScan: Sendable {
   private(set) var log: LogScan?
   /// Files that are not needed: unfinished ones and older snapshots.
   private(set) var obsolete: [String] = []
-  private(set) var damages: [ControlDamage] = []
+  private(set) var damages: [JournalDamage] = []
 
   /// Reads a directory.
-  init(_ directory: Directory) throws(ControlStorageFailure) {
+  init(_ directory: Directory) throws(IOError) {
     let names = try directory.names()
     let segments = names.compactMap(SegmentHeader.number(of:))
     let snapshots = names.compactMap(SnapshotFile.index(of:))
@@ -23,7 +25,7 @@ struct DirectoryScan: Sendable {
     guard names.contains(HardStateSlot.file) else {
       isNew = segments.isEmpty && snapshots.isEmpty
       if !isNew {
-        damages.append(ControlDamage(HardStateSlot.file, "is missing, but a log exists"))
+        damages.append(JournalDamage(HardStateSlot.file, "is missing, but a log exists"))
       }
       return
     }
@@ -60,22 +62,22 @@ struct DirectoryScan: Sendable {
     slots = FoundSlots(bytes)
     guard let slots else {
       damages.append(
-        ControlDamage(HardStateSlot.file, "both slots fail their checksums: the vote is lost"))
+        JournalDamage(HardStateSlot.file, "both slots fail their checksums: the vote is lost"))
       return
     }
     if slots.areForeign {
-      damages.append(ControlDamage(HardStateSlot.file, "the two slots belong to different files"))
+      damages.append(JournalDamage(HardStateSlot.file, "the two slots belong to different files"))
     }
   }
 
   private mutating func readSnapshot(_ index: UInt64, _ bytes: [UInt8], _ life: UInt64) {
     let name = SnapshotFile.file(index)
-    guard let file = SnapshotFile(bytes), file.index == index else {
-      damages.append(ControlDamage(name, "differs from what was written"))
+    guard let file = SnapshotFile.found(in: bytes), file.index == index else {
+      damages.append(JournalDamage(name, "differs from what was written"))
       return
     }
     if file.life != life {
-      damages.append(ControlDamage(name, "belongs to another incarnation of the log"))
+      damages.append(JournalDamage(name, "belongs to another incarnation of the log"))
     }
     snapshot = file
     snapshotBytes = bytes.count
@@ -91,7 +93,7 @@ struct DirectoryScan: Sendable {
     let place = end?.end ?? 0
     func require(_ holds: Bool, _ file: String, _ place: Int, _ finding: @autoclosure () -> String)
     {
-      if !holds { damages.append(ControlDamage(file, at: place, finding())) }
+      if !holds { damages.append(JournalDamage(file, at: place, finding())) }
     }
     require(
       log.hardCounter <= slot.counter, HardStateSlot.file, 0,
@@ -100,11 +102,12 @@ struct DirectoryScan: Sendable {
       log.entries.last.map { $0.term <= slot.state.term } ?? true, HardStateSlot.file, 0,
       "term \(slot.state.term) is older than the log's last entry")
     require(
-      slot.durableFrame <= log.lastFrame, file, place,
-      "the log ends after frame \(log.lastFrame), but \(slot.durableFrame) frames were durable")
+      slot.durableFrame <= log.chain.lastFrame, file, place,
+      "the log ends after frame \(log.chain.lastFrame), but \(slot.durableFrame) frames were durable"
+    )
     require(
-      (snapshot?.voidFrames ?? 0) <= log.lastFrame, file, place,
-      "the log ends after frame \(log.lastFrame), before what the snapshot replaced")
+      (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, place,
+      "the log ends after frame \(log.chain.lastFrame), before what the snapshot replaced")
     require(
       !log.segments.isEmpty || snapshot == nil, file, place, "the log is missing")
     require(

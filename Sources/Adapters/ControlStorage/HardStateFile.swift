@@ -1,3 +1,5 @@
+internal import Journal
+internal import Platform
 internal import Records
 
 /// The file with term, vote and incarnation: two slots, written in turn, so that a torn write
@@ -5,7 +7,7 @@ internal import Records
 /// that goes bad later looks like a torn one, and the one before it would have forgotten a vote.
 struct HardStateFile: Sendable {
   private let file: DiskFile
-  private let buffer: AlignedBuffer
+  private let blocks: BlockWriter
   private var place: Int
   private(set) var slot: HardStateSlot
   /// Whether both slots say the same.
@@ -13,9 +15,9 @@ struct HardStateFile: Sendable {
 
   /// Opens the file whose slots were found, and makes durable what was found.
   init(
-    _ directory: Directory, _ buffer: AlignedBuffer, _ found: FoundSlots
-  ) throws(ControlStorageFailure) {
-    self.buffer = buffer
+    _ directory: Directory, _ blocks: BlockWriter, _ found: FoundSlots
+  ) throws(IOError) {
+    self.blocks = blocks
     slot = found.newest
     place = found.place
     isMirrored = found.isMirrored
@@ -25,14 +27,13 @@ struct HardStateFile: Sendable {
 
   /// Makes the file for a new life of a log; it appears whole or not at all.
   static func create(
-    _ directory: Directory, _ buffer: AlignedBuffer, life: UInt64
-  ) throws(ControlStorageFailure) {
+    _ directory: Directory, _ blocks: BlockWriter, life: UInt64
+  ) throws(IOError) {
     let passing = HardStateSlot.file + FileName.unfinished
     let file = try directory.open(passing, .direct)
     for place in 0..<HardStateSlot.count {
-      buffer.fill(HardStateSlot(counter: UInt64(place) + 1, life: life).encoded)
-      let offset = place * HardStateSlot.byteCount
-      try file.write(buffer, count: HardStateSlot.byteCount, at: offset)
+      let slot = HardStateSlot(counter: UInt64(place) + 1, life: life)
+      try blocks.write(slot.encoded, to: file, at: place * HardStateSlot.byteCount)
     }
     try file.sync()
     try directory.rename(passing, to: HardStateSlot.file)
@@ -40,24 +41,20 @@ struct HardStateFile: Sendable {
 
   /// Writes the slot after the newest; durable when it returns.
   mutating func write(
-    _ change: (inout HardStateSlot) -> Void, _ meter: inout SyncMeter
-  ) throws(ControlStorageFailure) {
+    _ change: (inout HardStateSlot) -> Void
+  ) throws(IOError) {
     var next = slot
     change(&next)
     next.counter += 1
     let nextPlace = (place + 1) % HardStateSlot.count
-    buffer.fill(next.encoded)
-    try meter.measure { () throws(ControlStorageFailure) in
-      try file.write(
-        buffer, count: HardStateSlot.byteCount, at: nextPlace * HardStateSlot.byteCount)
-    }
+    try blocks.commit(next.encoded, to: file, at: nextPlace * HardStateSlot.byteCount)
     isMirrored = next.says(slot)
     slot = next
     place = nextPlace
   }
 
   /// Writes the newest slot into the other place.
-  mutating func mirror(_ meter: inout SyncMeter) throws(ControlStorageFailure) {
-    try write({ _ in }, &meter)
+  mutating func mirror() throws(IOError) {
+    try write { _ in }
   }
 }

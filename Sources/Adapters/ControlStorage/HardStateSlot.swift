@@ -1,44 +1,35 @@
+internal import Crypto
+internal import Journal
+internal import Platform
 internal import Records
 internal import Wire
 
-/// What one slot of the file `hard-state` holds.
+/// The content of one slot of the file `hard-state`.
 struct HardStateSlot: Hashable, Sendable {
   static let file = "hard-state"
   static let byteCount = DiskBlock.byteCount
   static let count = 2
-  private static let magic: UInt64 = 0x3153_484c_5443_4f53  // "SOCTLHS1"
+  private static let format = BlockFormat(magic: "SOCTLHS1", .controlRecord)
 
   /// Numbers the writes: the higher one counts.
   var counter: UInt64
   /// The life of the control log.
   let life: UInt64
-  var incarnation: UInt64
-  var state: RaftHardState
+  var incarnation: UInt64 = 0
+  var state = RaftHardState()
   /// The last frame of the log that was durable when this was written.
-  var durableFrame: UInt64
+  var durableFrame: UInt64 = 0
 
   var encoded: [UInt8] {
-    var writer = WireWriter(capacity: HardStateSlot.byteCount)
-    writer.write(HardStateSlot.magic)
-    writer.write(counter)
-    writer.write(life)
-    writer.write(incarnation)
-    writer.write(state.term)
-    writer.write(state.vote?.value ?? 0)
-    writer.write(state.commit)
-    writer.write(durableFrame)
-    return Sealed(writer, padding: HardStateSlot.byteCount).bytes
-  }
-
-  init(
-    counter: UInt64, life: UInt64, incarnation: UInt64 = 0, state: RaftHardState = RaftHardState(),
-    durableFrame: UInt64 = 0
-  ) {
-    self.counter = counter
-    self.life = life
-    self.incarnation = incarnation
-    self.state = state
-    self.durableFrame = durableFrame
+    HardStateSlot.format.encode { writer in
+      writer.write(counter)
+      writer.write(life)
+      writer.write(incarnation)
+      writer.write(state.term)
+      writer.write(state.vote?.value ?? 0)
+      writer.write(state.commit)
+      writer.write(durableFrame)
+    }
   }
 
   /// Whether the two differ in their counters at most.
@@ -48,35 +39,19 @@ struct HardStateSlot: Hashable, Sendable {
   }
 
   /// Reads slot `number` of the file's bytes; `nil` when it is torn.
-  init?(_ file: [UInt8], slot number: Int) {
-    let start = number * HardStateSlot.byteCount
-    let end = start + HardStateSlot.byteCount
-    guard file.count >= end else { return nil }
-    do throws(WireError) {
-      try self.init(Array(file[start..<end]))
-    } catch {
-      return nil
+  static func found(in file: [UInt8], slot number: Int) -> HardStateSlot? {
+    format.decode(file, at: number * byteCount) { span, cursor in
+      try HardStateSlot(
+        counter: cursor.readUInt64(span), life: cursor.readUInt64(span),
+        incarnation: cursor.readUInt64(span),
+        state: RaftHardState(
+          term: cursor.readUInt64(span), vote: RaftID(cursor.readUInt64(span)),
+          commit: cursor.readUInt64(span)), durableFrame: cursor.readUInt64(span))
     }
-  }
-
-  private init(_ bytes: [UInt8]) throws(WireError) {
-    let span = bytes.span.bytes
-    var cursor = WireCursor()
-    let checksum = try Checksum(from: span, at: &cursor)
-    guard checksum == Checksum(of: Array(bytes[Checksum.byteCount...])),
-      try cursor.readUInt64(span) == HardStateSlot.magic
-    else { throw .invalid("a slot that fails its checksum") }
-    counter = try cursor.readUInt64(span)
-    life = try cursor.readUInt64(span)
-    incarnation = try cursor.readUInt64(span)
-    let term = try cursor.readUInt64(span)
-    let vote = RaftID(try cursor.readUInt64(span))
-    state = RaftHardState(term: term, vote: vote, commit: try cursor.readUInt64(span))
-    durableFrame = try cursor.readUInt64(span)
   }
 }
 
-/// What was found in the file `hard-state`.
+/// The slots of the file `hard-state`.
 struct FoundSlots: Hashable, Sendable {
   let newest: HardStateSlot
   /// Where the newest is.
@@ -86,8 +61,8 @@ struct FoundSlots: Hashable, Sendable {
 
   /// Reads the file's bytes; `nil` when both slots are torn.
   init?(_ file: [UInt8]) {
-    let first = HardStateSlot(file, slot: 0)
-    let second = HardStateSlot(file, slot: 1)
+    let first = HardStateSlot.found(in: file, slot: 0)
+    let second = HardStateSlot.found(in: file, slot: 1)
     if let first, first.counter > second?.counter ?? 0 {
       (newest, place, other) = (first, 0, second)
     } else if let second {

@@ -1,14 +1,12 @@
-internal import Glibc
+internal import Crypto
+internal import Journal
+internal import Primitives
 internal import Records
 
-/// Reads the segments of a log in order and finds out where it ends.
-///
-/// One write is under way at a time, and a frame is one write. So what a crash can leave behind is
-/// one frame that fails its checksum, at the very end: it was never reported durable and is
-/// dropped. A frame that fails with another one behind it, or that does not follow the one before,
-/// was durable and has been damaged or lost since.
+/// The recovery of a Raft log: reads the segments in order and finds the end of their one chain of
+/// frames. A torn frame is dropped only if nothing follows it, in its segment or a later one.
 struct LogScan: Sendable {
-  /// What is known of a segment.
+  /// The findings in a segment.
   struct Segment: Sendable {
     let header: SegmentHeader
     let byteCount: Int
@@ -28,12 +26,12 @@ struct LogScan: Sendable {
   private(set) var segments: [Segment] = []
   /// The entries that count, contiguous.
   private(set) var entries: [RaftEntry] = []
-  private(set) var lastFrame: UInt64 = 0
-  private(set) var lastChecksum = Checksum.zero
+  /// The chain, positioned in the last segment.
+  private(set) var chain = FrameChain<LogRecord>(at: 0, salt: .none)
   private(set) var hardCounter: UInt64 = 0
   private(set) var commit: UInt64 = 0
   /// The first thing found that a crash does not explain; nothing after it is read.
-  private(set) var damage: ControlDamage?
+  private(set) var damage: JournalDamage?
 
   /// Starts with nothing; entries of frames up to `voidFrames` do not count.
   init(life: UInt64, voidFrames: UInt64) {
@@ -52,83 +50,64 @@ struct LogScan: Sendable {
   /// Reads the next segment.
   mutating func add(_ number: UInt64, _ bytes: [UInt8]) {
     guard damage == nil else { return }
+    do throws(JournalDamage) {
+      var segment = Segment(header: try header(number, bytes), byteCount: bytes.count)
+      defer { segments.append(segment) }
+      try readFrames(of: &segment, bytes)
+    } catch {
+      damage = error
+    }
+  }
+
+  private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalDamage) -> SegmentHeader {
     let file = SegmentHeader.file(number)
-    guard let header = SegmentHeader(bytes), header.number == number else {
-      damage = ControlDamage(file, "the header fails its checksum")
-      return
+    guard let header = SegmentHeader.found(in: bytes), header.number == number else {
+      throw JournalDamage(file, "the header fails its checksum")
     }
     guard header.life == life else {
-      damage = ControlDamage(file, "belongs to another incarnation of the log")
-      return
+      throw JournalDamage(file, "belongs to another incarnation of the log")
     }
-    if let last = segments.last {
-      guard last.header.number &+ 1 == number else {
-        let missing = SegmentHeader.file(last.header.number &+ 1)
-        damage = ControlDamage(missing, "is missing before \(file)")
-        return
-      }
-      guard last.frames > 0 else {
-        let finding = "no valid frame, but \(file) follows"
-        damage = ControlDamage(last.file, at: last.end, finding)
-        return
-      }
+    guard let last = segments.last else { return header }
+    guard last.header.number &+ 1 == number else {
+      throw JournalDamage(SegmentHeader.file(last.header.number &+ 1), "is missing before \(file)")
     }
-    var segment = Segment(header: header, byteCount: bytes.count)
-    readFrames(of: &segment, bytes)
-    segments.append(segment)
+    guard last.frames > 0 else {
+      throw JournalDamage(last.file, at: last.end, "no valid frame, but \(file) follows")
+    }
+    return header
   }
 
-  private mutating func readFrames(of segment: inout Segment, _ bytes: [UInt8]) {
-    while segment.end < bytes.count {
-      let found = FoundFrame(bytes, at: segment.end, salt: segment.header.salt)
-      guard let found else {
-        readEnd(of: &segment, bytes)
-        return
-      }
+  private mutating func readFrames(
+    of segment: inout Segment, _ bytes: [UInt8]
+  ) throws(JournalDamage) {
+    chain.move(to: segment.end, salt: segment.header.salt)
+    while let frame = chain.peek(in: bytes) {
       if let torn {
         let finding = "no valid frame, but one follows in \(segment.file)"
-        damage = ControlDamage(torn.file, at: torn.end, finding)
-        return
+        throw JournalDamage(torn.file, at: torn.end, finding)
       }
-      if let finding = misfit(of: found.frame, in: segment) {
-        damage = ControlDamage(segment.file, at: segment.end, finding)
-        return
+      if let finding = misfit(of: frame, in: segment) {
+        throw JournalDamage(segment.file, at: segment.end, finding)
       }
-      accept(found, in: &segment)
+      accept(frame, in: &segment)
     }
-  }
-
-  /// Looks at what stands where no frame does: nothing, a torn frame, or damage.
-  private mutating func readEnd(of segment: inout Segment, _ bytes: [UInt8]) {
-    guard !LogScan.isZero(bytes, from: segment.end) else { return }
-    let salt = segment.header.salt
-    var offset = segment.end + DiskBlock.byteCount
-    while offset < bytes.count {
-      if FoundFrame(bytes, at: offset, salt: salt) != nil {
-        let finding = "no valid frame, but one follows at byte \(offset)"
-        damage = ControlDamage(segment.file, at: segment.end, finding)
-        return
-      }
-      offset += DiskBlock.byteCount
-    }
+    guard try chain.checkTail(of: bytes, named: segment.file) else { return }
     if let torn {
-      damage = ControlDamage(torn.file, at: torn.end, "no valid frame, but \(segment.file) is used")
-      return
+      throw JournalDamage(torn.file, at: torn.end, "no valid frame, but \(segment.file) is used")
     }
     segment.isTorn = true
   }
 
   /// Why a frame does not follow what was read before.
-  private func misfit(of frame: Frame, in segment: Segment) -> String? {
-    if lastFrame == 0 {
-      // Segments that were not needed are gone, and with them what the first frame follows.
-      if segment.header.number == 1 && (frame.number != 1 || frame.previous != .zero) {
-        return "frame \(frame.number) where the log begins"
+  private func misfit(of frame: Frame<LogRecord>, in segment: Segment) -> String? {
+    if !chain.isContinued(by: frame) {
+      guard chain.lastFrame == 0 else {
+        return "frame \(frame.number) does not follow frame \(chain.lastFrame)"
       }
-    } else if frame.number != lastFrame &+ 1 || frame.previous != lastChecksum {
-      return "frame \(frame.number) does not follow frame \(lastFrame)"
+      // Segments that were not needed are gone, and with them what the first frame follows.
+      if segment.header.number == 1 { return "frame \(frame.number) where the log begins" }
     }
-    if let last = entries.last?.index, let first = frame.entries.first?.index,
+    if let last = entries.last?.index, let first = frame.payload.entries.first?.index,
       frame.number > voidFrames, first > last &+ 1
     {
       return "entry \(first) does not follow entry \(last)"
@@ -136,28 +115,15 @@ struct LogScan: Sendable {
     return nil
   }
 
-  private mutating func accept(_ found: FoundFrame, in segment: inout Segment) {
-    let frame = found.frame
-    lastFrame = frame.number
-    lastChecksum = found.checksum
-    hardCounter = max(hardCounter, frame.hardCounter)
-    commit = max(commit, frame.commit)
-    segment.end += found.byteCount
+  private mutating func accept(_ frame: Frame<LogRecord>, in segment: inout Segment) {
+    chain.advance(past: frame)
+    hardCounter = max(hardCounter, frame.payload.hardCounter)
+    commit = max(commit, frame.payload.commit)
+    segment.end = chain.end
     segment.frames += 1
     guard frame.number > voidFrames else { return }
-    segment.lastIndex = max(segment.lastIndex, frame.entries.last?.index ?? 0)
-    entries.replaceSuffix(with: frame.entries)
-  }
-
-  private static func isZero(_ bytes: [UInt8], from offset: Int) -> Bool {
-    bytes.withUnsafeBytes { bytes in
-      let rest = unsafe UnsafeRawBufferPointer(rebasing: bytes[offset...])
-      guard let start = rest.baseAddress, unsafe start.load(as: UInt8.self) == 0 else {
-        return rest.isEmpty
-      }
-      // Bytes that all equal their successors are all the first one.
-      return unsafe memcmp(start, start + 1, rest.count - 1) == 0
-    }
+    segment.lastIndex = max(segment.lastIndex, frame.payload.entries.last?.index ?? 0)
+    entries.replaceSuffix(with: frame.payload.entries)
   }
 }
 

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Journal
 internal import Platform
 internal import Primitives
 internal import Records
@@ -25,16 +26,12 @@ struct LogWriter: Sendable {
   private let life: UInt64
   private let segmentBytes: Int
   private let reserve: DiskReserve?
-  private let buffer: AlignedBuffer
-  private let zeros = AlignedBuffer(byteCount: SegmentPreparation.stepBytes)
+  private let blocks: BlockWriter
   /// The last one is written to.
   private var segments: [Segment] = []
   private var file: DiskFile
-  private var salt: Identifier<HashSalt>
-  private var offset: Int
-  private var lastChecksum: Checksum
-  private var next: Next
-  private(set) var lastFrame: UInt64
+  private var chain: FrameChain<LogRecord>
+  private var next = Next.none
   /// The last entry; that of the snapshot when there is none after it.
   private(set) var lastIndex: UInt64
 
@@ -42,46 +39,41 @@ struct LogWriter: Sendable {
   /// a killed process may have left it in the kernel's memory only; a torn frame is wiped.
   init(
     _ directory: Directory, _ scan: LogScan, life: UInt64, segmentBytes: Int, lastIndex: UInt64,
-    _ buffer: AlignedBuffer, _ reserve: DiskReserve?
-  ) throws(ControlStorageFailure) {
+    _ blocks: BlockWriter, _ reserve: DiskReserve?
+  ) throws(IOError) {
     self.directory = directory
     self.life = life
     self.segmentBytes = segmentBytes
-    self.buffer = buffer
+    self.blocks = blocks
     self.reserve = reserve
     self.lastIndex = lastIndex
-    lastFrame = scan.lastFrame
-    lastChecksum = scan.lastChecksum
+    chain = scan.chain
     guard let active = scan.activeIndex else {
       let header = SegmentHeader(number: 1, life: life)
       var preparation = try SegmentPreparation(directory, header, byteCount: segmentBytes)
-      var isWhole = false
-      while !isWhole { isWhole = try preparation.advance(buffer, zeros) }
+      while try !preparation.advance(blocks) {}
       file = try directory.open(SegmentHeader.file(1), .durable)
-      salt = header.salt
-      offset = SegmentHeader.byteCount
+      chain.move(to: SegmentHeader.byteCount, salt: header.salt)
       segments = [Segment(number: 1, byteCount: segmentBytes, lastIndex: 0)]
-      next = .none
       return
     }
     var sizes: [Int] = []
     for segment in scan.segments[active...] {
-      sizes.append(try LogWriter.mend(segment, directory, to: segmentBytes, zeros))
+      sizes.append(try LogWriter.mend(segment, directory, to: segmentBytes, blocks))
     }
     let newest = scan.segments[active]
     file = try directory.open(newest.file, .durable)
-    salt = newest.header.salt
-    offset = newest.end
+    chain.move(to: newest.end, salt: newest.header.salt)
     segments = scan.segments[..<active].map {
       Segment(number: $0.header.number, byteCount: $0.byteCount, lastIndex: $0.lastIndex)
     }
     segments.append(
       Segment(number: newest.header.number, byteCount: sizes[0], lastIndex: newest.lastIndex))
-    let after = active + 1
-    next =
-      scan.segments.count > after
-      ? .ready(scan.segments[after].header, byteCount: sizes[1]) : .none
+    if sizes.count > 1 { next = .ready(scan.segments[active + 1].header, byteCount: sizes[1]) }
   }
+
+  /// The number of the last frame.
+  var lastFrame: UInt64 { chain.lastFrame }
 
   /// Bytes of all segments.
   var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }
@@ -96,42 +88,26 @@ struct LogWriter: Sendable {
   /// Appends entries, which void those stored from the first one's index on; durable when it
   /// returns, in order: of entries that need several frames, a crash leaves the first ones.
   mutating func append(
-    _ entries: [RaftEntry], hardCounter: UInt64, commit: UInt64, _ meter: inout SyncMeter
-  ) throws(ControlStorageFailure) {
+    _ entries: [RaftEntry], hardCounter: UInt64, commit: UInt64
+  ) throws(IOError) {
     var rest = entries[...]
-    let limit = min(Frame.byteCountMax, segmentBytes - SegmentHeader.byteCount)
+    let limit = min(FrameLimits.bytesMax, segmentBytes - SegmentHeader.byteCount)
     while let first = rest.first {
       precondition(
         first.index <= lastIndex + 1, "entry \(first.index) does not follow \(lastIndex)")
-      let part = Array(rest.prefix(Frame.prefixCount(of: rest, limit: limit)))
+      let part = Array(rest.prefix(LogRecord.prefixCount(of: rest, limit: limit)))
       rest = rest.dropFirst(part.count)
       let last = first.index + UInt64(part.count) - 1
-      let frame = Frame(
-        number: lastFrame + 1, previous: lastChecksum, hardCounter: hardCounter,
-        commit: min(commit, last), entries: part)
-      try write(frame, &meter)
-      lastFrame = frame.number
+      let payload = EncodedPayload(
+        LogRecord(hardCounter: hardCounter, commit: min(commit, last), entries: part))
+      if chain.end + payload.frameBytes > capacity { try roll() }
+      precondition(
+        chain.end + payload.frameBytes <= capacity,
+        "a frame of \(payload.frameBytes) bytes in \(capacity)")
+      try chain.append(payload, to: file, using: blocks)
       lastIndex = last
       segments[segments.count - 1].lastIndex = max(segments[segments.count - 1].lastIndex, last)
     }
-  }
-
-  private mutating func write(
-    _ frame: Frame, _ meter: inout SyncMeter
-  ) throws(ControlStorageFailure) {
-    var sealed = frame.sealed(salt: salt)
-    let byteCount = sealed.bytes.count
-    if offset + byteCount > capacity {
-      try roll()
-      sealed = frame.sealed(salt: salt)
-    }
-    precondition(offset + byteCount <= capacity, "a frame of \(byteCount) bytes in \(capacity)")
-    buffer.fill(sealed.bytes)
-    try meter.measure { () throws(ControlStorageFailure) in
-      try file.write(buffer, count: byteCount, at: offset)
-    }
-    lastChecksum = sealed.checksum
-    offset += byteCount
   }
 
   // MARK: The next segment
@@ -140,18 +116,18 @@ struct LogWriter: Sendable {
   /// Only a segment with a frame has a successor: two empty ones are a sign of lost frames.
   var wantsPreparation: Bool {
     switch next {
-    case .none: offset > SegmentHeader.byteCount
+    case .none: chain.end > SegmentHeader.byteCount
     case .underway: true
     case .ready, .refused: false
     }
   }
 
   /// Whether such a step must not wait any longer.
-  var needsPreparation: Bool { wantsPreparation && offset > capacity / 2 }
+  var needsPreparation: Bool { wantsPreparation && chain.end > capacity / 2 }
 
   /// Does a step. A disk that is full is no failure before the newest segment is.
-  mutating func prepare() throws(ControlStorageFailure) {
-    do throws(ControlStorageFailure) {
+  mutating func prepare() throws(IOError) {
+    do throws(IOError) {
       try advancePreparation()
     } catch {
       guard error.isDiskFull else { throw error }
@@ -159,8 +135,8 @@ struct LogWriter: Sendable {
     }
   }
 
-  private mutating func advancePreparation() throws(ControlStorageFailure) {
-    do throws(ControlStorageFailure) {
+  private mutating func advancePreparation() throws(IOError) {
+    do throws(IOError) {
       try takePreparationStep()
     } catch {
       // What there was of room went into a part of the segment.
@@ -171,7 +147,7 @@ struct LogWriter: Sendable {
     }
   }
 
-  private mutating func takePreparationStep() throws(ControlStorageFailure) {
+  private mutating func takePreparationStep() throws(IOError) {
     switch next {
     case .ready:
       return
@@ -182,7 +158,7 @@ struct LogWriter: Sendable {
           directory, SegmentHeader(number: number, life: life), byteCount: segmentBytes))
     case .underway(var preparation):
       next = .none
-      if try preparation.advance(buffer, zeros) {
+      if try preparation.advance(blocks) {
         next = .ready(preparation.header, byteCount: preparation.byteCount)
       } else {
         next = .underway(preparation)
@@ -191,17 +167,16 @@ struct LogWriter: Sendable {
   }
 
   /// Goes on in the next segment.
-  private mutating func roll() throws(ControlStorageFailure) {
+  private mutating func roll() throws(IOError) {
     while true {
       if case .ready(let header, let byteCount) = next {
         file = try directory.open(SegmentHeader.file(header.number), .durable)
-        salt = header.salt
-        offset = SegmentHeader.byteCount
+        chain.move(to: SegmentHeader.byteCount, salt: header.salt)
         segments.append(Segment(number: header.number, byteCount: byteCount, lastIndex: 0))
         next = .none
         return
       }
-      try reserve.whenRoom(\.isDiskFull) { () throws(ControlStorageFailure) in
+      try reserve.whenRoom(\.isDiskFull) { () throws(IOError) in
         try advancePreparation()
       }
     }
@@ -211,7 +186,7 @@ struct LogWriter: Sendable {
 
   /// Removes segments that hold nothing after an index, oldest first; the newest stays, because
   /// frames are counted on from its last. Each removal is durable before the next.
-  mutating func drop(through index: UInt64) throws(ControlStorageFailure) {
+  mutating func drop(through index: UInt64) throws(IOError) {
     while segments.count > 1, let oldest = segments.first, oldest.lastIndex <= index {
       try directory.remove(SegmentHeader.file(oldest.number))
       try directory.sync()
@@ -221,7 +196,7 @@ struct LogWriter: Sendable {
 
   /// Forgets all entries, whose place a snapshot up to an index has taken, and removes the segments
   /// that hold nothing else.
-  mutating func voidEntries(before snapshot: UInt64) throws(ControlStorageFailure) {
+  mutating func voidEntries(before snapshot: UInt64) throws(IOError) {
     for place in segments.indices { segments[place].lastIndex = 0 }
     lastIndex = snapshot
     try drop(through: 0)
@@ -233,14 +208,12 @@ struct LogWriter: Sendable {
   /// returns that.
   private static func mend(
     _ segment: LogScan.Segment, _ directory: Directory, to segmentBytes: Int,
-    _ zeros: AlignedBuffer
-  ) throws(ControlStorageFailure) -> Int {
+    _ blocks: BlockWriter
+  ) throws(IOError) -> Int {
     let file = try directory.open(segment.file, .direct)
     let size = max(DiskBlock.roundUp(segment.byteCount), segmentBytes)
     if segment.isTorn || segment.byteCount < size {
-      for offset in stride(from: segment.end, to: size, by: zeros.byteCount) {
-        try file.write(zeros, count: min(zeros.byteCount, size - offset), at: offset)
-      }
+      try blocks.zero(file, from: segment.end, to: size)
     }
     try file.sync()
     return size

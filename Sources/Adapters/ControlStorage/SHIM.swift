@@ -1,3 +1,4 @@
+@_exported public import Journal  // SHIM
 @_exported public import Platform  // SHIM
 
 package typealias ControlStorageFailure = IOError  // SHIM

@@ -1,11 +1,13 @@
 internal import Crypto
+internal import Journal
+internal import Platform
 internal import Primitives
 internal import Wire
 
 /// The first block of a segment of the log.
 struct SegmentHeader: Hashable, Sendable {
   static let byteCount = DiskBlock.byteCount
-  private static let magic: UInt64 = 0x3147_534c_5443_4f53  // "SOCTLSG1"
+  private static let format = BlockFormat(magic: "SOCTLSG1", .controlRecord)
   private static let prefix = "log-"
 
   /// Counts the segments of a log from 1.
@@ -13,43 +15,23 @@ struct SegmentHeader: Hashable, Sendable {
   /// The life of the control log.
   let life: UInt64
   /// The secret that the checksums of its frames are salted with.
-  let salt: Identifier<HashSalt>
-
-  init(number: UInt64, life: UInt64) {
-    self.number = number
-    self.life = life
-    salt = Entropy.identifier()
-  }
+  var salt: Identifier<HashSalt> = Entropy.identifier()
 
   var encoded: [UInt8] {
-    var writer = WireWriter(capacity: SegmentHeader.byteCount)
-    writer.write(SegmentHeader.magic)
-    writer.write(number)
-    writer.write(life)
-    writer.write(salt)
-    return Sealed(writer, padding: SegmentHeader.byteCount).bytes
-  }
-
-  /// Reads the first block of a segment; `nil` when it fails its checksum.
-  init?(_ segment: [UInt8]) {
-    guard segment.count >= SegmentHeader.byteCount else { return nil }
-    do throws(WireError) {
-      try self.init(reading: Array(segment[..<SegmentHeader.byteCount]))
-    } catch {
-      return nil
+    SegmentHeader.format.encode { writer in
+      writer.write(number)
+      writer.write(life)
+      writer.write(salt)
     }
   }
 
-  private init(reading bytes: [UInt8]) throws(WireError) {
-    let span = bytes.span.bytes
-    var cursor = WireCursor()
-    let checksum = try Checksum(from: span, at: &cursor)
-    guard checksum == Checksum(of: Array(bytes[Checksum.byteCount...])),
-      try cursor.readUInt64(span) == SegmentHeader.magic
-    else { throw .invalid("a header that fails its checksum") }
-    number = try cursor.readUInt64(span)
-    life = try cursor.readUInt64(span)
-    salt = try cursor.readIdentifier(span)
+  /// Reads the first block of a segment; `nil` when it fails its checksum.
+  static func found(in segment: [UInt8]) -> SegmentHeader? {
+    format.decode(segment) { span, cursor in
+      try SegmentHeader(
+        number: cursor.readUInt64(span), life: cursor.readUInt64(span),
+        salt: cursor.readIdentifier(span))
+    }
   }
 
   /// The name of a segment's file.

@@ -1,3 +1,6 @@
+internal import Journal
+internal import Platform
+
 /// Makes a segment in small steps, before it is needed.
 ///
 /// It is filled with zeros instead of being reserved only: the first write into reserved room
@@ -16,7 +19,7 @@ struct SegmentPreparation: Sendable {
   /// Makes the file and reserves its room.
   init(
     _ directory: Directory, _ header: SegmentHeader, byteCount: Int
-  ) throws(ControlStorageFailure) {
+  ) throws(IOError) {
     self.header = header
     self.byteCount = byteCount
     self.directory = directory
@@ -31,23 +34,19 @@ struct SegmentPreparation: Sendable {
   }
 
   /// Removes what there is of a segment that cannot be finished.
-  static func giveUp(_ number: UInt64, _ directory: Directory) throws(ControlStorageFailure) {
+  static func giveUp(_ number: UInt64, _ directory: Directory) throws(IOError) {
     try directory.remove(file(number))
   }
 
-  /// Does a step and says whether it was the last. The memory for frames carries the header;
-  /// `zeros` holds nothing else.
-  mutating func advance(
-    _ buffer: AlignedBuffer, _ zeros: AlignedBuffer
-  ) throws(ControlStorageFailure) -> Bool {
+  /// Does a step and says whether it was the last.
+  mutating func advance(_ blocks: BlockWriter) throws(IOError) -> Bool {
     if offset == 0 {
-      buffer.fill(header.encoded)
-      try file.write(buffer, count: SegmentHeader.byteCount, at: 0)
+      try blocks.write(header.encoded, to: file, at: 0)
       offset = SegmentHeader.byteCount
     }
-    let count = min(zeros.byteCount, byteCount - offset)
+    let count = min(SegmentPreparation.stepBytes, byteCount - offset)
     if count > 0 {
-      try file.write(zeros, count: count, at: offset)
+      try blocks.zero(file, from: offset, to: offset + count)
       offset += count
       return false
     }

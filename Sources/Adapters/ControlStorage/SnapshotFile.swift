@@ -1,12 +1,15 @@
+internal import Crypto
+internal import Journal
+internal import Platform
 internal import Records
 internal import Wire
 
 /// A file that holds a snapshot of the control state.
 struct SnapshotFile: Sendable {
   private static let prefix = "snapshot-"
-  private static let magic: UInt64 = 0x314e_534c_5443_4f53  // "SOCTLSN1"
-  /// Checksum, mark, life, frame and the length of the head.
-  private static let fixedBytes = Checksum.byteCount + 28
+  private static let format = BlockFormat(magic: "SOCTLSN1", .controlRecord)
+  /// Checksum, magic, life, frame and the length of the head.
+  private static let fixedBytes = BlockFormat.headerBytes + 20
   private static let headBytesMax = 1_048_576
 
   /// The life of the control log.
@@ -21,13 +24,12 @@ struct SnapshotFile: Sendable {
   /// What stands before the snapshot's bytes.
   private var opening: [UInt8] {
     let head = snapshot.head.encoded
-    var writer = WireWriter()
-    writer.write(SnapshotFile.magic)
-    writer.write(life)
-    writer.write(voidFrames)
-    writer.write(UInt32(head.count))
-    writer.writeRaw(head)
-    return Sealed(writer, padding: SnapshotFile.fixedBytes + head.count).bytes
+    return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + head.count) { writer in
+      writer.write(life)
+      writer.write(voidFrames)
+      writer.write(UInt32(head.count))
+      writer.writeRaw(head)
+    }
   }
 
   /// Bytes after which the disk gets what was written: so much others wait behind at most.
@@ -36,11 +38,11 @@ struct SnapshotFile: Sendable {
   /// Writes the file under a passing name and makes it durable; it does not count yet. Returns its
   /// size. When the disk is full nothing is left of it.
   func prepare(
-    in directory: Directory, _ buffer: AlignedBuffer
-  ) throws(ControlStorageFailure) -> Int {
+    in directory: Directory
+  ) throws(IOError) -> Int {
     let passing = SnapshotFile.passingFile(index)
-    do throws(ControlStorageFailure) {
-      return try write(passing, in: directory, buffer)
+    do throws(IOError) {
+      return try write(passing, in: directory)
     } catch {
       if error.isDiskFull { try directory.remove(passing) }
       throw error
@@ -48,18 +50,14 @@ struct SnapshotFile: Sendable {
   }
 
   private func write(
-    _ passing: String, in directory: Directory, _ buffer: AlignedBuffer
-  ) throws(ControlStorageFailure) -> Int {
+    _ passing: String, in directory: Directory
+  ) throws(IOError) -> Int {
     try directory.remove(passing)
     let file = try directory.open(passing, .cached)
     var (offset, synced) = (0, 0)
     for part in [opening] + snapshot.chunks {
-      for start in stride(from: 0, to: part.count, by: buffer.byteCount) {
-        let count = min(buffer.byteCount, part.count - start)
-        buffer.fill(part[start..<start + count])
-        try file.write(buffer, count: count, at: offset)
-        offset += count
-      }
+      try file.write(part, at: offset)
+      offset += part.count
       if offset - synced >= SnapshotFile.syncBytes {
         try file.sync()
         synced = offset
@@ -70,51 +68,28 @@ struct SnapshotFile: Sendable {
   }
 
   /// Gives a prepared file its name: that is the moment from which it counts.
-  static func publish(_ index: UInt64, in directory: Directory) throws(ControlStorageFailure) {
+  static func publish(_ index: UInt64, in directory: Directory) throws(IOError) {
     try directory.rename(passingFile(index), to: file(index))
   }
 
-  init(life: UInt64, voidFrames: UInt64, snapshot: RaftSnapshot) {
-    self.life = life
-    self.voidFrames = voidFrames
-    self.snapshot = snapshot
-  }
-
   /// Reads and verifies a file; `nil` when anything in it is not as it was written.
-  init?(_ bytes: [UInt8]) {
-    do throws(WireError) {
-      try self.init(reading: bytes)
-    } catch {
-      return nil
+  static func found(in bytes: [UInt8]) -> SnapshotFile? {
+    guard bytes.count >= fixedBytes else { return nil }
+    let headCount = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) { $0 << 8 | Int($1) }
+    guard headCount <= headBytesMax else { return nil }
+    return format.decode(bytes, byteCount: fixedBytes + headCount) { span, cursor in
+      let (life, voidFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
+      _ = try cursor.readUInt32(span)
+      let head = try RaftSnapshotHead(from: span, at: &cursor)
+      guard cursor.offset == fixedBytes + headCount else { return nil }
+      var chunks: [[UInt8]] = []
+      for number in head.chunkDigests.indices {
+        chunks.append(try cursor.readRaw(span, count: head.length(ofChunk: number)))
+      }
+      try cursor.expectEnd(span)
+      guard let snapshot = RaftSnapshot(head: head, chunks: chunks) else { return nil }
+      return SnapshotFile(life: life, voidFrames: voidFrames, snapshot: snapshot)
     }
-  }
-
-  private init(reading bytes: [UInt8]) throws(WireError) {
-    let span = bytes.span.bytes
-    var cursor = WireCursor()
-    let checksum = try Checksum(from: span, at: &cursor)
-    let magic = try cursor.readUInt64(span)
-    life = try cursor.readUInt64(span)
-    voidFrames = try cursor.readUInt64(span)
-    let headCount = Int(try cursor.readUInt32(span))
-    guard magic == SnapshotFile.magic, headCount <= SnapshotFile.headBytesMax,
-      headCount <= bytes.count - cursor.offset
-    else { throw .truncated }
-    let end = cursor.offset + headCount
-    guard checksum == Checksum(of: Array(bytes[Checksum.byteCount..<end])) else {
-      throw .invalid("a snapshot whose head fails its checksum")
-    }
-    let head = try RaftSnapshotHead(from: span, at: &cursor)
-    guard cursor.offset == end else { throw .trailingBytes }
-    var chunks: [[UInt8]] = []
-    for number in head.chunkDigests.indices {
-      chunks.append(try cursor.readRaw(span, count: head.length(ofChunk: number)))
-    }
-    try cursor.expectEnd(span)
-    guard let snapshot = RaftSnapshot(head: head, chunks: chunks) else {
-      throw .invalid("a snapshot whose bytes are not those that it names")
-    }
-    self.snapshot = snapshot
   }
 
   /// The name of the file with the snapshot up to an index.

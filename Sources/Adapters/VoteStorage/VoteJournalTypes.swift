@@ -1,4 +1,4 @@
-package import ControlStorage
+package import Journal
 package import Platform
 package import Primitives
 package import Records
@@ -28,13 +28,10 @@ package struct VoteJournalOptions: Sendable {
     precondition(
       fileBytes >= 4 * DiskBlock.byteCount && fileBytes.isMultiple(of: DiskBlock.byteCount)
         && fileBytesMax >= fileBytes, "files of \(fileBytes) to \(fileBytesMax) bytes")
-    precondition(
-      queuedStepsMax > 0 && queuedBytesMax > 0,
-      "a queue of \(queuedStepsMax) steps and \(queuedBytesMax) bytes")
   }
 }
 
-/// What a vote journal held when it was opened.
+/// The content of a vote journal when it was opened.
 package struct VoteRecovery: Hashable, Sendable {
   /// The records since the last checkpoint, its own first.
   package let records: [[UInt8]]
@@ -49,10 +46,10 @@ package struct VoteRecovery: Hashable, Sendable {
   }
 }
 
-/// Why a vote journal could not be opened; nothing durable was changed in it.
+/// A failure to open a vote journal; nothing durable was changed in it.
 package struct OpenVoteJournalError: Error, Hashable, Sendable {
   /// What is wrong.
-  package enum Reason: Hashable, Sendable {
+  package enum Reason: Error, Hashable, Sendable {
     /// Another process holds the directory; `nil` when it did not say which.
     case locked(processIdentifier: Int32?)
     /// Something that was durable is gone or changed.
@@ -60,7 +57,7 @@ package struct OpenVoteJournalError: Error, Hashable, Sendable {
     /// It belongs to another key or another chain.
     case foreign(key: NodeID, chain: ChainID)
     /// The operating system refused an operation.
-    case system(ControlStorageFailure)
+    case system(IOError)
   }
 
   /// What is wrong.
@@ -101,36 +98,27 @@ extension OpenVoteJournalError: CustomStringConvertible {
   }
 }
 
-/// What a vote journal has done since it was opened.
+/// The work of a vote journal since it was opened.
 package struct VoteJournalStatistics: Hashable, Sendable {
-  package internal(set) var queuedSteps = 0
-  /// Bytes that wait.
-  package internal(set) var queuedBytes = 0
-  /// Steps that were refused because too much waited.
-  package internal(set) var refusals: UInt64 = 0
-  package internal(set) var steps: UInt64 = 0
-  package internal(set) var groups: UInt64 = 0
+  package internal(set) var queue = GroupStatistics()
+  package internal(set) var syncs = SyncStatistics()
   package internal(set) var checkpoints: UInt64 = 0
-  package internal(set) var syncs: UInt64 = 0
-  package internal(set) var syncNanoseconds: UInt64 = 0
-  /// How long the longest took, in nanoseconds.
-  package internal(set) var longestSyncNanoseconds: UInt64 = 0
   /// Bytes of the current file that are in use: the owner makes a checkpoint when it is many.
   package internal(set) var usedBytes = 0
 }
 
 extension VoteJournalStatistics: Measured {
   package static let metrics: Metrics<VoteJournalStatistics> = [
-    "swarmoracle_votes_steps_total": Metric("Vote journal steps made durable.", \.steps),
-    "swarmoracle_votes_groups_total": Metric("Group commits of the vote journal.", \.groups),
+    "swarmoracle_votes_steps_total": Metric("Vote journal steps made durable.", \.queue.steps),
+    "swarmoracle_votes_groups_total": Metric("Group commits of the vote journal.", \.queue.groups),
     "swarmoracle_votes_checkpoints_total": Metric(
       "Checkpoints of the vote journal.", \.checkpoints),
     "swarmoracle_votes_sync_nanoseconds_total": Metric(
-      "Total time spent in disk syncs of the vote journal.", \.syncNanoseconds),
+      "Total time spent in disk syncs of the vote journal.", \.syncs.nanoseconds),
     "swarmoracle_votes_syncs_total": Metric(
-      "Disk syncs of the vote journal.", \.syncs),
+      "Disk syncs of the vote journal.", \.syncs.count),
     "swarmoracle_votes_queued_steps": Metric(
-      "Vote journal steps queued for the disk.", \.queuedSteps),
+      "Vote journal steps queued for the disk.", \.queue.queuedSteps),
     "swarmoracle_votes_used_bytes": Metric("Bytes in use in the vote journal file.", \.usedBytes),
   ]
 }

@@ -1,6 +1,6 @@
-internal import ControlStorage
 internal import Crypto
 internal import Glibc
+internal import Platform
 internal import Primitives
 internal import Records
 internal import Wire
@@ -14,19 +14,19 @@ struct SigningMarker: Sendable {
   private static let entryBytes = 96
 
   let path: String
-  let owner: JournalOwner
+  let owner: VoteOwner
   let interception: FileInterception?
   private(set) var isSet = false
 
   /// Reads the file.
   init(
-    path: String, owner: JournalOwner, interception: FileInterception?
-  ) throws(ControlStorageFailure) {
+    path: String, owner: VoteOwner, interception: FileInterception?
+  ) throws(IOError) {
     self.path = path
     self.owner = owner
     self.interception = interception
     guard unsafe access(path, F_OK) == 0 else {
-      guard errno == ENOENT else { throw ControlStorageFailure("look for", path, code: errno) }
+      guard errno == ENOENT else { throw IOError("look for", path, code: errno) }
       return
     }
     let bytes = try directory.read(name)
@@ -34,7 +34,7 @@ struct SigningMarker: Sendable {
   }
 
   /// Whether a file with these bytes says that the owner has signed.
-  private static func says(_ bytes: [UInt8], of owner: JournalOwner) -> Bool {
+  private static func says(_ bytes: [UInt8], of owner: VoteOwner) -> Bool {
     var found = false
     var start = 0
     while start < bytes.count {
@@ -51,7 +51,7 @@ struct SigningMarker: Sendable {
   }
 
   /// Makes durable that the owner signs.
-  mutating func set() throws(ControlStorageFailure) {
+  mutating func set() throws(IOError) {
     guard !isSet else { return }
     let content = owner.key.key.bytes + owner.chain.digest.bytes
     let entry = content + Blake2b.hash(content, .voteRecord).bytes
@@ -60,21 +60,17 @@ struct SigningMarker: Sendable {
     isSet = true
   }
 
-  private func append(_ entry: [UInt8]) throws(ControlStorageFailure) {
-    let old = unsafe access(path, F_OK) == 0 ? try directory.read(name) : []
+  private func append(_ entry: [UInt8]) throws(IOError) {
+    let old = FileSystem.exists(path) ? try directory.read(name) : []
     let file = try directory.open(name, .cached)
-    let buffer = AlignedBuffer(byteCount: old.count + entry.count)
-    buffer.fill(old + entry)
     // What is there already is written again as it is: an append in the middle of a file needs no
     // other operation than this one.
-    try file.write(buffer, count: old.count + entry.count, at: 0)
+    try file.write(old + entry, at: 0)
     try file.sync()
   }
 
   private var directory: Directory {
-    let end = path.lastIndex(of: "/")
-    let parent = end.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
-    return Directory(parent, interception: interception)
+    Directory(FileSystem.parent(of: path), interception: interception)
   }
 
   private var name: String {

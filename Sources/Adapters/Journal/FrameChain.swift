@@ -1,0 +1,113 @@
+package import Crypto
+package import Platform
+package import Primitives
+internal import Wire
+
+/// The end of a chain of checksummed frames, which recovery scans and a writer then extends.
+///
+/// `Journal` is the write-ahead log layer under the Raft log and the vote journal: frames, header
+/// blocks (`BlockFormat`) and group commit (`GroupWriter`); see docs/protocol/journal.md. Checksums
+/// are internal to it, so no other module can produce a frame.
+///
+/// Recovery distinguishes a torn write, which was never acknowledged, from corruption of durable
+/// data (Alagappan and others, "Protocol-Aware Recovery for Consensus-Based Storage", 2018).
+///
+/// Invariants:
+/// - J1: a frame is one write of whole blocks, so no write touches a durable frame.
+/// - J2: one write is in flight at a time, so only the last frame can be torn.
+/// - J3: a checksum covers the padding, the file's random salt and the previous checksum, so bytes
+///   of a payload, another file or another position never pass for the next frame.
+package struct FrameChain<Payload: FramePayload>: Sendable {
+  /// The number of the last frame; zero before the first.
+  package private(set) var lastFrame: UInt64 = 0
+  /// The offset of the next frame in the current file.
+  package private(set) var end: Int
+  private var lastChecksum = Checksum.zero
+  private var salt: Identifier<HashSalt>
+
+  /// Starts an empty chain at an offset of a file.
+  package init(at offset: Int, salt: Identifier<HashSalt>) {
+    end = offset
+    self.salt = salt
+  }
+
+  /// Continues the chain in another file.
+  package mutating func move(to offset: Int, salt: Identifier<HashSalt>) {
+    end = offset
+    self.salt = salt
+  }
+
+  /// Writes the next frame to a file in `durable` mode that has room for it.
+  package mutating func append(
+    _ payload: EncodedPayload<Payload>, to file: DiskFile, using blocks: BlockWriter
+  ) throws(IOError) {
+    var header = WireWriter(capacity: FrameLimits.headerBytes)
+    lastChecksum.encode(into: &header)
+    header.write(lastFrame + 1)
+    header.write(UInt32(FrameLimits.headerBytes + payload.bytes.count))
+    header.write(UInt32(payload.itemCount))
+    var body = header.bytes
+    body.reserveCapacity(payload.frameBytes)
+    body += payload.bytes
+    let frame = Checksum.prepend(
+      to: consume body, byteCount: payload.frameBytes, Payload.tag, salt: salt)
+    try blocks.commit(frame.bytes, to: file, at: end)
+    lastFrame += 1
+    lastChecksum = frame.checksum
+    end += frame.bytes.count
+  }
+
+  // MARK: Recovery
+
+  /// The valid frame at `end`, if any, whether or not it belongs to this chain.
+  package func peek(in file: [UInt8]) -> Frame<Payload>? { frame(in: file, at: end) }
+
+  /// Whether `frame` has the next number and names the last checksum.
+  package func isContinued(by frame: Frame<Payload>) -> Bool {
+    frame.number == lastFrame &+ 1 && frame.previous == lastChecksum
+  }
+
+  /// Moves past the frame that `peek` returned.
+  package mutating func advance(past frame: Frame<Payload>) {
+    lastFrame = frame.number
+    lastChecksum = frame.checksum
+    end += frame.byteCount
+  }
+
+  /// Checks the rest of a file once `peek` finds nothing: by J2, no valid frame may follow.
+  ///
+  /// - Returns: whether bytes other than zeros follow, which a torn write explains.
+  /// - Throws: `JournalDamage` if a valid frame follows.
+  package func checkTail(of file: [UInt8], named name: String) throws(JournalDamage) -> Bool {
+    guard !BlockWriter.isZero(file.dropFirst(end)) else { return false }
+    for offset in stride(from: end + DiskBlock.byteCount, to: file.count, by: DiskBlock.byteCount)
+    where frame(in: file, at: offset) != nil {
+      throw JournalDamage(name, at: end, "no valid frame, but one follows at byte \(offset)")
+    }
+    return true
+  }
+
+  private func frame(in file: [UInt8], at offset: Int) -> Frame<Payload>? {
+    guard offset < file.count else { return nil }
+    let span = file.span.bytes
+    var cursor = WireCursor(offset: offset)
+    do throws(WireError) {
+      let checksum = try Checksum(from: span, at: &cursor)
+      let previous = try Checksum(from: span, at: &cursor)
+      let number = try cursor.readUInt64(span)
+      let used = Int(try cursor.readUInt32(span))
+      let itemCount = Int(try cursor.readUInt32(span))
+      let byteCount = DiskBlock.roundUp(used)
+      guard number > 0, itemCount > 0, used > FrameLimits.headerBytes, used <= FrameLimits.bytesMax,
+        checksum.covers(file, at: offset, byteCount: byteCount, Payload.tag, salt: salt)
+      else { return nil }
+      let payload = try Payload(itemCount: itemCount, from: span, at: &cursor)
+      guard cursor.offset == offset + used else { return nil }
+      return Frame(
+        number: number, payload: payload, previous: previous, checksum: checksum,
+        byteCount: byteCount)
+    } catch {
+      return nil
+    }
+  }
+}

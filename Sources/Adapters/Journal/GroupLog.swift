@@ -1,0 +1,50 @@
+/// A store's files as the thread of a `GroupWriter` owns them. Any error stops the writer.
+package protocol GroupLog: Sendable {
+  /// The unit of submission and acknowledgement.
+  associatedtype Step: Sendable
+  /// State that the store and the writer thread share under the queue's lock, such as statistics.
+  associatedtype Shared: Sendable
+  /// The error of a failed write.
+  associatedtype Failure: Error
+
+  /// The error for waiting on a writer that has stopped without a failure.
+  static var closed: Failure { get }
+
+  /// Runs under the lock as a group is dequeued, to collect what `GroupWriter.request` has left.
+  mutating func beginGroup(_ shared: inout Shared)
+
+  /// Makes steps durable in order, and calls `acknowledge` for each prefix that is.
+  mutating func write(_ steps: [Step], for writer: GroupWriter<Self>) throws(Failure)
+
+  /// The time that background work should wait, in nanoseconds; `nil` when there is none.
+  var idleDelay: UInt64? { get }
+
+  /// Does some background work while no step is queued.
+  mutating func idle() throws(Failure)
+
+  /// Does the last writes of an orderly close.
+  mutating func finish(for writer: GroupWriter<Self>) throws(Failure)
+}
+
+extension GroupLog {
+  package mutating func beginGroup(_ shared: inout Shared) {}
+  package var idleDelay: UInt64? { nil }
+  package mutating func idle() throws(Failure) {}
+  package mutating func finish(for writer: GroupWriter<Self>) throws(Failure) {}
+}
+
+/// The counters and backlog of a `GroupWriter`.
+package struct GroupStatistics: Hashable, Sendable {
+  /// Steps in the queue.
+  package internal(set) var queuedSteps = 0
+  /// Their size.
+  package internal(set) var queuedBytes = 0
+  /// Steps that a full queue refused.
+  package internal(set) var refusals: UInt64 = 0
+  /// Groups begun.
+  package internal(set) var groups: UInt64 = 0
+  /// Steps acknowledged.
+  package internal(set) var steps: UInt64 = 0
+
+  package init() {}
+}

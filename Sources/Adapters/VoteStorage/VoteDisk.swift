@@ -1,0 +1,163 @@
+internal import Crypto
+internal import Glibc
+internal import Journal
+internal import Platform
+
+/// The files of a vote journal, as the one thread that writes holds them.
+///
+/// Invariants:
+/// - V1: a record is durable before its step is reported, and so is the mark that the key signs.
+/// - V2: one of the two files is whole at any time: a new generation is durable, frames before
+///   header, before the header of the old one is wiped, and both before anything is reported.
+/// - V3: no write touches bytes that are durable and count, except the mark.
+struct VoteDisk: GroupLog {
+  typealias Shared = VoteJournalStatistics
+
+  /// The time for which frames are without their mark, in nanoseconds. A mark behind each would
+  /// double the syncs of a block, and the next vote would wait for it.
+  private static let markDelay: UInt64 = 100_000_000
+
+  static var closed: IOError { IOError("use", "a closed journal", code: 0) }
+
+  private let owner: VoteOwner
+  private let options: VoteJournalOptions
+  private let files: [DiskFile]
+  private var sizes: [Int]
+  private let blocks = BlockWriter()
+  private var marker: SigningMarker
+  private var current: Int
+  private var header: VoteFileHeader
+  private var chain: FrameChain<VoteRecords>
+  private var markedFrame: UInt64
+
+  /// Opens what was found, or begins with generation 1.
+  init(
+    _ directory: Directory, _ found: VoteFiles, owner: VoteOwner, marker: SigningMarker,
+    _ options: VoteJournalOptions
+  ) throws(IOError) {
+    self.owner = owner
+    self.options = options
+    self.marker = marker
+    var files: [DiskFile] = []
+    for name in VoteFiles.names { files.append(try directory.open(name, .durable)) }
+    self.files = files
+    sizes = found.bytes.map { $0.count / DiskBlock.byteCount * DiskBlock.byteCount }
+    current = found.current?.place ?? 0
+    let scan = found.current?.scan
+    header =
+      scan?.header
+      ?? VoteFileHeader(
+        owner: owner, generation: 1, salt: Entropy.identifier(), isAmnesiac: marker.isSet,
+        checkpointFrames: 0)
+    chain = scan?.chain ?? FrameChain(at: VoteScan.framesStart, salt: header.salt)
+    markedFrame = scan?.markedFrame ?? 0
+    try settle(directory, found)
+  }
+
+  /// Makes the files what they should be before the first step: of full size, without a torn write
+  /// and with one header.
+  private mutating func settle(
+    _ directory: Directory, _ found: VoteFiles
+  ) throws(IOError) {
+    // A killed process may have left what was found in the kernel's memory.
+    for file in files { try file.sync() }
+    for place in files.indices {
+      if sizes[place] < options.fileBytes { try grow(place, to: options.fileBytes) }
+    }
+    if found.current == nil {
+      try blocks.commit(header.encoded, to: files[current], at: 0)
+    } else {
+      // A torn write is no longer than the largest frame.
+      let stop = min(chain.end + FrameLimits.bytesMax, sizes[current])
+      if !BlockWriter.isZero(found.bytes[current].prefix(stop).dropFirst(chain.end)) {
+        try blocks.zero(files[current], from: chain.end, to: stop)
+      }
+      let other = found.bytes[1 - current].prefix(DiskBlock.byteCount)
+      if !BlockWriter.isZero(other) { try wipeHeader(of: 1 - current) }
+    }
+    try directory.sync()
+    if chain.lastFrame > 0 { try marker.set() }
+  }
+
+  private func wipeHeader(of place: Int) throws(IOError) {
+    try blocks.zero(files[place], from: 0, to: DiskBlock.byteCount)
+  }
+
+  /// Fills a file with zeros up to a size: later writes change no map of blocks.
+  private mutating func grow(_ place: Int, to size: Int) throws(IOError) {
+    guard size <= options.fileBytesMax else {
+      throw IOError("grow", files[place].name, code: EFBIG)
+    }
+    try options.reserve.whenRoom(\.isDiskFull) { () throws(IOError) in
+      try files[place].reserve(size)
+    }
+    try blocks.zero(files[place], from: sizes[place], to: size)
+    sizes[place] = size
+  }
+
+  /// Whether the journal began without votes that the key has made.
+  var isAmnesiac: Bool { header.isAmnesiac }
+
+  /// Copies the disk's figures.
+  func observe(into statistics: inout VoteJournalStatistics) {
+    statistics.syncs = blocks.syncs
+    statistics.usedBytes = chain.end
+  }
+
+  /// Writes steps that wait, as one; all of it is durable when this returns.
+  mutating func write(_ steps: [VoteStep], for writer: GroupWriter<Self>) throws(IOError) {
+    guard let last = steps.last else { return }
+    let checkpoint = steps.lastIndex { $0.isCheckpoint }
+    let records = steps[(checkpoint ?? 0)...].flatMap(\.records)
+    if !records.isEmpty { try marker.set() }
+    if checkpoint != nil {
+      try begin(records, endsAmnesia: steps.contains { $0.endsAmnesia })
+    } else {
+      for part in VoteRecords.split(records) { try append(part) }
+    }
+    writer.acknowledge(through: last.sequence, stepCount: steps.count) { statistics in
+      if checkpoint != nil { statistics.checkpoints += 1 }
+      observe(into: &statistics)
+    }
+  }
+
+  /// Writes a frame at the end of the current file.
+  private mutating func append(_ records: VoteRecords) throws(IOError) {
+    let payload = EncodedPayload(records)
+    let missing = chain.end + payload.frameBytes - sizes[current]
+    if missing > 0 {
+      let steps = (missing + options.fileBytes - 1) / options.fileBytes
+      try grow(current, to: sizes[current] + steps * options.fileBytes)
+    }
+    try chain.append(payload, to: files[current], using: blocks)
+  }
+
+  /// Begins a generation in the other file with `records` (V2).
+  private mutating func begin(
+    _ records: [[UInt8]], endsAmnesia: Bool
+  ) throws(IOError) {
+    let parts = VoteRecords.split(records)
+    let old = current
+    header = VoteFileHeader(
+      owner: owner, generation: header.generation + 1, salt: Entropy.identifier(),
+      isAmnesiac: header.isAmnesiac && !endsAmnesia, checkpointFrames: UInt32(parts.count))
+    current = 1 - old
+    chain = FrameChain(at: VoteScan.framesStart, salt: header.salt)
+    markedFrame = 0
+    for part in parts { try append(part) }
+    try blocks.commit(header.encoded, to: files[current], at: 0)
+    try wipeHeader(of: old)
+  }
+
+  var idleDelay: UInt64? { chain.lastFrame > markedFrame ? VoteDisk.markDelay : nil }
+
+  /// Writes the mark if it is behind.
+  mutating func idle() throws(IOError) {
+    guard chain.lastFrame > markedFrame else { return }
+    let mark = VoteMark.encoded(lastFrame: chain.lastFrame, salt: header.salt)
+    try blocks.commit(mark, to: files[current], at: VoteMark.offset)
+    markedFrame = chain.lastFrame
+  }
+
+  mutating func finish(for writer: GroupWriter<Self>) throws(IOError) { try idle() }
+}

@@ -1,0 +1,110 @@
+internal import Crypto
+internal import Journal
+internal import Platform
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// The key and the chain whose votes a journal holds.
+struct VoteOwner: Hashable, Sendable {
+  let key: NodeID
+  let chain: ChainID
+}
+
+/// The first block of a file of the journal. A file counts while this is whole: it is written when
+/// everything that the generation begins with is durable.
+struct VoteFileHeader: Hashable, Sendable {
+  private static let format = BlockFormat(magic: "SOVOTES1", .voteRecord)
+
+  let owner: VoteOwner
+  /// Counts checkpoints; of two whole files the one with the higher generation counts.
+  let generation: UInt64
+  /// Makes the frames of this generation unlike those of any other.
+  let salt: Identifier<HashSalt>
+  /// Whether votes of the key are lost that were made before the first record.
+  let isAmnesiac: Bool
+  /// Frames that the generation began with.
+  let checkpointFrames: UInt32
+
+  /// The block.
+  var encoded: [UInt8] {
+    VoteFileHeader.format.encode { writer in
+      writer.write(owner.key.key)
+      writer.write(owner.chain.digest)
+      writer.write(generation)
+      writer.write(salt)
+      writer.write(UInt8(isAmnesiac ? 1 : 0))
+      writer.write(checkpointFrames)
+    }
+  }
+
+  /// Reads the header at the beginning of a file; `nil` when there is none.
+  static func found(in file: [UInt8]) -> VoteFileHeader? {
+    format.decode(file) { span, cursor in
+      let owner = VoteOwner(
+        key: NodeID(key: try cursor.readDigest(span)),
+        chain: ChainID(digest: try cursor.readDigest(span)))
+      return VoteFileHeader(
+        owner: owner, generation: try cursor.readUInt64(span),
+        salt: try cursor.readIdentifier(span), isAmnesiac: try cursor.readUInt8(span) != 0,
+        checkpointFrames: try cursor.readUInt32(span))
+    }
+  }
+}
+
+/// The second block of a file: how far it went, written when nothing else is to be done. So the
+/// last frame going bad shows too, which would look like a torn write.
+enum VoteMark {
+  static let offset = DiskBlock.byteCount
+  private static let format = BlockFormat(magic: "SOVOTEM1", .voteRecord)
+
+  static func encoded(lastFrame: UInt64, salt: Identifier<HashSalt>) -> [UInt8] {
+    format.encode(salt: salt) { $0.write(lastFrame) }
+  }
+
+  /// The last frame that a file is known to have held; 0 when it does not say.
+  static func lastFrame(in file: [UInt8], salt: Identifier<HashSalt>) -> UInt64 {
+    format.decode(file, at: offset, salt: salt) { span, cursor in try cursor.readUInt64(span) } ?? 0
+  }
+}
+
+/// The payload of a frame of the vote journal: records that were written at once.
+struct VoteRecords: FramePayload {
+  static var tag: HashTag { .voteRecord }
+
+  var records: [[UInt8]] = []
+
+  var itemCount: Int { records.count }
+
+  func encode(into writer: inout WireWriter) {
+    for record in records {
+      writer.write(UInt32(record.count))
+      writer.writeRaw(record)
+    }
+  }
+
+  /// Splits records so that each part fits into a frame.
+  static func split(_ records: [[UInt8]]) -> [VoteRecords] {
+    var parts: [VoteRecords] = []
+    var room = 0
+    for record in records {
+      if room < 4 + record.count {
+        parts.append(VoteRecords())
+        room = FrameLimits.bytesMax - FrameLimits.headerBytes
+      }
+      room -= 4 + record.count
+      parts[parts.count - 1].records.append(record)
+    }
+    return parts
+  }
+}
+
+extension VoteRecords {
+  init(itemCount: Int, from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError)
+  {
+    for _ in 0..<itemCount {
+      let length = Int(try cursor.readUInt32(span))
+      records.append(try cursor.readRaw(span, count: length))
+    }
+  }
+}

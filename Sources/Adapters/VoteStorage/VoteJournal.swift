@@ -1,0 +1,144 @@
+internal import Journal
+package import Platform
+package import Records
+package import Telemetry
+
+/// The write-ahead log of a validator's votes for one chain, durable before they leave the process.
+///
+/// Records are opaque, and a group commit costs one durable write. Two files take turns: a
+/// checkpoint begins the next generation in the other file, and the old one counts until the new
+/// one is whole (docs/protocol/finality-storage.md).
+///
+/// After a failure the owner must stop signing. Opening drops a torn write but refuses a corrupt
+/// directory. A missing journal is accepted, but reported if the key has signed before
+/// (`VoteRecovery.isAmnesiac`).
+///
+/// Invariants: V1 to V3 of `VoteDisk`.
+package final class VoteJournal: Sendable {
+  private let lock: DirectoryLock
+  private let writer: GroupWriter<VoteDisk>
+
+  private init(lock: DirectoryLock, writer: GroupWriter<VoteDisk>) {
+    self.lock = lock
+    self.writer = writer
+  }
+
+  /// Without `close`, whatever waits is dropped, as in a crash.
+  deinit { writer.abort() }
+
+  /// Hands over a step to be made durable after all earlier ones. An answer other than `accepted`
+  /// leaves the step with the caller.
+  package func submit(_ step: VoteStep) -> Admission {
+    writer.submit(step, sequence: step.sequence, byteCount: step.byteCount)
+  }
+
+  /// What was done and what waits.
+  package var statistics: VoteJournalStatistics {
+    writer.read { shared, queue in
+      var statistics = shared
+      statistics.queue = queue
+      return statistics
+    }
+  }
+
+  /// The failure that stopped the writer, if any.
+  package var failure: IOError? { writer.failure }
+
+  /// Blocks until every accepted step is durable.
+  package func flush() throws(IOError) { try writer.flush() }
+
+  /// Writes the queued steps, ends the thread and unlocks the directory. After a failure it only
+  /// unlocks and throws that. Not to be called from a callback.
+  package func close() throws(IOError) {
+    writer.finish()
+    lock.release()
+    if let failure { throw failure }
+  }
+}
+
+extension VoteJournal {
+  /// Opens or makes the journal of a key for a chain.
+  ///
+  /// - Parameters:
+  ///   - directory: a directory for it alone, whose parent must exist.
+  ///   - marker: the path of the file that says that the key has signed, apart from the journal and
+  ///     for it alone: in the directory of the node, so that it survives the loss of the data.
+  ///   - key: the validator.
+  ///   - chain: the chain.
+  ///   - options: limits and sizes.
+  ///   - logger: where a failure is told.
+  ///   - onDurable: called on the journal's thread with the sequence up to which all is durable.
+  ///   - onFailure: called once, on the journal's thread; the owner must stop signing.
+  /// - Returns: the journal, and what it held.
+  /// - Throws: `OpenVoteJournalError`, whose description says what to do.
+  package static func open(
+    directory: String, marker: String, key: NodeID, chain: ChainID,
+    options: VoteJournalOptions = VoteJournalOptions(), logger: Logger,
+    onDurable: @escaping @Sendable (_ throughSequence: UInt64) -> Void,
+    onFailure: @escaping @Sendable (IOError) -> Void
+  ) throws(OpenVoteJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
+    options.check()
+    let files = Directory(directory, interception: options.interception)
+    do {
+      try files.make()
+      let lock = try DirectoryLock(directory: directory)
+      let (disk, recovery) = try recover(files, marker, VoteOwner(key: key, chain: chain), options)
+      var statistics = VoteJournalStatistics()
+      disk.observe(into: &statistics)
+      let writer = GroupWriter(
+        disk, shared: statistics, stepsMax: options.queuedStepsMax,
+        bytesMax: options.queuedBytesMax, onDurable: onDurable
+      ) { failure in
+        logger.log(
+          .error, "the vote journal failed; signing has stopped",
+          [LogField("cause", failure.description)])
+        onFailure(failure)
+      }
+      return (VoteJournal(lock: lock, writer: writer), recovery)
+    } catch {
+      throw OpenVoteJournalError(.init(error), directory: directory)
+    }
+  }
+
+  /// The damage to a journal that nobody has open; `nil` when it is whole or was never begun.
+  package static func finding(in path: String) throws(IOError) -> String? {
+    let bytes = try VoteFiles.read(Directory(path))
+    do throws(JournalDamage) {
+      _ = try VoteFiles(bytes)
+      return nil
+    } catch {
+      return "\(error.file) at \(error.offset): \(error.finding)"
+    }
+  }
+
+  private static func recover(
+    _ directory: Directory, _ markerPath: String, _ owner: VoteOwner, _ options: VoteJournalOptions
+  ) throws -> (VoteDisk, VoteRecovery) {
+    let marker = try SigningMarker(
+      path: markerPath, owner: owner, interception: options.interception)
+    let found = try VoteFiles(VoteFiles.read(directory))
+    let scan = found.current?.scan
+    if let other = scan?.header.owner, other != owner {
+      throw OpenVoteJournalError.Reason.foreign(key: other.key, chain: other.chain)
+    }
+    let disk = try VoteDisk(directory, found, owner: owner, marker: marker, options)
+    return (disk, VoteRecovery(records: scan?.records ?? [], isAmnesiac: disk.isAmnesiac))
+  }
+}
+
+extension OpenVoteJournalError.Reason {
+  /// Classifies an error of opening.
+  fileprivate init(_ error: any Error) {
+    self =
+      switch error {
+      case let reason as Self: reason
+      case let failure as IOError: .system(failure)
+      case let damage as JournalDamage:
+        .damaged(file: damage.file, offset: damage.offset, finding: damage.finding)
+      case DirectoryLock.Refusal.held(let holder): .locked(processIdentifier: holder)
+      case DirectoryLock.Refusal.system(let code, let operation):
+        .system(IOError(operation, "lock", code: code))
+      default: preconditionFailure("opening a vote journal threw \(error)")
+      }
+  }
+}
