@@ -1,7 +1,9 @@
 import ControlStorage
 import Glibc
+import Journal
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 @Suite struct ControlStorageTests {

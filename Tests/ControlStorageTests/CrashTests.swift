@@ -1,6 +1,9 @@
 import ControlStorage
+import Journal
+import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// Crashes at any operation: what was reported is there, and nothing is there that nobody wrote.

@@ -1,7 +1,9 @@
 import ControlStorage
 import Glibc
+import Journal
 import Primitives
 import Records
+import StorageTestKit
 import Testing
 
 /// What becomes of files that a crash has torn or that have changed since they were written.

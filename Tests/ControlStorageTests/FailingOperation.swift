@@ -1,5 +1,6 @@
 import ControlStorage
 import Glibc
+import Platform
 import Synchronization
 
 /// Fails every operation of one kind once it is armed, and counts what is tried after the first.

@@ -1,72 +1,18 @@
 import ControlStorage
 import Glibc
+import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Synchronization
 import Testing
 
-/// A directory that is removed with its holder. In memory where the system offers that: no test can
-/// tell whether a sync reached a disk, and thousands of them take their time on one.
-final class TemporaryDirectory: Sendable {
-  let path: String
-
-  init() throws {
-    let parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"
-    var template = Array("\(parent)/control-storage-XXXXXX".utf8CString)
-    try #require(mkdtemp(&template) != nil)
-    path = template.withUnsafeBufferPointer { buffer in
-      buffer.baseAddress.map { String(cString: $0) } ?? ""
-    }
-  }
-
-  deinit {
-    TestFiles.removeTree(path)
-  }
-
+extension TemporaryDirectory {
   /// Where the control log is: it is made by opening it.
   var control: String { "\(path)/control" }
 }
 
-/// Files as the tests look at them and spoil them.
-enum TestFiles {
-  static func read(_ path: String) -> [UInt8] {
-    guard let file = fopen(path, "r") else { return [] }
-    defer { fclose(file) }
-    var bytes: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 262_144)
-    while true {
-      let count = fread(&buffer, 1, buffer.count, file)
-      guard count > 0 else { return bytes }
-      bytes.append(contentsOf: buffer[0..<count])
-    }
-  }
-
-  static func write(_ bytes: [UInt8], to path: String) throws {
-    let file = try #require(fopen(path, "w"))
-    defer { fclose(file) }
-    try #require(fwrite(bytes, 1, bytes.count, file) == bytes.count)
-  }
-
-  /// Changes some bytes of a file in place.
-  static func patch(_ path: String, at offset: Int, _ bytes: [UInt8]) throws {
-    let descriptor = open(path, O_WRONLY)
-    defer { close(descriptor) }
-    try #require(pwrite(descriptor, bytes, bytes.count, off_t(offset)) == bytes.count)
-  }
-
-  static func names(in directory: String) -> [String] {
-    guard let stream = opendir(directory) else { return [] }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-      let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      if name != "." && name != ".." { names.append(name) }
-    }
-    return names.sorted()
-  }
-
+extension TestFiles {
   static func copyTree(from source: String, to target: String) throws {
     removeTree(target)
     mkdir(target, 0o700)
@@ -74,26 +20,18 @@ enum TestFiles {
       try write(read("\(source)/\(name)"), to: "\(target)/\(name)")
     }
   }
-
-  static func removeTree(_ path: String) {
-    for name in names(in: path) {
-      let child = "\(path)/\(name)"
-      if unlink(child) != 0 { removeTree(child) }
-    }
-    rmdir(path)
-  }
 }
 
 /// What storage has reported.
 final class Reports: Sendable {
-  private let state = Mutex((durable: [UInt64](), failures: [ControlStorageFailure]()))
+  private let state = Mutex((durable: [UInt64](), failures: [IOError]()))
 
   var durable: [UInt64] { state.withLock { $0.durable } }
-  var failures: [ControlStorageFailure] { state.withLock { $0.failures } }
+  var failures: [IOError] { state.withLock { $0.failures } }
   var lastDurable: UInt64 { durable.last ?? 0 }
 
   func add(durable sequence: UInt64) { state.withLock { $0.durable.append(sequence) } }
-  func add(_ failure: ControlStorageFailure) { state.withLock { $0.failures.append(failure) } }
+  func add(_ failure: IOError) { state.withLock { $0.failures.append(failure) } }
 }
 
 extension ControlStorage {

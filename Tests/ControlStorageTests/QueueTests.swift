@@ -1,7 +1,9 @@
 import ControlStorage
 import Glibc
+import Journal
 import Platform
 import Records
+import StorageTestKit
 import Synchronization
 import Testing
 
@@ -192,7 +194,7 @@ import Testing
       // Either the step is durable or storage has failed.
       do { try storage.flush() } catch { break }
     }
-    #expect(throws: ControlStorageFailure.self) { try storage.close() }
+    #expect(throws: IOError.self) { try storage.close() }
     #expect(reports.failures.count == 1)
     #expect(reports.failures.first == storage.failure)
     #expect(storage.failure?.code == EIO)
@@ -220,10 +222,10 @@ import Testing
     #expect(reports.failures.isEmpty)
     let next = RaftEntry.run(blocks + 1...blocks + 1, term: 1)
     #expect(storage.submit(.step(blocks + 1, term: 1, entries: next)) == .accepted)
-    #expect(throws: ControlStorageFailure.self) { try storage.flush() }
+    #expect(throws: IOError.self) { try storage.flush() }
     #expect(storage.failure?.code == ENOSPC)
     #expect(reports.lastDurable == blocks)
-    #expect(throws: ControlStorageFailure.self) { try storage.close() }
+    #expect(throws: IOError.self) { try storage.close() }
     let recovery = try ControlStorage.open(directory.control).recovery
     #expect(recovery.entries == RaftEntry.run(1...blocks, term: 1))
   }

@@ -1,1 +1,2 @@
 @_exported public import LedgerStorage  // SHIM
+@_exported public import VoteStorage  // SHIM

@@ -1,10 +1,12 @@
-import ControlStorage
 import Crypto
-import FinalityStorage
 import Glibc
+import Journal
+import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Testing
+import VoteStorage
 
 @Suite struct VoteJournalTests {
   @Test func `records come back in order after closing and after a crash`() throws {
@@ -73,7 +75,7 @@ import Testing
     #expect(journal.statistics.usedBytes == 8_192 * 13)
     let tooMuch = VoteStep(sequence: 20, records: [testBytes(90_000, seed: 9)])
     #expect(journal.submit(tooMuch) == .accepted)
-    #expect(throws: ControlStorageFailure.self) { try journal.close() }
+    #expect(throws: IOError.self) { try journal.close() }
     #expect(reports.failures.map(\.code) == [EFBIG])
     #expect(try VoteJournal.records(in: directory) == records)
   }
@@ -182,10 +184,10 @@ import Testing
     try journal.write(1, [[1]])
     crash.arm(after: 0)
     #expect(journal.submit(VoteStep(sequence: 2, records: [[2]])) != .busy)
-    #expect(throws: ControlStorageFailure.self) { try journal.flush() }
+    #expect(throws: IOError.self) { try journal.flush() }
     let image = JournalImage(directory.journal)
     #expect(journal.submit(VoteStep(sequence: 3, records: [[3]])) == .stopped)
-    #expect(throws: ControlStorageFailure.self) { try journal.close() }
+    #expect(throws: IOError.self) { try journal.close() }
     #expect(JournalImage(directory.journal).files == image.files)
     #expect(reports.durable == [1] && reports.failures.map(\.code) == [code])
     #expect(journal.failure?.code == code)

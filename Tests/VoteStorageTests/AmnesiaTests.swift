@@ -1,10 +1,11 @@
-import ControlStorage
 import Crypto
-import FinalityStorage
 import Glibc
+import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Testing
+import VoteStorage
 
 /// What a key knows about what it has signed.
 @Suite struct AmnesiaTests {

@@ -1,13 +1,13 @@
-import ControlStorage
 import Crypto
-import FinalityStorage
 import Glibc
 import Platform
 import Primitives
 import Records
+import StorageTestKit
 import Synchronization
 import Telemetry
 import Testing
+import VoteStorage
 
 /// A directory that is removed with its holder. In memory where the system offers that: no test can
 /// tell whether a sync reached a disk, and thousands of them take their time on one.
@@ -98,7 +98,7 @@ struct JournalImage: Sendable {
 final class Reports: Sendable {
   private struct State {
     var durable: [UInt64] = []
-    var failures: [ControlStorageFailure] = []
+    var failures: [IOError] = []
     var image: JournalImage?
   }
 
@@ -110,7 +110,7 @@ final class Reports: Sendable {
   }
 
   var durable: [UInt64] { state.withLock { $0.durable } }
-  var failures: [ControlStorageFailure] { state.withLock { $0.failures } }
+  var failures: [IOError] { state.withLock { $0.failures } }
   var image: JournalImage? { state.withLock { $0.image } }
 
   func add(durable sequence: UInt64) {
@@ -121,7 +121,7 @@ final class Reports: Sendable {
     }
   }
 
-  func add(_ failure: ControlStorageFailure) { state.withLock { $0.failures.append(failure) } }
+  func add(_ failure: IOError) { state.withLock { $0.failures.append(failure) } }
 }
 
 /// The key and the chain of the tests.
