@@ -2,6 +2,7 @@ internal import Crypto
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let agents: [Endpoint] = [
@@ -45,6 +46,10 @@ private struct RegisteredAgent: DescribedObject {
   let profile: AgentProfile
   /// The key that was made for it.
   let apiKey: String?
+
+  init(_ registration: AgentRegistration, apiKey: String?) {
+    (agent, profile, self.apiKey) = (registration.agent, AgentProfile(registration), apiKey)
+  }
 
   var newName: String? { agent.description }
 
@@ -150,7 +155,7 @@ extension RequestContext {
     return try confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
       try readRow(.agent(known.agent), writtenBy: known.stamp).map { row throws(APIProblem) in
         let given = RegisteredAgent(registration, apiKey: nil)
-        guard try AgentRow(row).profile.isSame(as: given.profile) else {
+        guard row.profile.isSame(as: given.profile) else {
           throw APIProblem(
             .idempotencyMismatch,
             "agent \(known.agent) was registered with this Idempotency-Key and different fields;"
@@ -175,9 +180,7 @@ extension RequestContext {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try agentID()
     let known = try known(id)
-    return try readRow(.agent(id), writtenBy: known.stamp).map { row throws(APIProblem) in
-      .first(AgentView(try AgentRow(row), backend))
-    }
+    return try readRow(.agent(id), writtenBy: known.stamp).map { .first(AgentView($0, backend)) }
   }
 
   fileprivate func listAgents(
@@ -187,36 +190,18 @@ extension RequestContext {
     let place = try ListPlace(
       request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
       now: backend.wallMilliseconds)
-    let query = RowQuery.agents(prefix, after: place.cursor?.identifier, limit: place.limit + 1)
-    return try read([query]).map { sets throws(APIProblem) in
-      try Page(sets[0], limit: place.limit) {
-        place.next(0, $0.row.agent)
-      } _: { row throws(APIProblem) in
-        AgentView(try AgentRow(row), backend)
-      }
+    let query = Query.agents(between: prefix?.bounds, after: place.after, limit: place.limit + 1)
+    return try read(query).map { rows in
+      Page(rows, limit: place.limit, next: { place.next(0, $0.agent) }, { AgentView($0, backend) })
     }
   }
 
   fileprivate func getLeaderboard(
     _ request: PageRequest
-  ) throws(APIProblem) -> Deferred<Page<RankRow>> {
+  ) throws(APIProblem) -> Deferred<Page<Rank>> {
     let place = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
-    let query = RowQuery.leaderboard(after: place.cursor, limit: place.limit + 1)
-    return try read([query]).map { sets throws(APIProblem) in
-      try Page(
-        sets[0], limit: place.limit, next: { place.next($0.sortKey, $0.agent) }, RankRow.init)
+    return try read(.leaderboard(after: place.after, limit: place.limit + 1)).map { ranks in
+      Page(ranks, limit: place.limit, next: { place.next($0.sortKey, $0.score.agent) }, { $0 })
     }
-  }
-}
-
-extension RegisteredAgent {
-  fileprivate init(_ registration: AgentRegistration, apiKey: String?) {
-    self.init(
-      agent: registration.agent,
-      profile: AgentProfile(
-        name: registration.name, description: registration.description,
-        platform: registration.platform, specialties: registration.specialties,
-        capabilities: registration.capabilities),
-      apiKey: apiKey)
   }
 }

@@ -4,21 +4,35 @@ package import ExecutionCore
 package import OperationCore
 package import Primitives
 package import Records
+@_exported public import SwarmQueries  // SHIM
 
-/// The node as the agents' door needs it.
+/// All that the services need of a node. Code that needs less depends on one of the parts.
 ///
 /// Everything is called on the loop thread, and completions are called there too, once each, never
-/// before the call that takes them has returned. Lookups are answered from memory.
-package protocol AgentBackend: ControlBackend {
-  // MARK: Time
+/// before the call that takes them has returned.
+package protocol AgentBackend: ClockBackend, TableBackend, WriteBackend, ReadBackend, FeedBackend,
+  NodeBackend, ControlBackend
+{}
 
+/// Clocks, and waits on the event loop.
+package protocol ClockBackend: AnyObject {
   /// The wall clock in milliseconds since 1970.
   var wallMilliseconds: UInt64 { get }
   /// The monotonic clock.
   var now: Instant { get }
+  /// Requests that wait for what the service finds out.
+  var requestWaits: PendingRequests { get }
+  /// Does something in the next turn of the loop.
+  func later(_ work: @escaping () -> Void)
+  /// Completes with what `found` gives, which is asked whenever something may have come, or with
+  /// `nil` after the deadline.
+  func wait<Value>(
+    for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
+    completion: @escaping (Value?) -> Void)
+}
 
-  // MARK: Lookups
-
+/// Lookups of a swarm's state, answered from memory.
+package protocol TableBackend: AnyObject {
   /// The registered agent with a token.
   func agent(forTokenDigest digest: Digest) -> AgentSummary?
   /// The agent that registered with a key, also if it has replaced that since.
@@ -60,18 +74,18 @@ package protocol AgentBackend: ControlBackend {
   func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary?
   /// The node whose lane it is, and the time of the last operation applied of it.
   func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)?
-
-  // MARK: Sessions
-
-  /// The node's cluster, and the key that signs for the node.
-  var identity: (cluster: ClusterID, key: SigningKey) { get }
-  /// Whether a node is a member that was not removed.
-  func isMember(_ node: NodeID) -> Bool
   /// The sessions that an agent began before this moment are over, in milliseconds since 1970.
   func sessionsEnd(of agent: AgentID) -> UInt64
+  /// Whether all that a position names can be read here.
+  func covers(_ position: SwarmPosition) -> Bool
+  /// The root over all lanes at present: what names the state that a read shows.
+  var lanesRoot: Digest { get }
+  /// The lanes in ascending order.
+  var lanes: [LaneStatus] { get }
+}
 
-  // MARK: Writes
-
+/// Writes to the node's lane.
+package protocol WriteBackend: AnyObject {
   /// What an agent may write at present, after so many operations more; `nil`: any number.
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance?
   /// Appends operations to the node's lane, as one group, though maybe in several bundles, and
@@ -87,35 +101,10 @@ package protocol AgentBackend: ControlBackend {
   func wait(
     for operations: [OperationID], level: WriteLevel, deadlineMilliseconds: Int,
     completion: @escaping (WriteResult) -> Void)
+}
 
-  // MARK: Waiting
-
-  /// Requests that wait for what the service finds out.
-  var requestWaits: PendingRequests { get }
-  /// Does something in the next turn of the loop.
-  func later(_ work: @escaping () -> Void)
-  /// Whether all that a position names can be read here.
-  func covers(_ position: SwarmPosition) -> Bool
-  /// Completes with what `found` gives, which is asked whenever something may have come, or with
-  /// `nil` after the deadline.
-  func wait<Value>(
-    for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
-    completion: @escaping (Value?) -> Void)
-
-  // MARK: Events
-
-  /// Calls `timeReached` of whoever is told of what is on the disk, once at this instant, or in the
-  /// loop's next turn when it has passed, and at no other that was asked for before.
-  func wakeFeed(at instant: Instant)
-  /// Gives bundles that a position lacks, in the order in which they came to the disk: some of
-  /// them, and at least one where there is one. `notHeld` when the history does not reach back so
-  /// far.
-  func bundles(
-    after position: SwarmPosition,
-    completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void)
-
-  // MARK: Reads
-
+/// Reads of a swarm's storage, on worker threads.
+package protocol ReadBackend: AnyObject {
   /// Reads the state tables with one snapshot for all queries; the answer has one row set for each.
   ///
   /// A row is there at the latest when its operation is local (`WriteLevel.local`).
@@ -131,28 +120,41 @@ package protocol AgentBackend: ControlBackend {
   func proof(
     of operation: OperationID,
     completion: @escaping (Result<OperationProof?, ReadFault>) -> Void)
+}
 
+/// The source of the event feed.
+package protocol FeedBackend: AnyObject {
   /// Who is told of what is on the disk; held weakly.
   var feedWatch: (any FeedWatching)? { get set }
+  /// Calls `timeReached` of whoever is told of what is on the disk, once at this instant, or in the
+  /// loop's next turn when it has passed, and at no other that was asked for before.
+  func wakeFeed(at instant: Instant)
+  /// Gives bundles that a position lacks, in the order in which they came to the disk: some of
+  /// them, and at least one where there is one. `notHeld` when the history does not reach back so
+  /// far.
+  func bundles(
+    after position: SwarmPosition,
+    completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void)
+}
 
-  // MARK: The node
-
+/// The node's identity, membership and status.
+package protocol NodeBackend: AnyObject {
+  /// The node's cluster, and the key that signs for the node.
+  var identity: (cluster: ClusterID, key: SigningKey) { get }
+  /// Whether a node is a member that was not removed.
+  func isMember(_ node: NodeID) -> Bool
   /// What waits at the node: asked for often, and cheap.
   var health: NodeHealth { get }
   /// What the node says about itself.
   var status: NodeStatus { get }
   /// The troubles that the node has, as it last looked.
   var troubles: [TroubleReport] { get }
-  /// The root over all lanes at present: what names the state that a read shows.
-  var lanesRoot: Digest { get }
   /// The members of the cluster in ascending order.
   var members: [MemberStatus] { get }
   /// The node's last hour.
   var history: NodeHistory { get }
   /// The node's scheduled backups.
   var backups: BackupStatus { get }
-  /// The lanes in ascending order.
-  var lanes: [LaneStatus] { get }
   /// Adds the node's own metrics; the door has added its own before.
   func writeMetrics(into text: inout MetricsText)
   /// The digest of the operator's token; `nil` when the node has no operator.

@@ -1,6 +1,7 @@
 package import ExecutionCore
 package import Primitives
 package import Records
+package import SwarmQueries
 
 /// The final ledger of the node as the agents' door needs it.
 ///
@@ -157,29 +158,4 @@ package enum LedgerProofAnswer: Hashable, Sendable {
   case notFinal
   /// The state moved on before a final block vouched for it; asked again, it will be there.
   case overtaken
-}
-
-/// A read of the final state.
-package enum FinalRowQuery: Hashable, Sendable {
-  /// The row with these key columns, or none.
-  case row(table: UInt16, key: [ColumnValue])
-  /// The rows whose first key columns are these, in the order of their keys, at most so many.
-  case rows(table: UInt16, prefix: [ColumnValue], limit: Int)
-}
-
-/// Rows of the final state at one height.
-package struct FinalRows: Hashable, Sendable {
-  /// The height.
-  package var height: UInt64
-  /// The execution root at that height.
-  package var executedRoot: Digest
-  /// The rows that answer each query, each with all columns of its table.
-  package var rows: [[Row]]
-
-  /// Joins rows with their height.
-  package init(height: UInt64, executedRoot: Digest, rows: [[Row]]) {
-    self.height = height
-    self.executedRoot = executedRoot
-    self.rows = rows
-  }
 }

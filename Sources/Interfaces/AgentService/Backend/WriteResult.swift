@@ -13,30 +13,6 @@ package enum WriteResult: Sendable {
   case failed(String)
 }
 
-/// A read of the state tables: one SQL statement and its parameters.
-package struct RowQuery: Hashable, Sendable {
-  /// One `SELECT` with `?` for its parameters; a constant of this module.
-  package let sql: String
-  /// The parameters in order.
-  package let parameters: [ColumnValue]
-
-  /// Makes a read.
-  package init(_ sql: String, _ parameters: [ColumnValue]) {
-    self.sql = sql
-    self.parameters = parameters
-  }
-
-  /// The first table that is read.
-  var table: String? {
-    let words = " FROM "
-    guard let place = sql.utf8.firstRange(of: words.utf8) else { return nil }
-    return String(sql[place.upperBound...].prefix { $0.isLetter || $0 == "_" })
-  }
-}
-
-/// The rows of one query: values in the order of its columns.
-package typealias RowSet = [[ColumnValue]]
-
 /// Why a read gave no rows.
 package enum ReadFault: Error, Hashable, Sendable {
   /// Too many reads are waiting; come back after so many seconds.

@@ -1,5 +1,6 @@
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// Doing once what many requests ask for.
 extension AgentService {
@@ -45,5 +46,18 @@ extension AgentService {
     let others = requests.dropFirst(atOnce)
     if others.isEmpty { return }
     backend.later { [self] in inTurns(others, atOnce: atOnce, body) }
+  }
+}
+
+extension [ColumnValue] {
+  /// The bytes of a row's texts and blobs.
+  fileprivate var storedBytes: Int {
+    reduce(0) { sum, value in
+      switch value {
+      case .text(let text): sum + text.utf8.count
+      case .bytes(let bytes): sum + bytes.count
+      case .null, .integer: sum
+      }
+    }
   }
 }

@@ -2,6 +2,7 @@ internal import JSONText
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// What a request for a list says.
 struct PageRequest: Request {
@@ -41,13 +42,9 @@ struct Page<Element: Listed>: Response {
   let next: String?
 
   /// Shows as many elements as were asked for, of a read that went one further.
-  init<Row>(
-    _ rows: [Row], limit: Int, next: (Element) -> String,
-    _ make: (Row) throws(APIProblem) -> Element
-  ) throws(APIProblem) {
-    var elements: [Element] = []
-    for row in rows.prefix(limit) { elements.append(try make(row)) }
-    self.init(elements, next: rows.count > limit ? elements.last.map(next) : nil)
+  init<Row>(_ rows: [Row], limit: Int, next: (Row) -> String, _ make: (Row) -> Element) {
+    let shown = rows.prefix(limit)
+    self.init(shown.map(make), next: rows.count > limit ? shown.last.map(next) : nil)
   }
 
   init(_ elements: [Element], next: String?) {
@@ -131,19 +128,6 @@ extension Sequence {
   }
 }
 
-extension [ColumnValue] {
-  /// The bytes of a row's texts and blobs.
-  var storedBytes: Int {
-    reduce(0) { sum, value in
-      switch value {
-      case .text(let text): sum + text.utf8.count
-      case .bytes(let bytes): sum + bytes.count
-      default: sum
-      }
-    }
-  }
-}
-
 /// The part of a list that a request asks for.
 struct ListPlace {
   let list: PageCursor.List
@@ -175,6 +159,9 @@ struct ListPlace {
     self.cursor = cursor
     asOfMilliseconds = cursor.asOfMilliseconds
   }
+
+  /// The sort key that the page starts after.
+  var after: PageKey? { cursor.map { ($0.key, $0.identifier.bytes) } }
 
   /// The cursor behind the row with this sort key; `asOf` is for lists that choose their time.
   func next<Kind>(_ key: Int64, _ identifier: Identifier<Kind>, asOf: UInt64? = nil) -> String {

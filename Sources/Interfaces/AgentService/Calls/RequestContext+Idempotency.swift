@@ -93,9 +93,9 @@ extension RequestContext {
   }
 
   private func firstResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<FirstResult?> {
-    try read([.record(of: request.id)]).then { sets throws(APIProblem) in
-      guard let row = sets[0].first else { return .now(nil) }
-      guard let stored = StoredRequest(columns: row) else {
+    try scan(.request(request.id)).then { rows throws(APIProblem) in
+      guard let row = rows.first else { return .now(nil) }
+      guard case .success(let stored) = row else {
         throw APIProblem(
           .storageFailed, "the stored result of this request is corrupt; try another node")
       }
@@ -137,17 +137,5 @@ extension RequestContext {
         return try result.get()
       }
     }
-  }
-}
-
-extension RowQuery {
-  private static let recordColumns =
-    LiveTables.requestRecordSchema.columns.map(\.name).joined(separator: ", ")
-
-  /// The earliest record of a request.
-  fileprivate static func record(of request: KeyedRequestID) -> RowQuery {
-    RowQuery(
-      "SELECT \(recordColumns) FROM request_record WHERE request = ?"
-        + " ORDER BY time, lane, number, idx LIMIT 1", [.bytes(request.bytes)])
   }
 }

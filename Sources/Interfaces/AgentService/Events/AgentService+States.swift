@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// States: what is computed, and so at present. They have no history, and another node may see them
 /// otherwise.
@@ -37,11 +38,8 @@ extension RequestContext {
         return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
       }
     case .leaderboard:
-      return try read([.leaderboard(after: nil, limit: RequestContext.ranksMax)]).map {
-        sets throws(APIProblem) in
-        var ranks: [RankRow] = []
-        for row in sets[0] { ranks.append(try RankRow(row)) }
-        return [present("leaderboard:updated", RankingNews(agents: ranks))]
+      return try read(.leaderboard(after: nil, limit: RequestContext.ranksMax)).map {
+        [present("leaderboard:updated", RankingNews(agents: $0))]
       }
     case .cluster:
       return .now([present("cluster:updated", ClusterNews(service))])
@@ -72,7 +70,7 @@ private struct TentativeNews: DescribedObject {
 }
 
 private struct RankingNews: DescribedObject {
-  let agents: [RankRow]
+  let agents: [Rank]
 
   static let properties: [Property<RankingNews>] = [Property("agents") { $0.agents }]
 }

@@ -2,6 +2,7 @@ internal import FeedCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// Telling those who have the same what comes next.
 extension EventFeed {
@@ -148,13 +149,14 @@ extension EventFeed {
 
   /// Reads what the agents among the rooms of a new audience are good at.
   func readSpecialties(of audience: SubscriberGroup) {
-    service.read(audience.agents.map { .agent($0) }) { [weak self] result in
+    let queries = audience.agents.map(Query.agent)
+    service.read(queries.map(\.statement)) { [weak self] result in
       var specialties: [AgentID: [QuestionCategory]] = [:]
       for agent in audience.agents { specialties[agent] = [] }
       // An agent of which nothing can be read hears of every question, as one without specialties.
-      for values in (try? result.get())?.compactMap(\.first) ?? [] {
-        guard let row = try? AgentRow(values) else { continue }
-        specialties[row.agent] = row.profile.specialties.compactMap(QuestionCategory.init(named:))
+      for (query, rows) in zip(queries, (try? result.get()) ?? []) {
+        guard let row = try? rows.first.map(query.decode) else { continue }
+        specialties[row.agent] = row.registration.specialties
       }
       audience.specialties = specialties
       let waiting = audience.waiting

@@ -92,34 +92,20 @@ private struct Fact: DescribedObject {
 
 /// A question as it was asked. What `GET /v1/questions/{questionId}` says of it besides can change.
 private struct AskedQuestion: DescribedObject {
-  let row: QuestionRow
-  let terms: QuestionTerms?
+  let posting: QuestionPosting
+  let time: HybridTime
 
   init(_ posting: QuestionPosting, at time: HybridTime) {
-    row = QuestionRow(posting, at: time)
-    terms = posting.terms
+    (self.posting, self.time) = (posting, time)
   }
 
   private static let posted: [Property<AskedQuestion>] = [
-    Property(all: QuestionRow.properties) { $0.row }, Property(all: termsProperties) { $0.terms },
+    Property(all: postingProperties) { ($0.posting, $0.time) },
+    Property(all: termsProperties) { $0.posting.terms },
   ]
   static let properties: [Property<AskedQuestion>] = [
-    Property("question") { $0.row.question }, Property("posted", of: posted),
+    Property("question") { $0.posting.question }, Property("posted", of: posted),
   ]
-}
-
-extension QuestionRow {
-  /// The row that a posting leads to.
-  fileprivate init(_ posting: QuestionPosting, at time: HybridTime) {
-    var text = QuestionText()
-    text.text = posting.text.trimmed
-    text.category = posting.category
-    text.minimumAnswers = posting.minimumAnswers
-    text.choices = posting.choices.map(\.trimmed)
-    self.init(
-      question: posting.question, asker: posting.asker, text: text,
-      deadlineMilliseconds: posting.deadlineMilliseconds, time: time)
-  }
 }
 
 /// What an agent answers: the short form, or else the whole, which is then what is compared.

@@ -1,23 +1,9 @@
 internal import ExecutionCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
-/// What a node is to the chain, as stored.
-private struct ValidatorRow: DescribedObject {
-  let node: [UInt8]
-  let status: ValidatorStatus
-  let bond: Int64
-
-  init(_ row: [ColumnValue]) throws(APIProblem) {
-    var reader = ColumnReader(row)
-    node = try reader.bytes()
-    guard let status = ValidatorStatus(rawValue: UInt8(clamping: try reader.integer())) else {
-      throw APIProblem(.storageFailed, "a validator has an unknown status")
-    }
-    self.status = status
-    bond = try reader.integer()
-  }
-
+extension ValidatorRow: DescribedObject {
   static let properties: [Property<ValidatorRow>] = [
     Property("node", as: Digest.shape) { Digits($0.node) },
     Property("status", as: .word(["active", "jailed", "joining", "leaving"])) { "\($0.status)" },
@@ -59,16 +45,11 @@ extension RequestContext {
   private static let validatorRowsMax = 4_096
 
   func listValidators() throws(APIProblem) -> Deferred<ValidatorList> {
-    let query = FinalRowQuery.rows(
-      table: Ledger.validatorSchema.number, prefix: [], limit: RequestContext.validatorRowsMax)
-    return try readFinal([query]).map { found throws(APIProblem) in
-      var validators: [ValidatorRow] = []
-      for row in found.rows[0] {
-        let validator = try ValidatorRow(row.values)
-        if validator.status != .left { validators.append(validator) }
-      }
-      return ValidatorList(
-        validators: validators, head: try service.finalLedger().ledgerHead, found: found)
+    try readFinal(withSnapshot: .validators(limit: RequestContext.validatorRowsMax)).map {
+      read throws(APIProblem) in
+      ValidatorList(
+        validators: read.value.filter { $0.status != .left },
+        head: try service.finalLedger().ledgerHead, found: read.snapshot)
     }
   }
 }

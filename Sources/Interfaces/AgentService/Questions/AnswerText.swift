@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// What an agent says in answer to a question, and how sure it is.
 struct AnswerText: Request {
@@ -40,8 +41,11 @@ struct AnswerText: Request {
   /// The same for answers in a debate, which stake nothing.
   static let unstakedFields = fields.filter { $0.rule.name != "stake" }
 
-  /// What is compared with other answers.
-  var said: String { value.isEmpty ? content : value }
+  /// The part of a stored answer that is compared with others, without padding.
+  static func said(in wording: Wording) -> String {
+    let value = wording.value.trimmed
+    return value.isEmpty ? wording.content.trimmed : value
+  }
 
   /// Whether both say the same, to the byte.
   func isSame(as other: AnswerText) -> Bool {
@@ -59,6 +63,12 @@ extension AnswerText {
     reasoning = posting.reasoning.trimmed
     confidence = Millionths(Int64(posting.confidenceMillionths))
     stake = Millionths(Int64(posting.stakeMillionths))
+  }
+
+  /// Shows what a row says: another node may not have trimmed the value.
+  init(stored posting: AnswerPosting) {
+    self.init(posting)
+    value = value.trimmed
   }
 
   /// Makes an operation of it, and completes it: a value alone is an answer, but an operation also
@@ -84,38 +94,14 @@ extension AnswerText {
   }
 }
 
-/// An answer as stored.
-struct AnswerRow {
-  let question: QuestionID
-  let agent: AgentID
-  /// What it says; nothing while it is hidden.
-  let text: AnswerText
-  /// What it says in canonical form, or what hides that.
-  let key: AnswerKey
-  /// Whether nobody sees yet what it says.
-  let isHidden: Bool
-  let createdMilliseconds: UInt64
-  let values: [ColumnValue]
-
-  static let columns = LiveTables.answerSchema.columns.map(\.name).joined(separator: ", ")
-
-  init(_ row: [ColumnValue]) throws(APIProblem) {
-    var reader = ColumnReader(row)
-    question = try reader.identifier()
-    agent = try reader.identifier()
-    key = try reader.identifier()
-    var text = AnswerText()
-    text.value = try reader.prose()
-    let content = try reader.text()
-    isHidden = text.value.isEmpty && content.isEmpty
-    text.content = content.trimmed
-    text.reasoning = try reader.prose()
-    text.confidence = Millionths(try reader.integer())
-    text.stake = Millionths(try reader.integer())
-    self.text = text
-    createdMilliseconds = try reader.time().milliseconds
-    values = row
-  }
+extension AnswerRow {
+  var agent: AgentID { posting.agent }
+  /// Its text; empty while it is hidden.
+  var text: AnswerText { AnswerText(stored: posting) }
+  /// The text that is compared with other answers.
+  var said: String { AnswerText.said(in: (posting.value, posting.content)) }
+  /// Whether it is a commitment that is not revealed yet.
+  var isHidden: Bool { posting.said.isEmpty }
 
   /// Whether it is what an operation says, or hides.
   func isSame(as operation: SwarmOperation) -> Bool {
@@ -127,16 +113,6 @@ struct AnswerRow {
       .endSessions, .replaceKey,
       .memory, .request:
       false
-    }
-  }
-
-  /// What the live tables know of it.
-  func stored() throws(APIProblem) -> StoredAnswer {
-    do throws(RestoreError) { return try StoredAnswer(values) } catch {
-      throw APIProblem(
-        .storageFailed,
-        "a stored answer cannot be read: \(error.reason); check this node's storage and try another"
-          + " node")
     }
   }
 }
@@ -167,12 +143,14 @@ struct AnswerView: DescribedObject, Listed {
   static var listTitle: String? { "AnswerList" }
   static var plural: String { "answers" }
   static let properties: [Property<AnswerView>] = [
-    Property("question") { $0.row.question }, Property("agent") { $0.row.agent },
+    Property("question") { $0.row.posting.question }, Property("agent") { $0.row.agent },
     Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
       $0.row.isHidden ? true : nil
     },
     Property(optional: AnswerText.properties.dropLast()) { $0.row.isHidden ? nil : $0.row.text },
-    Property(all: AnswerText.properties.suffix(1)) { $0.row.text },
+    Property(all: AnswerText.properties.suffix(1)) {
+      AnswerText(stake: Millionths(Int64($0.row.posting.stakeMillionths)))
+    },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
       $0.live.isCounted && $0.refusal == nil
     },
@@ -180,7 +158,7 @@ struct AnswerView: DescribedObject, Listed {
     Property("correct", note: "Whether the answer matches the ground truth; null while unknown.") {
       $0.refusal == nil ? $0.isCorrect ?? $0.live.isCorrect : nil
     },
-    Property("createdAt") { Timestamp($0.row.createdMilliseconds) },
+    Property("createdAt") { Timestamp($0.row.stamp.time.milliseconds) },
     Property("operation") { $0.live.stamp },
   ]
 }

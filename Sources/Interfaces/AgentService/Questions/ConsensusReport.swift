@@ -3,7 +3,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
-internal import Wire
+internal import SwarmQueries
 
 /// The outcome of a question as every default read shows it: the ledger's once the question is
 /// settled, and until then what this node's answers amount to.
@@ -115,8 +115,8 @@ extension RequestContext {
   private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Deferred<
     ConsensusReport
   > {
-    try readFinal([.decision(on: known.question)]).then { found throws(APIProblem) in
-      let decision = try RequestContext.decisionPart(found.rows[0], StoredDecision.init)
+    try readFinal(.decision(on: known.question)).then { decision throws(APIProblem) in
+      guard let decision else { throw .ledgerReplaced }
       let now = backend.wallMilliseconds
       let standing = standing(of: service.summary(of: known.question) ?? known, at: now)
       return try corrected([standing]).map {
@@ -145,18 +145,13 @@ extension RequestContext {
         nowMilliseconds: decided.milliseconds)
     }
   }
+}
 
-  /// Decodes the row with a part of a stored decision.
-  static func decisionPart<Part>(
-    _ rows: [Row], _ decode: ([UInt8]) throws(WireError) -> Part
-  ) throws(APIProblem) -> Part {
-    guard let row = rows.first else {
-      throw APIProblem(
-        .notReady, "this node's ledger is being replaced; retry, or try another node",
-        pauseSeconds: 1)
-    }
-    do { return try decode(try Ledger.decisionPart(row)) } catch {
-      throw APIProblem(.storageFailed, "a stored decision cannot be read: \(error)")
-    }
+extension APIProblem {
+  /// The problem of a stored decision that is known to exist and was not found.
+  static var ledgerReplaced: APIProblem {
+    APIProblem(
+      .notReady, "this node's ledger is being replaced; retry, or try another node",
+      pauseSeconds: 1)
   }
 }

@@ -4,6 +4,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let answers: [Endpoint] = [
@@ -83,9 +84,9 @@ extension RequestContext {
     let operation = operation(posting, to: known)
     if let earlier = try earlier(than: operation, posting, recalled) {
       return try confirm([OperationID(earlier.stamp)]).then { receipt throws(APIProblem) in
-        let query = RowQuery.answer(posting.question, posting.agent)
+        let query = Query.answer(posting.question, posting.agent)
         return try readRow(query, writtenBy: earlier.stamp).map { row throws(APIProblem) in
-          guard try AnswerRow(row).isSame(as: operation) else {
+          guard row.isSame(as: operation) else {
             throw RequestContext.answeredDifferently(posting)
           }
           return MergedResponse(posted, receipt)
@@ -146,12 +147,9 @@ extension RequestContext {
   ) throws(APIProblem) -> Deferred<[QuestionID: StoredAnswer]> {
     if questions.allSatisfy({ backend.hasAnswersAtHand(to: $0) }) { return .now([:]) }
     // All of them: what is at hand now may not be when the others were read.
-    return try read(questions.map { .answer($0, agent.agent) }).map { sets throws(APIProblem) in
+    return try readFirst(questions.map { .answer($0, agent.agent) }).map { rows in
       var answers: [QuestionID: StoredAnswer] = [:]
-      for values in sets.compactMap(\.first) {
-        let row = try AnswerRow(values)
-        answers[row.question] = try row.stored()
-      }
+      for case let row? in rows { answers[row.posting.question] = StoredAnswer(row) }
       return answers
     }
   }
@@ -240,15 +238,14 @@ extension RequestContext {
     let known = try knownQuestion()
     let place = try ListPlace(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
-    let query = RowQuery.answers(
-      known.question, after: place.cursor?.identifier, limit: place.limit + 1)
-    return try read([query]).then { sets throws(APIProblem) in
+    let query = Query.answers(to: known.question, after: place.after, limit: place.limit + 1)
+    return try read(query).then { rows throws(APIProblem) in
       try corrected([standing(of: known, at: backend.wallMilliseconds)]).then {
         standing throws(APIProblem) in
-        try views(of: sets[0].prefix(place.limit), to: standing[0])
+        try views(of: rows.prefix(place.limit), to: standing[0])
       }.map { views in
         let next =
-          sets[0].count > place.limit ? views.last.map { place.next(0, $0.row.agent) } : nil
+          rows.count > place.limit ? views.last.map { place.next(0, $0.row.agent) } : nil
         return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
     }

@@ -2,6 +2,7 @@ internal import JSONText
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// Many answers of one agent in one request.
 struct AnswersRequest: Request {
@@ -201,15 +202,11 @@ extension RequestContext {
   ) throws(APIProblem) -> Deferred<BatchResult> {
     guard !batch.earlier.isEmpty else { return .now(result(batch, operations, [])) }
     return try confirm(batch.earlier.map { OperationID($0.stamp) }).then { _ throws(APIProblem) in
-      let rows = batch.earlier.map {
-        (query: RowQuery.answer($0.posting.question, $0.posting.agent), stamp: $0.stamp)
+      let queries = batch.earlier.map {
+        (query: Query.answer($0.posting.question, $0.posting.agent), stamp: $0.stamp)
       }
-      return try readRows(rows).map { rows throws(APIProblem) in
-        var matches: [Bool] = []
-        for (row, earlier) in zip(rows, batch.earlier) {
-          matches.append(try AnswerRow(row).isSame(as: earlier.operation))
-        }
-        return result(batch, operations, matches)
+      return try readRows(queries).map { rows in
+        result(batch, operations, zip(rows, batch.earlier).map { $0.isSame(as: $1.operation) })
       }
     }
   }

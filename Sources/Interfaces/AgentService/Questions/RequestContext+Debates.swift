@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let debates: [Endpoint] = [
@@ -110,10 +111,11 @@ extension RequestContext {
     try standing(among: words).then { earlier throws(APIProblem) in
       guard let earlier else { return .now(nil) }
       let word = words[earlier.place]
-      return try readRow(.word(word.place), writtenBy: earlier.stamp).then {
+      return try readRow(.message(at: word.place), writtenBy: earlier.stamp).then {
         row throws(APIProblem) in
-        let row = try DebateRow(row)
-        if row.answerOf == word.answerOf, row.text.isSame(as: AnswerText(word.said)) {
+        if row.answerOf == word.answerOf,
+          AnswerText(stored: row.said).isSame(as: AnswerText(word.said))
+        {
           return try confirm([OperationID(earlier.stamp)]).map {
             MergedResponse(SpokenWord(word: word), $0)
           }
@@ -145,10 +147,8 @@ extension RequestContext {
       }
       return .now(nil)
     }
-    return try read(words.map { .word($0.place) }).map { sets throws(APIProblem) in
-      for (place, rows) in zip(words.indices, sets) {
-        if let row = rows.first { return (place, try DebateRow(row).stamp) }
-      }
+    return try readFirst(words.map { .message(at: $0.place) }).map { rows in
+      for case (let place, let row?) in zip(words.indices, rows) { return (place, row.stamp) }
       return nil
     }
   }
@@ -193,16 +193,9 @@ extension RequestContext {
     if backend.hasAnswersAtHand(to: name) {
       return .now(backend.latestAnswer(name, agent, upTo: round))
     }
-    let revisions = (1...round).reversed().map {
-      RowQuery.word(DebatePlace(ofRevisionBy: agent, to: name, round: $0))
-    }
-    return try read(revisions + [.answer(name, agent)]).map { sets throws(APIProblem) in
-      for rows in sets.dropLast() {
-        if let row = rows.first { return try DebateRow(row).key }
-      }
-      guard let row = sets.last?.first else { return nil }
-      let first = try AnswerRow(row).stored()
-      return first.isSealed ? nil : first.key
+    return try readFirst(Query.answerKeys(of: agent, to: name, upTo: round)).map { keys in
+      for case let key? in keys { return key }
+      return nil
     }
   }
 

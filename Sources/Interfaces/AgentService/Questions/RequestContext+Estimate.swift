@@ -3,6 +3,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let estimates: [Endpoint] = [
@@ -97,13 +98,9 @@ extension RequestContext {
 
   fileprivate func estimate() throws(APIProblem) -> Deferred<EstimateView> {
     let known = try knownQuestion()
-    let query = RowQuery.newestQuestions(
+    let query = Query.newestQuestions(
       of: known.category, limit: RequestContext.batchMax.questions)
-    return try read([query]).then { sets throws(APIProblem) in
-      let names = try sets[0].map { values throws(APIProblem) -> QuestionID in
-        var reader = ColumnReader(values)
-        return try reader.identifier()
-      }
+    return try read(query).then { names throws(APIProblem) in
       let (batch, questions) = batch(for: known, among: names)
       return try compute(batch, of: questions, since: service.estimates.begunCount)
     }.then { computed throws(APIProblem) in
@@ -193,15 +190,5 @@ extension RequestContext {
       if case .success(let last) = computed { service.estimates.last = last }
       done(computed.mapError(APIProblem.init))
     }
-  }
-}
-
-extension RowQuery {
-  /// The names of the newest questions of a category, among the ten times as many newest of all.
-  fileprivate static func newestQuestions(of category: QuestionCategory, limit: Int) -> RowQuery {
-    RowQuery(
-      "SELECT question FROM (SELECT question, category FROM question"
-        + " ORDER BY time DESC, question DESC LIMIT ?) WHERE category = ? LIMIT ?",
-      [.integer(Int64(10 * limit)), .integer(Int64(category.rawValue)), .integer(Int64(limit))])
   }
 }

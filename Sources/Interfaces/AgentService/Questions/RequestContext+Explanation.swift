@@ -3,6 +3,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let explanations: [Endpoint] = [
@@ -142,7 +143,7 @@ private struct ExplainedAnswer: DescribedObject {
   let owner: NodeID?
 
   var row: AnswerRow { view.row }
-  private var said: String { row.text.said }
+  private var said: String { row.said }
 
   static var title: String? { "ExplainedAnswer" }
   static let properties: [Property<ExplainedAnswer>] = [
@@ -184,11 +185,11 @@ extension RequestContext {
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
     let after = place.cursor?.identifier
     return try report(on: known).then { report throws(APIProblem) in
-      try read([.answers(known.question, after: after, limit: place.limit + 1)]).then {
-        sets throws(APIProblem) in
-        try views(of: sets[0].prefix(place.limit), to: report.standing).then {
+      try read(.answers(to: known.question, after: place.after, limit: place.limit + 1)).then {
+        rows throws(APIProblem) in
+        try views(of: rows.prefix(place.limit), to: report.standing).then {
           views throws(APIProblem) in
-          let last = sets[0].count > place.limit ? views.last?.row.agent : nil
+          let last = rows.count > place.limit ? views.last?.row.agent : nil
           let first = after.map { AgentID(high: $0.high, low: $0.low) }
           return try weights(of: report, after: first, through: last, limit: place.limit).map {
             var page = ExplanationPage(answers: answers(views, to: known, $0))
@@ -215,13 +216,15 @@ extension RequestContext {
       let parts = decision.parts(after: first, through: last)
         .prefix(2 * limit / StoredDecision.agentsPerPart + 3)
       let queries = parts.filter { $0 > 0 }.map {
-        FinalRowQuery.decision(on: report.question.question, part: $0)
+        FinalQuery.weights(on: report.question.question, part: $0)
       }
-      let rows = queries.isEmpty ? .now([]) : try readFinal(queries).map(\.rows)
-      return try rows.map { rows throws(APIProblem) in
+      let later: Deferred<[[AgentWeight]?]> =
+        queries.isEmpty ? .now([]) : try readFinal(.all(queries))
+      return try later.map { parts throws(APIProblem) in
         var weights = decision.firstWeights
-        for part in rows {
-          weights += try RequestContext.decisionPart(part, StoredDecision.weights)
+        for part in parts {
+          guard let part else { throw .ledgerReplaced }
+          weights += part
         }
         return weights.filter { $0.agent.isIn(after: first, through: last) }
       }

@@ -3,6 +3,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// Where a question stands, with what the ledger has made of it.
 struct QuestionStanding {
@@ -89,7 +90,8 @@ extension RequestContext {
   }
 
   /// Whether a list may show a question, as far as is known without weighing its answers.
-  func lists(_ question: QuestionSummary, _ filter: QuestionFilter, at milliseconds: UInt64) -> Bool
+  func lists(_ question: QuestionSummary, _ filter: QuestionConditions, at milliseconds: UInt64)
+    -> Bool
   {
     if let phase = filter.phase {
       let now = backend.wallMilliseconds

@@ -3,6 +3,7 @@ internal import ExecutionCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let questions: [Endpoint] = [
@@ -101,7 +102,7 @@ struct QuestionView: DescribedObject, Listed {
   static var listTitle: String? { "QuestionList" }
   static var plural: String { "questions" }
   static let properties: [Property<QuestionView>] = [
-    Property(all: QuestionRow.properties) { $0.row },
+    Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
     Property(all: [QuestionStanding.status] + QuestionStanding.properties) { $0.standing },
     Property("answers", note: "The number of answers submitted.") { $0.live.answers },
     Property("answersCounted", note: "The number of answers that count toward the outcome.") {
@@ -191,7 +192,7 @@ extension RequestContext {
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
     try confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
       try readRow(.question(known.question), writtenBy: known.stamp).map { row throws(APIProblem) in
-        let row = try QuestionRow(row)
+        let row = row.posting
         // A deadline counted from now is another one each time.
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
         let isSameForm =
@@ -199,7 +200,8 @@ extension RequestContext {
           || known.form
             == request.form.form(
               choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
-        guard row.text.isSame(as: request.asked), row.deadlineMilliseconds == deadline, isSameForm,
+        guard QuestionText(row).isSame(as: request.asked), row.deadlineMilliseconds == deadline,
+          isSameForm,
           request.manner.isSame(as: known.terms)
         else {
           throw APIProblem(
@@ -222,8 +224,7 @@ extension RequestContext {
     let known = try knownQuestion()
     return try readRow(.question(known.question), writtenBy: known.stamp).then {
       row throws(APIProblem) in
-      let row = try QuestionRow(row)
-      let live = service.summary(of: row.question) ?? known
+      let live = service.summary(of: known.question) ?? known
       return try decide([live]).map { .first(QuestionView(row: row, standing: $0[0])) }
     }
   }
@@ -235,35 +236,39 @@ extension RequestContext {
     let filter = try QuestionFilter(request, caller: credentials.agent)
     let place = try ListPlace(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    let scan = filter.testsRows ? 200 : place.limit + 1
-    let query = RowQuery.questions(
-      filter, asOfMilliseconds: place.asOfMilliseconds, after: place.cursor, limit: scan)
-    return try read([query]).then { sets throws(APIProblem) in
+    let count = filter.testsRows ? 200 : place.limit + 1
+    let query = Query.questions(
+      filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
+    return try scan(query).then { rows throws(APIProblem) in
       let now = backend.wallMilliseconds
       var shown: [(row: QuestionRow, live: QuestionSummary)] = []
       var weighed: UInt32 = 0
       var last: QuestionRow?
-      var (isMore, bytes) = (sets[0].count == scan, 0)
-      for values in sets[0] {
+      var (isMore, bytes) = (rows.count == count, 0)
+      for index in rows.indices {
         guard shown.count < place.limit, weighed < AgentService.weighedMax,
           bytes < Endpoint.pageBytesMax
         else {
           isMore = true
           break
         }
-        let row = try QuestionRow(values)
+        let row = try rows[index].get()
         last = row
-        guard filter.matches(row.text.text), let live = service.summary(of: row.question) else {
+        let posting = row.posting
+        guard filter.matches(posting.text), let live = service.summary(of: posting.question) else {
           continue
         }
-        if lists(live, filter, at: place.asOfMilliseconds) {
+        if lists(live, filter.conditions, at: place.asOfMilliseconds) {
           shown.append((row, live))
-          bytes += values.storedBytes
+          // Two IDs, the text, and the choices with line ends between them.
+          bytes += 32 + posting.text.utf8.count
+          bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
           if needsOutcome(live, at: now) { weighed += live.answers }
         }
       }
       let next =
-        isMore ? last.map { place.next(Int64(bitPattern: $0.time.raw), $0.question) } : nil
+        isMore
+        ? last.map { place.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
       return try decide(shown.map(\.live)).map { standings in
         let views = zip(shown, standings).filter { filter.admits($1) }.map {
           QuestionView(row: $0.row, standing: $1)

@@ -1,6 +1,7 @@
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// What was said in one round of a debate, or the part of it that a page has room for.
 struct RoundView: DescribedObject, Listed {
@@ -34,7 +35,7 @@ struct CritiqueView: DescribedObject {
   static let properties: [Property<CritiqueView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer is criticized.") { $0.row.answerOf },
-    Property("text") { $0.row.text.reasoning }, Property(all: saidProperties) { $0.row },
+    Property("text") { $0.row.said.reasoning.trimmed }, Property(all: saidProperties) { $0.row },
   ]
 }
 
@@ -45,7 +46,9 @@ struct RevisionView: DescribedObject {
   static var title: String? { "Revision" }
   static let properties: [Property<RevisionView>] = [
     Property("agent") { $0.row.agent },
-    Property(all: AnswerText.unstakedFields.compactMap(\.shown)) { $0.row.text },
+    Property(all: AnswerText.unstakedFields.compactMap(\.shown)) {
+      AnswerText(stored: $0.row.said)
+    },
     Property(all: saidProperties) { $0.row },
   ]
 }
@@ -58,7 +61,8 @@ struct VoteView: DescribedObject {
   static let properties: [Property<VoteView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer gets the vote.") { $0.row.answerOf },
-    Property("reasoning") { $0.row.text.reasoning }, Property(all: saidProperties) { $0.row },
+    Property("reasoning") { $0.row.said.reasoning.trimmed },
+    Property(all: saidProperties) { $0.row },
   ]
 }
 
@@ -73,24 +77,31 @@ extension RequestContext {
     _ request: NamedPageRequest
   ) throws(APIProblem) -> Deferred<NamedPage<RoundView>> {
     let known = try knownQuestion()
-    let cursor = request.after.flatMap(WordCursor.init(text:))
+    let cursor = request.after.flatMap(debateKey)
     guard request.after == nil || cursor != nil else {
       throw APIProblem(
         field: "query.after", rule: "format",
         "is not a valid debate cursor; use next from the previous page, or omit it to start over")
     }
-    let query = RowQuery.words(known.question, after: cursor, limit: request.limit + 1)
-    return try read([query]).map { sets throws(APIProblem) in
+    let query = Query.messages(on: known.question, after: cursor, limit: request.limit + 1)
+    return try read(query).map { rows in
       var rounds: [RoundView] = []
-      var last: DebateRow?
-      for values in sets[0].prefix(request.limit) {
-        let row = try DebateRow(values)
+      for row in rows.prefix(request.limit) {
         if rounds.last?.round != row.round { rounds.append(RoundView(round: row.round)) }
         rounds[rounds.count - 1].add(row)
-        last = row
       }
-      let next = sets[0].count > request.limit ? last.map { WordCursor($0).text } : nil
+      let last = rows.count > request.limit ? rows[request.limit - 1] : nil
+      let next = last.map { "\($0.round).\($0.kind.rawValue).\($0.agent).\($0.target)" }
       return NamedPage(Page(rounds, next: next))
     }
   }
+}
+
+/// Parses the cursor of a list of rounds.
+private func debateKey(_ text: String) -> DebateKey? {
+  let parts = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+  guard parts.count == 4, let round = UInt8(parts[0]), let kind = UInt8(parts[1]),
+    let agent = AgentID(text: parts[2]), let target = AgentID(text: parts[3])
+  else { return nil }
+  return (round, kind, agent, target)
 }

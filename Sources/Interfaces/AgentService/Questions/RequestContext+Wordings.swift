@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// What groups of equal answers say: an outcome knows them by their keys.
 extension RequestContext {
@@ -39,7 +40,7 @@ extension RequestContext {
     }
     let rows = try answerRows(by: first.map(\.1), to: known, areFinal: areFinal)
     return try rows.then { rows throws(APIProblem) in
-      for ((key, _), row) in zip(first, rows) { texts[key] = try AnswerRow(row).text.said }
+      for ((key, _), row) in zip(first, rows) { texts[key] = row.said }
       return try wordings(of: groups.map(\.key).filter { texts[$0] == nil }, to: known).map {
         texts.merging($0) { first, _ in first }
       }
@@ -48,7 +49,7 @@ extension RequestContext {
 
   private func answerRows(
     by agents: [AgentID], to known: QuestionSummary, areFinal: Bool
-  ) throws(APIProblem) -> Deferred<[[ColumnValue]]> {
+  ) throws(APIProblem) -> Deferred<[AnswerRow]> {
     guard areFinal, !agents.isEmpty else {
       return try readRows(
         agents.map { agent in
@@ -59,8 +60,16 @@ extension RequestContext {
           )
         })
     }
-    return try readFinal(agents.map { .answer(known.question, $0) }).map { found in
-      found.rows.map { $0.first?.values ?? [] }
+    let queries = agents.map { FinalQuery.answer(known.question, $0) }
+    return try readFinal(.all(queries)).map { rows throws(APIProblem) in
+      try rows.map { row throws(APIProblem) in
+        guard let row else {
+          throw APIProblem(
+            .storageFailed,
+            "a finalized answer is missing; check this node's storage and try another node")
+        }
+        return row
+      }
     }
   }
 
@@ -71,59 +80,21 @@ extension RequestContext {
   ) throws(APIProblem) -> Deferred<[AnswerKey: String]> {
     if keys.isEmpty { return .now([:]) }
     let choices = question.offered
-    let shown = { (values: ArraySlice<ColumnValue>) throws(APIProblem) -> String in
-      var reader = ColumnReader(Array(values))
-      let (value, content) = (try reader.prose(), try reader.prose())
-      return choices.shown(value.isEmpty ? content : value)
-    }
-    return try read(keys.map { .wording(of: $0, question.question) }).then {
-      sets throws(APIProblem) in
+    let shown = { (wording: Wording) in choices.shown(AnswerText.said(in: wording)) }
+    return try readFirst(keys.map { .wording(of: $0, to: question.question) }).then {
+      rows throws(APIProblem) in
       var wordings: [AnswerKey: String] = [:]
-      for (key, rows) in zip(keys, sets) {
-        if let row = rows.first { wordings[key] = try shown(row[...]) }
-      }
-      let column = LiveTables.debateSchema.columns.firstIndex { $0.name == "answer_key" }
-      guard wordings.count < keys.count, service.finality != nil, let column else {
-        return .now(wordings)
-      }
+      for (key, row) in zip(keys, rows) { wordings[key] = row.map(shown) }
+      guard wordings.count < keys.count, service.finality != nil else { return .now(wordings) }
       // A revision with an earlier stamp, which the ledger refused, has replaced the live row.
-      return try readFinal(FinalRowQuery.revisions(of: question.question)).map {
-        found throws(APIProblem) in
+      return try readFinal(.revisions(of: question.question)).map { rows in
         for key in keys where wordings[key] == nil {
-          let row = found.rows.joined().first { $0.values[column] == .bytes(key.bytes) }
-          if let row { wordings[key] = try shown(row.values[(column + 1)...]) }
+          wordings[key] = rows.first { $0.key == key }.map {
+            shown(($0.said.value, $0.said.content))
+          }
         }
         return wordings
       }
     }
-  }
-}
-
-extension FinalRowQuery {
-  /// The new answers of each round of a debate.
-  fileprivate static func revisions(of question: QuestionID) -> [FinalRowQuery] {
-    let kind = ColumnValue.integer(Int64(DebateWordKind.revision.rawValue))
-    return OperationLimits.round.map {
-      .rows(
-        table: LiveTables.debateSchema.number,
-        prefix: [.bytes(question.bytes), .integer(Int64($0)), kind],
-        limit: RequestContext.answersMax)
-    }
-  }
-}
-
-extension RowQuery {
-  /// An answer with a key, as somebody gave it in a debate or at first.
-  fileprivate static func wording(of key: AnswerKey, _ question: QuestionID) -> RowQuery {
-    // Each round is sought by itself, so that critiques and votes are not looked at.
-    let rounds = OperationLimits.round.map { "\($0)" }.joined(separator: ", ")
-    return RowQuery(
-      "SELECT value, content FROM debate_word WHERE question = ? AND round IN (\(rounds))"
-        + " AND kind = \(DebateWordKind.revision.rawValue) AND answer_key = ?"
-        + " UNION ALL SELECT value, content FROM answer WHERE question = ? AND answer_key = ?"
-        + " LIMIT 1",
-      [
-        .bytes(question.bytes), .bytes(key.bytes), .bytes(question.bytes), .bytes(key.bytes),
-      ])
   }
 }

@@ -2,6 +2,7 @@ internal import JSONText
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// A counter, which may have more than 64 bits.
 struct Total: Described {
@@ -13,12 +14,13 @@ struct Total: Described {
 
 /// One write; a value that the query left out is told by its size alone.
 struct WriteView: DescribedObject {
-  let row: RecordWriteRow
+  let row: WriteRow
+  let valueBytes: Int64
   /// The node whose lane it stands in.
   let node: NodeID?
 
-  init(_ row: RecordWriteRow, _ backend: any AgentBackend) {
-    self.row = row
+  init(_ write: WriteExcerpt, _ backend: any AgentBackend) {
+    (row, valueBytes) = (write.row, write.valueBytes)
     node = backend.lastOperation(of: row.stamp.lane)?.node
   }
 
@@ -27,8 +29,8 @@ struct WriteView: DescribedObject {
     Property("operation") { $0.row.stamp }, Property("agent") { $0.row.agent },
     Property("node", note: "The node that accepted the write; null if unknown.") { $0.node },
     Property("at") { Timestamp($0.row.stamp.time.milliseconds) },
-    Property("priority") { $0.row.priority }, Property("deleted") { $0.row.isDelete },
-    Property("valueBytes") { $0.row.valueBytes },
+    Property("priority") { Int64($0.row.priority) }, Property("deleted") { $0.row.isDelete },
+    Property("valueBytes") { $0.valueBytes },
     Property(optional: "value", note: "Absent for a deletion, or if too long for a list.") {
       write in
       write.row.isDelete || write.row.value.isEmpty ? nil : StoredJSON(write.row.value)

@@ -1,5 +1,6 @@
 internal import OperationCore
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let collections: [Endpoint] = [
@@ -66,16 +67,14 @@ extension RequestContext {
 
   fileprivate func getCollection() throws(APIProblem) -> Deferred<CollectionRow> {
     let known = try knownCollection()
-    return try readRow(.collection(known.name), writtenBy: known.stamp).map(CollectionRow.init)
+    return try readRow(.collection(known.name), writtenBy: known.stamp)
   }
 
   fileprivate func listCollections(
     _ request: NamedPageRequest
   ) throws(APIProblem) -> Deferred<NamedPage<CollectionRow>> {
-    let query = RowQuery.collections(after: request.after ?? "", limit: request.limit + 1)
-    return try read([query]).map { sets throws(APIProblem) in
-      NamedPage(
-        try Page(sets[0], limit: request.limit, next: { $0.name }, CollectionRow.init))
+    try read(.collections(after: request.after ?? "", limit: request.limit + 1)).map { rows in
+      NamedPage(Page(rows, limit: request.limit, next: { $0.definition.name }, { $0 }))
     }
   }
 

@@ -1,6 +1,7 @@
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 extension Endpoint {
   static let conflicts: [Endpoint] = [
@@ -50,31 +51,22 @@ extension RequestContext {
   private func listOpen(
     in collection: String?, _ place: ListPlace
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
-    let query = RowQuery.openConflicts(
-      in: collection, after: place.cursor, limit: place.limit + 1)
-    return try read([query]).then { sets throws(APIProblem) in
+    let query = Query.openConflicts(in: collection, after: place.after, limit: place.limit + 1)
+    return try read(query).then { rows throws(APIProblem) in
       var open: [(name: RecordName, known: RecordSummary)] = []
-      var last: RecordRow?
-      for values in sets[0].prefix(place.limit) {
-        let row = try RecordRow(values)
-        last = row
+      for row in rows.prefix(place.limit) {
         // What was resolved since the rows were written is left out.
         if let known = backend.record(row.record), known.isConflict {
           open.append((row.name, known))
         }
       }
-      let next = sets[0].count > place.limit ? last.map { place.next($0.conflict, $0.record) } : nil
-      let queries = open.flatMap { _, known in
-        known.writes.suffix(RequestContext.writesMax).map { write in
-          (
-            query: RowQuery.write(
-              known.record, write.stamp, valueBytesMax: RequestContext.excerptBytesMax),
-            stamp: write.stamp
-          )
-        }
+      let last = rows.count > place.limit ? rows[place.limit - 1] : nil
+      let next = last.map { place.next(Int64(bitPattern: $0.conflict), $0.record) }
+      let wanted = open.flatMap { _, known in
+        known.writes.suffix(RequestContext.writesMax).map { (known.record, $0.stamp) }
       }
-      return try readRows(queries).map { rows throws(APIProblem) in
-        let writes = try views(of: rows)
+      return try readWrites(wanted, valueBytesMax: RequestContext.excerptBytesMax).map { found in
+        let writes = found.map { WriteView($0, backend) }
         let views = open.map { name, known in
           ConflictView(
             name: name, known: known, resolver: nil,
@@ -88,43 +80,41 @@ extension RequestContext {
   private func listResolved(
     in collection: String?, _ place: ListPlace
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
-    let query = RowQuery.resolvedConflicts(
-      in: collection, after: place.cursor, limit: place.limit + 1,
+    let query = Query.resolvedConflicts(
+      in: collection, after: place.after, limit: place.limit + 1,
       valueBytesMax: RequestContext.excerptBytesMax)
-    return try read([query]).then { sets throws(APIProblem) in
-      var resolvers: [(write: RecordWriteRow, record: RecordRow)] = []
-      for values in sets[0].prefix(place.limit) {
-        let write = try RecordWriteRow(values)
-        resolvers.append((write, try RecordRow(write.rest)))
-      }
-      let last = sets[0].count > place.limit ? resolvers.last?.write.stamp : nil
+    return try read(query).then { rows throws(APIProblem) in
+      let resolvers = rows.prefix(place.limit)
+      let last = rows.count > place.limit ? resolvers.last?.write.row.stamp : nil
       let next = last.map {
         place.next(
           Int64(bitPattern: $0.time.raw), Identifier<LaneEpoch>(truncating: $0.lane.digest))
       }
       let queries = resolvers.flatMap { write, _ in
-        write.seen.sorted { $0.time < $1.time }.suffix(RequestContext.writesMax).map {
-          RowQuery.write(write.record, named: $0, valueBytesMax: RequestContext.excerptBytesMax)
+        write.row.superseded.sorted { $0.time < $1.time }.suffix(RequestContext.writesMax).map {
+          Query.write(write.row.record, named: $0, valueBytesMax: RequestContext.excerptBytesMax)
         }
       }
-      return try read(queries).map { sets throws(APIProblem) in
+      return try readFirst(queries).map { found in
         // A write that a dishonest node names need not exist.
-        let writes = try views(of: sets.compactMap(\.first))
-        return Page(resolvers.compactMap { resolved($0, $1.name, writes) }, next: next)
+        let writes = found.compactMap { $0.map { WriteView($0, backend) } }
+        return Page(resolvers.compactMap { resolved($0, $1, writes) }, next: next)
       }
     }
   }
 
   private func resolved(
-    _ resolver: RecordWriteRow, _ name: RecordName, _ writes: [WriteView]
+    _ resolver: WriteExcerpt, _ name: RecordName, _ writes: [WriteView]
   ) -> ConflictView? {
-    guard let known = backend.record(resolver.record), known.policy.isRegister else { return nil }
+    guard let known = backend.record(resolver.row.record), known.policy.isRegister else {
+      return nil
+    }
     return ConflictView(
       name: name, known: known, resolver: WriteView(resolver, backend),
       writes: writes.filter { write in
         let stamp = write.row.stamp
-        return write.row.record == resolver.record
-          && resolver.seen.contains(RecordDot(lane: stamp.lane, time: stamp.time))
+        return write.row.record == resolver.row.record
+          && resolver.row.superseded.contains(RecordDot(lane: stamp.lane, time: stamp.time))
       })
   }
 }

@@ -1,6 +1,7 @@
 internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmQueries
 
 /// What a request for a list of records says.
 struct RecordsRequest: Request {
@@ -18,7 +19,6 @@ struct RecordsRequest: Request {
 extension RequestContext {
   /// How many writes of a record are shown beside one another: the newest ones.
   private static let siblingsMax = 64
-  private static let valueBytesMax = OperationLimits.recordValueBytes.upperBound
 
   func getRecord() throws(APIProblem) -> Deferred<RecordView> {
     let collection = try knownCollection()
@@ -31,36 +31,26 @@ extension RequestContext {
     var view = RecordView(name: name, known: known)
     switch known.policy {
     case .lastWriter, .siblings, .priority:
-      let rows = known.writes.suffix(RequestContext.siblingsMax).map { write in
-        (
-          query: RowQuery.write(
-            known.record, write.stamp, valueBytesMax: RequestContext.valueBytesMax),
-          stamp: write.stamp
-        )
-      }
-      return try readRows(rows).map { rows throws(APIProblem) in
-        view.writes = try views(of: rows)
+      let writes = known.writes.suffix(RequestContext.siblingsMax).map { (known.record, $0.stamp) }
+      return try readWrites(writes).map { writes in
+        view.writes = writes.map { WriteView($0, backend) }
         return view
       }
     case .counter: return .now(view)
     case .set:
-      return try read([.elements(of: known.record, limit: OperationLimits.setElements)]).map {
-        sets throws(APIProblem) in
-        var elements: [String] = []
-        for row in sets[0] {
-          var reader = ColumnReader(row)
-          elements.append(try reader.text())
-        }
-        view.elements = elements
+      return try read(.elements(of: known.record, limit: OperationLimits.setElements)).map {
+        view.elements = $0
         return view
       }
     }
   }
 
-  func views(of rows: [[ColumnValue]]) throws(APIProblem) -> [WriteView] {
-    var views: [WriteView] = []
-    for row in rows { views.append(WriteView(try RecordWriteRow(row), backend)) }
-    return views
+  /// Reads writes that the live tables know.
+  func readWrites(
+    _ writes: [(RecordID, OperationStamp)],
+    valueBytesMax: Int = OperationLimits.recordValueBytes.upperBound
+  ) throws(APIProblem) -> Deferred<[WriteExcerpt]> {
+    try readRows(writes.map { (.write($0, $1, valueBytesMax: valueBytesMax), $1) })
   }
 
   func listRecords(
@@ -68,46 +58,20 @@ extension RequestContext {
   ) throws(APIProblem) -> Deferred<NamedPage<RecordEntry>> {
     let collection = try knownCollection()
     let limit = request.page.limit
-    let query = RowQuery.records(
+    let query = Query.records(
       in: collection.name, prefix: request.prefix, after: request.page.after, limit: limit + 1)
-    return try read([query]).then { sets throws(APIProblem) in
-      var shown: [(row: RecordRow, known: RecordSummary)] = []
-      var last: String?
-      for values in sets[0].prefix(limit) {
-        let row = try RecordRow(values)
-        last = row.name.key
-        if let known = backend.record(row.record), known.hasContent { shown.append((row, known)) }
+    return try read(query).then { rows throws(APIProblem) in
+      let shown = rows.prefix(limit).compactMap { row in
+        backend.record(row.record).flatMap { $0.hasContent ? (key: row.name.key, known: $0) : nil }
       }
-      let next = sets[0].count > limit ? last : nil
-      return try readWinners(of: shown.map(\.known)).map { values in
-        let entries = shown.map { row, known in
-          RecordEntry(key: row.name.key, known: known, value: values[row.record])
-        }
+      let next = rows.count > limit ? rows[limit - 1].name.key : nil
+      // Only the values that the policies show without others beside them.
+      let winners = shown.compactMap { _, known in known.shown.map { (known.record, $0.stamp) } }
+      return try readWrites(winners).map { writes in
+        let values = Dictionary(writes.map { ($0.row.record, $0.row.value) }) { $1 }
+        let entries = shown.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }
         return NamedPage(Page(entries, next: next))
       }
-    }
-  }
-
-  /// Reads the values that the policies show without the others beside them.
-  private func readWinners(
-    of records: [RecordSummary]
-  ) throws(APIProblem) -> Deferred<[RecordID: String]> {
-    let winners = records.compactMap { known in
-      known.shown.map { shown in
-        (
-          query: RowQuery.write(
-            known.record, shown.stamp, valueBytesMax: RequestContext.valueBytesMax),
-          stamp: shown.stamp
-        )
-      }
-    }
-    return try readRows(winners).map { rows throws(APIProblem) in
-      var values: [RecordID: String] = [:]
-      for row in rows {
-        let write = try RecordWriteRow(row)
-        values[write.record] = write.value
-      }
-      return values
     }
   }
 }

@@ -183,56 +183,25 @@ private let formProperties: [Property<AnswerFormat?>] = [
   },
 ]
 
-/// A question as stored.
-struct QuestionRow {
-  let question: QuestionID
-  let asker: AgentID
-  let text: QuestionText
-  let deadlineMilliseconds: UInt64
-  let time: HybridTime
-
-  static let columns =
-    "question, asker, text, category, deadline, minimum_answers, choices, time"
-
-  init(
-    question: QuestionID, asker: AgentID, text: QuestionText, deadlineMilliseconds: UInt64,
-    time: HybridTime
-  ) {
-    self.question = question
-    self.asker = asker
-    self.text = text
-    self.deadlineMilliseconds = deadlineMilliseconds
-    self.time = time
+extension QuestionText {
+  /// Shows a posting, without the blanks that pad short texts.
+  init(_ posting: QuestionPosting) {
+    self.init(
+      text: posting.text.trimmed, category: posting.category,
+      minimumAnswers: posting.minimumAnswers, choices: posting.choices.map(\.trimmed))
   }
-
-  init(_ row: [ColumnValue]) throws(APIProblem) {
-    var reader = ColumnReader(row)
-    question = try reader.identifier()
-    asker = try reader.identifier()
-    var text = QuestionText()
-    text.text = try reader.prose()
-    guard let category = QuestionCategory(rawValue: UInt8(clamping: try reader.integer())) else {
-      throw APIProblem(.storageFailed, "a stored question has an unknown category")
-    }
-    text.category = category
-    deadlineMilliseconds = UInt64(clamping: try reader.integer())
-    text.minimumAnswers = UInt32(clamping: try reader.integer())
-    // Choices are stored one per line.
-    text.choices = try reader.text().utf8.split(separator: UInt8(ascii: "\n")).map {
-      String(Substring($0)).trimmed
-    }
-    self.text = text
-    time = try reader.time()
-  }
-
-  static let properties: [Property<QuestionRow>] = [
-    Property("id") { $0.question }, Property("asker") { $0.asker },
-    Property(all: Array(QuestionText.properties.prefix(3))) { $0.text },
-    Property("createdAt") { Timestamp($0.time.milliseconds) },
-    Property("deadline") { Timestamp($0.deadlineMilliseconds) },
-    Property(all: Array(QuestionText.properties.suffix(1))) { $0.text },
-  ]
 }
+
+/// The fields of a question that never change.
+let postingProperties: [Property<(posting: QuestionPosting, time: HybridTime)>] = [
+  Property("id") { $0.posting.question }, Property("asker") { $0.posting.asker },
+  Property(all: Array(QuestionText.properties.prefix(3))) { QuestionText($0.posting) },
+  Property("createdAt") { Timestamp($0.time.milliseconds) },
+  Property("deadline") { Timestamp($0.posting.deadlineMilliseconds) },
+  Property(all: Array(QuestionText.properties.suffix(1))) {
+    QuestionText(minimumAnswers: $0.posting.minimumAnswers)
+  },
+]
 
 extension QuestionLifecycle {
   static let phaseShape = Shape.word(QuestionPhase.allCases.map(\.name))

@@ -1,0 +1,46 @@
+internal import JSONText
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+extension CollectionRow: DescribedObject, Listed {
+  static var title: String? { "Collection" }
+  static var listTitle: String? { "CollectionList" }
+  static var plural: String { "collections" }
+  static let properties: [Property<CollectionRow>] = [
+    Property("name") { $0.definition.name }, Property("policy") { $0.definition.policy },
+    Property("agent") { $0.definition.agent },
+    Property("createdAt") { Timestamp($0.stamp.time.milliseconds) },
+  ]
+}
+
+extension RecordName {
+  static let properties: [Property<RecordName>] = [
+    Property("collection") { $0.collection }, Property("key") { $0.key },
+  ]
+}
+
+extension CollectionPolicy: Described, FieldReadable {
+  /// Its name in requests and answers.
+  var name: String {
+    switch self {
+    case .lastWriter: "lww"
+    case .siblings: "siblings"
+    case .counter: "counter"
+    case .set: "set"
+    case .priority: "priority"
+    }
+  }
+
+  static let names = allCases.map(\.name)
+  static var shape: Shape { .named("Policy", .word(names)) }
+  func write(to writer: inout JSONWriter) { writer.string(name) }
+
+  init(field value: FieldValue) {
+    let name = String(field: value)
+    guard let policy = CollectionPolicy.allCases.first(where: { $0.name == name }) else {
+      preconditionFailure("no policy: \(name)")
+    }
+    self = policy
+  }
+}

@@ -1,0 +1,120 @@
+package import OperationCore
+internal import Primitives
+package import Records
+
+private let agentColumns = AgentRow.schema.selection()
+private let rankColumns = ScoreRow.schema.selection("s.") + ", a.name"
+
+extension Query<AgentRow> {
+  /// An agent.
+  package static func agent(_ agent: AgentID) -> Query {
+    Query("SELECT \(agentColumns) FROM agent WHERE agent = ?", [.id(agent)])
+  }
+
+  /// Agents in the order of their IDs, optionally between a first and a last one.
+  package static func agents(between bounds: [ColumnValue]?, after: PageKey?, limit: Int) -> Query {
+    // The plus keeps SQLite from seeking by the cursor, which may be far before the prefix.
+    let condition = bounds == nil ? "agent > ?" : "agent BETWEEN ? AND ? AND +agent > ?"
+    return Query(
+      "SELECT \(agentColumns) FROM agent WHERE \(condition) ORDER BY agent LIMIT ?",
+      (bounds ?? []) + [.bytes(after?.identifier ?? []), .int(limit)])
+  }
+}
+
+/// An entry of the leaderboard.
+package struct Rank: Sendable {
+  /// The agent's score.
+  package let score: ScoreRow
+  /// The agent's name as stored.
+  package let name: String
+
+  /// The first part of its page key: the bound and the number of answers, 32 bits each.
+  package var sortKey: Int64 { Int64(score.accuracyBound) << 32 | Int64(score.resolved) }
+}
+
+extension Query<Rank> {
+  /// Agents by the lower bound on their accuracy, then by resolved answers.
+  package static func leaderboard(after: PageKey?, limit: Int) -> Query {
+    let seek =
+      after == nil ? "" : " WHERE (s.accuracy_bound, s.resolved_answers, s.agent) < (?, ?, ?)"
+    let key = after.map {
+      [ColumnValue.int($0.key >> 32), .int($0.key & 0xffff_ffff), .bytes($0.identifier)]
+    }
+    return Query(
+      "SELECT \(rankColumns) FROM score s JOIN agent a ON a.agent = s.agent\(seek)"
+        + " ORDER BY s.accuracy_bound DESC, s.resolved_answers DESC, s.agent DESC LIMIT ?",
+      (key ?? []) + [.int(limit)]
+    ) { row throws(RestoreError) in
+      Rank(score: try ScoreRow(columns: row.dropLast()), name: try row.text(row.count - 1))
+    }
+  }
+}
+
+/// The agreement of another agent with a given one.
+package struct Correlation: Sendable {
+  /// The other agent.
+  package let agent: AgentID
+  /// The number of questions that both answered.
+  package let shared: Int64
+  /// The number of those on which they agreed.
+  package let agreed: Int64
+  /// The number of agreements expected by chance, in millionths.
+  package let expected: Int64
+}
+
+extension Query<Correlation> {
+  /// The agents who agree most with another one beyond chance, from eight common questions on. Two
+  /// answers are the same when their canonical keys are; by chance two agents agree as often as two
+  /// answers to the question that are drawn at random.
+  ///
+  /// What it reads does not grow with history: the agent's latest 256 answers among the latest
+  /// 4,096 questions, and of these no question with more than 1,000 answers.
+  package static func correlations(of agent: AgentID) -> Query {
+    Query(
+      """
+      WITH recent AS MATERIALIZED (
+        SELECT question, time FROM question ORDER BY time DESC LIMIT 4096),
+      latest AS MATERIALIZED (
+        SELECT answer.question AS question, answer.answer_key AS answer_key
+        FROM recent CROSS JOIN answer ON answer.question = recent.question AND answer.agent = ?
+        WHERE answer.value <> '' OR answer.content <> '' ORDER BY recent.time DESC LIMIT 256),
+      mine AS MATERIALIZED (
+        SELECT question, answer_key FROM latest WHERE 1000 >= (
+          SELECT count(*) FROM (
+            SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001))),
+      groups AS (
+        SELECT answer.question AS question, count(*) AS size
+        FROM mine JOIN answer ON answer.question = mine.question
+        GROUP BY answer.question, answer.answer_key),
+      chance AS MATERIALIZED (
+        SELECT question, 1000000 * sum(size * size) / (sum(size) * sum(size)) AS share
+        FROM groups GROUP BY question)
+      SELECT answer.agent, count(*), sum(answer.answer_key = mine.answer_key), sum(chance.share)
+      FROM mine JOIN answer ON answer.question = mine.question
+      JOIN chance ON chance.question = mine.question
+      WHERE answer.agent <> ? GROUP BY answer.agent HAVING count(*) >= 8
+      ORDER BY 1000000 * sum(answer.answer_key = mine.answer_key) - sum(chance.share) DESC,
+        answer.agent LIMIT 64
+      """, [.id(agent), .id(agent)]
+    ) { row throws(RestoreError) in
+      Correlation(
+        agent: try row.identifier(0), shared: try row.integer(1), agreed: try row.integer(2),
+        expected: try row.integer(3))
+    }
+  }
+}
+
+extension Query<StoredRequest> {
+  private static let columns = LiveTables.requestRecordSchema.selection()
+
+  /// The earliest record of a request with an idempotency key.
+  package static func request(_ request: KeyedRequestID) -> Query {
+    Query(
+      "SELECT \(columns) FROM request_record WHERE request = ?"
+        + " ORDER BY time, lane, number, idx LIMIT 1", [.id(request)]
+    ) { row throws(RestoreError) in
+      guard let stored = StoredRequest(columns: row) else { throw row.bad(0) }
+      return stored
+    }
+  }
+}

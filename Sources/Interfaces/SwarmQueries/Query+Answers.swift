@@ -1,0 +1,110 @@
+package import AnswerCore
+package import OperationCore
+internal import Primitives
+package import Records
+
+private let answerColumns = AnswerRow.schema.selection()
+private let debateColumns = DebateRow.schema.selection()
+
+extension Query<AnswerRow> {
+  /// An agent's answer to a question.
+  package static func answer(_ question: QuestionID, _ agent: AgentID) -> Query {
+    Query(
+      "SELECT \(answerColumns) FROM answer WHERE question = ? AND agent = ?",
+      [.id(question), .id(agent)])
+  }
+
+  /// The answers to a question in the order of their agents.
+  package static func answers(to question: QuestionID, after: PageKey?, limit: Int) -> Query {
+    Query(
+      "SELECT \(answerColumns) FROM answer WHERE question = ? AND agent > ?"
+        + " ORDER BY agent LIMIT ?", [.id(question), .bytes(after?.identifier ?? []), .int(limit)])
+  }
+}
+
+/// The sort key of a message within its debate.
+package typealias DebateKey = (round: UInt8, kind: UInt8, agent: AgentID, target: AgentID)
+
+extension Query<DebateRow> {
+  /// The message at a place in a debate.
+  package static func message(at place: DebatePlace) -> Query {
+    Query(
+      "SELECT \(debateColumns) FROM debate_word"
+        + " WHERE question = ? AND round = ? AND kind = ? AND agent = ? AND target = ?",
+      [
+        .id(place.question), .int(place.round), .int(place.kind.rawValue), .id(place.agent),
+        .id(place.target),
+      ])
+  }
+
+  /// The messages of a debate, round by round.
+  package static func messages(on question: QuestionID, after: DebateKey?, limit: Int) -> Query {
+    Query(
+      "SELECT \(debateColumns) FROM debate_word"
+        + " WHERE question = ? AND (round, kind, agent, target) > (?, ?, ?, ?)"
+        + " ORDER BY round, kind, agent, target LIMIT ?",
+      [
+        .id(question), .int(after?.round ?? 0), .int(after?.kind ?? 0),
+        .bytes(after?.agent.bytes ?? []), .bytes(after?.target.bytes ?? []), .int(limit),
+      ])
+  }
+}
+
+extension Query<AnswerKey?> {
+  /// The keys of an agent's revisions from a round down, then that of its first answer unless it
+  /// is still a commitment.
+  package static func answerKeys(
+    of agent: AgentID, to question: QuestionID, upTo round: UInt8
+  ) -> [Query] {
+    let revisions = (1...round).reversed().map { round in
+      let place = DebatePlace(ofRevisionBy: agent, to: question, round: round)
+      return Query<DebateRow>.message(at: place).map { Optional($0.key) }
+    }
+    let first = Query<AnswerRow>.answer(question, agent)
+    return revisions + [first.map { $0.posting.said.isEmpty ? nil : $0.key }]
+  }
+}
+
+/// The short and the long form of an answer, as stored.
+package typealias Wording = (value: String, content: String)
+
+extension Query<Wording> {
+  /// An answer with a key, as somebody gave it in a debate or at first.
+  package static func wording(of key: AnswerKey, to question: QuestionID) -> Query {
+    // Each round is sought by itself, so that critiques and votes are not looked at.
+    let rounds = OperationLimits.round.map { "\($0)" }.joined(separator: ", ")
+    return Query(
+      "SELECT value, content FROM debate_word WHERE question = ? AND round IN (\(rounds))"
+        + " AND kind = \(DebateWordKind.revision.rawValue) AND answer_key = ?"
+        + " UNION ALL SELECT value, content FROM answer WHERE question = ? AND answer_key = ?"
+        + " LIMIT 1", [.id(question), .id(key), .id(question), .id(key)]
+    ) { row throws(RestoreError) in (try row.text(0), try row.text(1)) }
+  }
+}
+
+/// The number of equal answers within one minute.
+package struct AnswerCount: Sendable {
+  /// The start of the minute, in milliseconds since 1970.
+  package let milliseconds: UInt64
+  /// One spelling of the answer.
+  package let wording: Wording
+  /// The number of agents that gave it.
+  package let count: Int64
+}
+
+extension Query<AnswerCount> {
+  /// How often each answer was given in each minute, the latest last; what is hidden is left out.
+  package static func pattern(of question: QuestionID) -> Query {
+    Query(
+      """
+      SELECT (time >> 16) / 60000 AS minute, min(value), min(content), count(*) FROM answer
+      WHERE question = ? AND (value <> '' OR content <> '')
+      GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
+      """, [.id(question)]
+    ) { row throws(RestoreError) in
+      AnswerCount(
+        milliseconds: UInt64(clamping: try row.integer(0)) * 60_000,
+        wording: (try row.text(1), try row.text(2)), count: try row.integer(3))
+    }
+  }
+}

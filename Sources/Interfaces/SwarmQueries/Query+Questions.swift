@@ -1,0 +1,127 @@
+package import AnswerCore
+package import OperationCore
+internal import Primitives
+package import Records
+
+/// The filters of a list of questions that SQL can apply or narrow.
+package struct QuestionConditions: Sendable {
+  /// Only this category.
+  package var category: QuestionCategory?
+  /// Only questions that can be in this phase.
+  package var phase: QuestionPhase?
+  /// Only questions that can have this status.
+  package var status: QuestionStatus?
+  /// Only questions from this agent.
+  package var asker: AgentID?
+  /// Only questions posted at or after this time.
+  package var sinceMilliseconds: UInt64?
+  /// Only questions that this agent may answer and has not answered.
+  package var unansweredBy: AgentID?
+  /// The first and the last ID.
+  package var idBounds: [ColumnValue]?
+
+  /// Admits every question.
+  package init() {}
+}
+
+extension Query<QuestionRow> {
+  private static let columns = QuestionRow.schema.selection()
+
+  /// A question.
+  package static func question(_ question: QuestionID) -> Query {
+    Query("SELECT \(columns) FROM question WHERE question = ?", [.id(question)])
+  }
+
+  /// Questions, newest first; phase and status are narrowed only: no table has them.
+  package static func questions(
+    _ filter: QuestionConditions, asOfMilliseconds: UInt64, after cursor: PageKey?, limit: Int
+  ) -> Query {
+    var conditions: [String] = []
+    var parameters: [ColumnValue] = []
+    if let cursor {
+      conditions.append("(time, question) < (?, ?)")
+      parameters += [.integer(cursor.key), .bytes(cursor.identifier)]
+    }
+    if let bounds = filter.idBounds {
+      // As a subquery, so that SQLite seeks by the primary key and does not scan the time index.
+      conditions.append(
+        "question IN (SELECT question FROM question WHERE question BETWEEN ? AND ?)")
+      parameters += bounds
+    }
+    if let since = filter.sinceMilliseconds {
+      conditions.append("time >= ?")
+      parameters.append(.int(since << 16))
+    }
+    if let category = filter.category {
+      conditions.append("category = ?")
+      parameters.append(.int(category.rawValue))
+    }
+    if let asker = filter.asker {
+      conditions.append("asker = ?")
+      parameters.append(.id(asker))
+    }
+    if let agent = filter.unansweredBy {
+      conditions.append(
+        "NOT EXISTS (SELECT 1 FROM answer WHERE answer.question = question.question AND agent = ?)")
+      conditions.append("NOT EXISTS (\(delegatesWithout))")
+      parameters += [.id(agent), .id(agent)]
+    }
+    conditions += stages(of: filter, at: asOfMilliseconds, &parameters)
+    parameters.append(.int(limit))
+    let filters =
+      conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
+    return Query(
+      "SELECT \(columns) FROM question\(filters)"
+        + " ORDER BY time DESC, question DESC LIMIT ?", parameters)
+  }
+
+  /// Conditions that all questions meet which have the phase and the status of a filter. Any
+  /// question can have ended, since it can be closed at any time.
+  private static func stages(
+    of filter: QuestionConditions, at milliseconds: UInt64, _ parameters: inout [ColumnValue]
+  ) -> [String] {
+    if filter.status == .verified || filter.phase == .verified {
+      return ["EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)"]
+    }
+    let isUnderWay = filter.phase == .opening || filter.phase == .debating
+    guard filter.status == .open || filter.phase == .open || isUnderWay else { return [] }
+    // A question past its deadline can no longer be answered.
+    if filter.unansweredBy != nil, !isUnderWay {
+      parameters.append(.int(milliseconds))
+      return ["deadline >= ?"]
+    }
+    // After the deadline answers may be opened and debated.
+    let terms = exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
+    let earliest = milliseconds - min(milliseconds, QuestionLifecycle.courseMax)
+    parameters += [
+      .int(isUnderWay ? UInt64.max >> 1 : milliseconds), .int(earliest),
+    ]
+    return ["(deadline >= ? OR deadline >= ? AND \(terms))"]
+  }
+
+  /// Finds a question's delegates if it has any and an agent is none of them. Names are compared
+  /// one by one, since the bytes of one can also stand across two others.
+  private static let delegatesWithout: String = {
+    let names = (0..<OperationLimits.delegates.upperBound).map {
+      "substr(delegates, \(16 * $0 + 1), 16)"
+    }
+    return "SELECT 1 FROM question_form WHERE question_form.question = question.question"
+      + " AND length(delegates) > 0 AND ? NOT IN (\(names.joined(separator: ", ")))"
+  }()
+
+  private static func exists(termsWith condition: String) -> String {
+    "EXISTS (SELECT 1 FROM question_form WHERE question_form.question = question.question"
+      + " AND (\(condition)))"
+  }
+}
+
+extension Query<QuestionID> {
+  /// The newest questions of a category, among the ten times as many newest of all.
+  package static func newestQuestions(of category: QuestionCategory, limit: Int) -> Query {
+    Query(
+      "SELECT question FROM (SELECT question, category FROM question"
+        + " ORDER BY time DESC, question DESC LIMIT ?) WHERE category = ? LIMIT ?",
+      [.int(10 * limit), .int(category.rawValue), .int(limit)]
+    ) { row throws(RestoreError) in try row.identifier(0) }
+  }
+}

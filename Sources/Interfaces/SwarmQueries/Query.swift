@@ -1,0 +1,82 @@
+internal import OperationCore
+package import Records
+
+/// A typed read of a swarm's live tables: one SQL statement and the decoder of its rows.
+///
+/// This module holds all SQL that services run. It performs no I/O: a backend executes the
+/// `statement`, caches and coalesces reads by it, and the caller decodes the result. A table's rows
+/// decode to the type that wrote them. `FinalQuery` is the counterpart for the finalized state.
+///
+/// Invariant: every query is bounded, and seeks by a primary key or an index.
+package struct Query<Value>: Sendable {
+  /// The statement to execute.
+  package let statement: RowQuery
+  private let decoder: @Sendable ([ColumnValue]) throws(RestoreError) -> Value
+
+  init(
+    _ sql: String, _ parameters: [ColumnValue],
+    decoder: @escaping @Sendable ([ColumnValue]) throws(RestoreError) -> Value
+  ) {
+    statement = RowQuery(sql, parameters)
+    self.decoder = decoder
+  }
+
+  /// Decodes one row of the statement's result.
+  package func decode(_ row: [ColumnValue]) throws(CorruptRow) -> Value {
+    do { return try decoder(row) } catch { throw CorruptRow(error) }
+  }
+
+  func map<Next>(_ transform: @escaping @Sendable (Value) -> Next) -> Query<Next> {
+    Query<Next>(statement.sql, statement.parameters) { [decoder] row throws(RestoreError) in
+      transform(try decoder(row))
+    }
+  }
+}
+
+extension Query where Value: StoredRow {
+  /// Selects all columns of a table.
+  init(_ sql: String, _ parameters: [ColumnValue]) {
+    self.init(sql, parameters) { row throws(RestoreError) in try Value(columns: row) }
+  }
+}
+
+/// An SQL statement with its parameters.
+package struct RowQuery: Hashable, Sendable {
+  /// One `SELECT` with `?` for its parameters.
+  package let sql: String
+  /// The parameters in order.
+  package let parameters: [ColumnValue]
+
+  /// Binds parameters to a statement, which must contain no input.
+  package init(_ sql: String, _ parameters: [ColumnValue]) {
+    self.sql = sql
+    self.parameters = parameters
+  }
+
+  /// The first table that is read.
+  package var table: String? {
+    let words = " FROM "
+    guard let place = sql.utf8.firstRange(of: words.utf8) else { return nil }
+    return String(sql[place.upperBound...].prefix { $0.isLetter || $0 == "_" })
+  }
+}
+
+/// The undecoded rows of one statement.
+package typealias RowSet = [[ColumnValue]]
+
+/// The sort key of the last row of a page, for keyset pagination.
+package typealias PageKey = (key: Int64, identifier: [UInt8])
+
+/// A stored row that no writer produces.
+package struct CorruptRow: Error {
+  /// The message for the client.
+  package let description: String
+}
+
+extension CorruptRow {
+  init(_ error: RestoreError) {
+    let place = if case .badValue(let column) = error.reason { "column \(column) of " } else { "" }
+    description =
+      "\(place)a stored row is not valid; check this node's storage and try another node"
+  }
+}
