@@ -31,6 +31,14 @@ import Testing
 
   @Test func `declares what it imports`() { expectNone(ImportRules.declared(tree)) }
 
+  @Test func `opens SQLite in Database only`() { expectNoneInFiles(BoundaryRules.sqlite) }
+
+  @Test func `writes frames in Journal only`() { expectNoneInFiles(BoundaryRules.frames) }
+
+  @Test func `reads clocks in Platform only`() { expectNoneInFiles(BoundaryRules.clocks) }
+
+  @Test func `has no SQL in its services`() { expectNoneInFiles(BoundaryRules.queries) }
+
   @Test func `tests with Swift Testing alone`() { expectNoneInFiles(ImportRules.testing) }
 
   @Test func `has short files`() {

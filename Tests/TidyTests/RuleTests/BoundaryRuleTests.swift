@@ -1,0 +1,30 @@
+import Testing
+
+@Suite struct `boundary rules` {
+  private func findings(_ path: String, _ text: String) -> Int {
+    let file = SourceFile(path: "Sources/\(path).swift", text: text)
+    let rules = [
+      BoundaryRules.sqlite, BoundaryRules.frames, BoundaryRules.clocks, BoundaryRules.queries,
+    ]
+    return rules.flatMap { $0(file) }.count
+  }
+
+  @Test(arguments: [
+    ("internal import CSQLite", "Adapters/Database/A", "Adapters/LaneStorage/A"),
+    ("let a = sqlite3_open_v2(b)", "Adapters/Database/A", "Programs/Drills/Database/A"),
+    ("let a = AlignedBuffer()", "Adapters/Journal/A", "Adapters/VoteStorage/A"),
+    ("let a = Blake2b.hash(b)", "Adapters/Journal/A", "Adapters/ControlStorage/A"),
+    ("let a = hash(b, .voteRecord)", "Adapters/VoteStorage/A", "Runtime/SwarmRuntime/A"),
+    ("let a = clock_gettime(b)", "Adapters/Platform/A", "Adapters/Reactor/A"),
+    (#"let a = "SELECT 1""#, "Interfaces/SwarmQueries/A", "Interfaces/AgentService/A"),
+    (#"let a = "\(b) WHERE c""#, "Interfaces/SwarmQueries/A", "Interfaces/ServiceKit/A"),
+  ])
+  func `a mechanism passes in its owner only`(text: String, owner: String, other: String) {
+    #expect(findings(owner, text) == 0)
+    #expect(findings(other, text) == 1)
+  }
+
+  @Test func `a comment may name a mechanism anywhere`() {
+    #expect(findings("Interfaces/AgentService/A", "// SELECT with sqlite3_step\nlet a = 1") == 0)
+  }
+}

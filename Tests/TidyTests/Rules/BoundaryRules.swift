@@ -1,0 +1,59 @@
+/// Rules that keep each storage and platform mechanism in the one module that owns it.
+enum BoundaryRules {
+  /// Refuses SQLite's C API outside `Database`, which thereby sees every file that is opened.
+  static func sqlite(_ file: SourceFile) -> [Finding] {
+    confine(file, to: ["Database"], "use `SQLiteFile`") {
+      $0 == "CSQLite" || $0.hasPrefix("sqlite3_")
+    }
+  }
+
+  /// Refuses the means to write a frame outside `Journal`: block-aligned buffers anywhere, the
+  /// frames' hash tags outside the two stores, and hashing in those stores.
+  static func frames(_ file: SourceFile) -> [Finding] {
+    let stores = ["ControlStorage", "VoteStorage"]
+    let advice = "write frames with `Journal`"
+    // The disk probe imitates the journals' writes in a scratch file.
+    var findings = confine(file, to: ["Journal", "Platform", "DiskSpeed.swift"], advice) {
+      $0 == "AlignedBuffer"
+    }
+    findings += confine(file, to: stores + ["Crypto"], advice) {
+      $0 == "controlRecord" || $0 == "voteRecord"
+    }
+    if stores.contains(where: { file.isIn("Sources/Adapters/\($0)") }) {
+      // The signing marker is a file of its own format beside the node's key.
+      findings += confine(file, to: ["SigningMarker.swift"], advice) {
+        $0 == "Blake2b" || $0 == "pwrite"
+      }
+    }
+    return findings
+  }
+
+  /// Refuses reading the system's clocks outside `Platform`.
+  static func clocks(_ file: SourceFile) -> [Finding] {
+    confine(file, to: ["Platform"], "use `SystemClock`") { $0 == "clock_gettime" }
+  }
+
+  /// Refuses SQL in the services and the API.
+  static func queries(_ file: SourceFile) -> [Finding] {
+    guard let (layer, module) = Layer.place(of: file.path), layer == .interfaces,
+      module.contains("Service") || module == "AgentAPI"
+    else { return [] }
+    let keywords = ["SELECT", "WHERE", "JOIN", "ORDER BY", "GROUP BY"]
+    return file.code
+      .filter { token in
+        token.kind == .string && keywords.contains { WordRules.holds(token.text, $0) }
+      }
+      .map { Finding(file, $0.line, "SQL: add a typed query to `SwarmQueries`") }
+  }
+
+  /// Finds identifiers in Swift sources whose path has none of `owners` as a module or file name.
+  private static func confine(
+    _ file: SourceFile, to owners: [String], _ advice: String, _ isConfined: (String) -> Bool
+  ) -> [Finding] {
+    guard file.isSwift, file.isIn("Sources"), let (_, module) = Layer.place(of: file.path),
+      !owners.contains(where: { $0 == module || file.path.hasSuffix("/" + $0) })
+    else { return [] }
+    return file.code.filter { $0.kind == .word && isConfined($0.text) }
+      .map { Finding(file, $0.line, "`\($0.text)` in `\(module)`: \(advice)") }
+  }
+}
