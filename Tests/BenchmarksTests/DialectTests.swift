@@ -1,4 +1,5 @@
 import Benchmarks
+import LoadKit
 import Testing
 
 /// What other servers answer is cut into answers wherever reads end.
@@ -11,7 +12,7 @@ import Testing
     var replies: [UInt8] = []
     for start in stride(from: 0, to: bytes.count, by: step) {
       let part = Array(bytes[start..<min(start + step, bytes.count)])
-      let status = try part.withUnsafeBytes { try dialect.take($0, reply: &replies) }
+      let status = try part.withUnsafeBytes { try dialect.receive($0, reply: &replies) }
       if let status {
         statuses.append(status)
         _ = dialect.nextRequest()

@@ -1,6 +1,9 @@
 import Benchmarks
+import Database
 import JSONText
 import LoadKit
+import ProgramKit
+import ProgramTestKit
 import Testing
 
 struct IngestBenchTests {
@@ -8,6 +11,13 @@ struct IngestBenchTests {
   func `a percentile is the nearest rank`(permille: Int, value: UInt32) {
     #expect(Statistics.percentile(permille, of: Array(1...100 as ClosedRange<UInt32>)) == value)
     #expect(Statistics.percentile(permille, of: [UInt32]()) == nil)
+  }
+
+  @Test func `the SQLite baseline writes the rows that it counts`() throws {
+    let directory = try TestDirectory()
+    #expect(try SQLiteBaseline.rate(rows: 100, bytes: 300, groupSize: 16, in: directory.path) > 0)
+    let connection = try SQLiteFile(path: directory.file("bench.db")).open(.writer)
+    #expect(try connection.integer("SELECT count(*) FROM bundles") == 100)
   }
 
   @Test func `a median is the middle`() {
@@ -29,8 +39,8 @@ struct IngestBenchTests {
   @Test(arguments: ["node", "a) b (c", "(()"])
   func `processor time is read behind any name of a command`(name: String) {
     let text = "42 (\(name)) S 1 2 3 4 5 6 7 8 9 10 250 130 0 0 20 0 9 0 777 0 0"
-    #expect(ProcessorTime.ticks(inStat: text) == 380)
-    #expect(ProcessorTime.ticks(inStat: "42 (\(name)) S 1") == nil)
+    #expect(ProcessUsage.ticks(inStat: text) == 380)
+    #expect(ProcessUsage.ticks(inStat: "42 (\(name)) S 1") == nil)
   }
 
   @Test func `a batch holds the answers of its places and no others`() throws {

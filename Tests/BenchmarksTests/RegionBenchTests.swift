@@ -26,9 +26,9 @@ struct RegionBenchTests {
 
 struct KVSettingsTests {
   @Test func `numbers of clients are a list`() throws {
-    #expect(try KVSettings.clientCounts("1,16,64") == [1, 16, 64])
+    #expect(try KVBench.clientCounts("1,16,64") == [1, 16, 64])
     for text in ["", "0", "1,,2", "5000", String(repeating: "1,", count: 16) + "1"] {
-      #expect(throws: UsageError.self, "\(text)") { try KVSettings.clientCounts(text) }
+      #expect(throws: UsageError.self, "\(text)") { try KVBench.clientCounts(text) }
     }
   }
 }

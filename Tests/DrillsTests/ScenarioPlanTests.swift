@@ -39,8 +39,7 @@ import Testing
     (4, 4, [3, 4]), (7, 7, [5, 6, 7]), (10, 10, [7, 8, 9, 10]), (11, 10, [7, 8, 9, 10]),
     (30, 10, [7, 8, 9, 10]),
   ]) func `harms nodes that validate`(nodes: Int, validators: Int, stopping: [Int]) {
-    let plan = FinalityDrillPlan(
-      nodes: nodes, clients: 1, downMilliseconds: 1, gapMillisecondsMax: 1)
+    let plan = FinalityDrill.victims(of: nodes)
     #expect(plan.validators == 1...validators)
     #expect(plan.stopping == stopping)
   }

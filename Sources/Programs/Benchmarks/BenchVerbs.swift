@@ -1,15 +1,18 @@
 package import ProgramKit
 
-/// The verbs that measure.
+/// The `bench` commands, which measure clusters of real processes or the simulator.
 package enum BenchVerbs {
   /// All of them. `bootstrap` runs parts of a node in this process, so the caller brings it: this
   /// module then builds without waiting for the runtime.
   package static func all(_ launcher: NodeLauncher, bootstrap: Subcommand) -> [Subcommand] {
-    [BenchVerb.ingest(launcher), FinalityBenchVerb.verb(launcher), bootstrap]
-      + ControlBenchVerbs.all(launcher)
-      + [
-        SocketBenchVerb.verb(launcher), GossipBenchVerb.verb(launcher),
-        AgentsBenchVerb.verb(launcher), SpreadBench.verb, ScaleBenchVerb.verb(launcher),
-      ]
+    [
+      IngestBench.subcommand(launcher, adding: [.output]),
+      FinalityBench.subcommand(launcher, adding: [.output]), bootstrap,
+      KVBench.subcommand(launcher), DetectionBench.subcommand(launcher),
+      IdleBench.subcommand(launcher), SocketBench.subcommand(launcher),
+      GossipBench.subcommand(launcher), AgentsBench.subcommand(launcher),
+      SpreadBench.subcommand(launcher, adding: [.output]),
+      ScaleBench.subcommand(launcher, adding: [.output]),
+    ]
   }
 }

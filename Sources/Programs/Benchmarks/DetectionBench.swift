@@ -1,35 +1,40 @@
 internal import Configuration
-internal import Glibc
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// Measures how soon the death of a node is known, and whether loss makes the living look dead.
-struct DetectionBench {
-  /// What is measured.
-  struct Settings: Sendable {
-    /// Nodes that are started.
-    var nodeCount = 20
-    /// How many deaths are measured, one after the other.
-    var rounds = 3
-    /// How long packets are lost.
-    var lossSeconds = 30
-    /// How many of a million packets are lost on each link, each way.
-    var lossMillionths: UInt64 = 500_000
+/// The benchmark of failure detection time, and of false positives under packet loss.
+struct DetectionBench: ClusterBenchmark {
+  static let help = CommandHelp(
+    "bench detection", summary: "Measure failure detection time and false positives",
+    details: """
+      Starts a cluster, kills one node at a time (SIGKILL) and measures how long it takes
+      until all others mark it down. It then drops half of all packets on every link and
+      counts how often a live node is marked down. Prints JSON.
+      """,
+    examples: ["bench detection": "twenty nodes, about a minute"])
+
+  /// The time that the others have to detect a death.
+  private static let timeoutMilliseconds = 30_000
+
+  let nodes: Int
+  private let rounds: Int
+  private let lossSeconds: Int
+  private let lossPercent: Int
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes(atLeast: 3, default: 20)
+    rounds = options.rounds("number of kills")
+    lossSeconds = options.seconds("seconds of packet loss", default: 30)
+    lossPercent = options.integer(
+      "loss", "packet loss in percent", in: 0...100, default: 50, placeholder: "P")
   }
 
-  /// How long the others have to learn of the death, in milliseconds.
-  private static let patienceMilliseconds = 30_000
-
-  let settings: Settings
-  let sync: DiskSync
-  let cluster: LocalCluster
-  let tell: (String) -> Void
-
-  /// What all others knew of one death, and when.
+  /// The times at which the other nodes detected one death.
   private struct Death {
     let informed: Int
     let first: Int?
@@ -38,13 +43,11 @@ struct DetectionBench {
     let all: Int?
   }
 
-  /// Measures both.
-  func run() throws -> JSONValue {
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     var cluster = cluster
-    let nodes = cluster.file.nodes.map { APIClient(lookingAt: $0.api) }
-    let deaths = try (0..<settings.rounds).map { _ in try kill(in: &cluster, nodes) }
-    tell(
-      "dropping \(settings.lossMillionths / 10_000) % of all packets for \(settings.lossSeconds) s")
+    let nodes = cluster.probes(timeoutMilliseconds: 1_000)
+    let deaths = try (0..<rounds).map { _ in try kill(in: &cluster, nodes, console) }
+    console.error("dropping \(lossPercent) % of all packets for \(lossSeconds) s")
     let falseDowns = try countFalseDowns(nodes, cluster)
     func median(_ read: (Death) -> Int?) -> JSONValue {
       let known = deaths.compactMap(read)
@@ -52,30 +55,31 @@ struct DetectionBench {
       return .number(Int(Statistics.median(known.map(Double.init))))
     }
     let figures: JSONValue = [
-      "nodes": .number(nodes.count), "rounds": .number(settings.rounds),
+      "nodes": .number(nodes.count), "rounds": .number(rounds),
       "informed": .number(deaths.map(\.informed).min()), "firstMilliseconds": median(\.first),
       "medianMilliseconds": median(\.median), "allMilliseconds": median(\.all),
       "allMillisecondsSpread": Spread(deaths.compactMap(\.all).map(Double.init)).json,
-      "lossPercent": .number(settings.lossMillionths / 10_000),
-      "lossSeconds": .number(settings.lossSeconds), "falseDowns": .number(falseDowns),
-      "residentBytes": .number(
-        try ProcessMemory.residentBytes(of: cluster.file.nodes.map(\.pid))),
+      "lossPercent": .number(lossPercent),
+      "lossSeconds": .number(lossSeconds), "falseDowns": .number(falseDowns),
+      "residentBytes": .number(try ProcessUsage.residentBytes(of: cluster.processIDs)),
     ]
-    return .object((figures.object ?? []) + DiskSync.figures.members(of: sync))
+    return figures.appending(sync)
   }
 
   /// Kills a node, waits until all know, and brings it back.
-  private func kill(in cluster: inout LocalCluster, _ nodes: [APIClient]) throws -> Death {
+  private func kill(
+    in cluster: inout LocalCluster, _ nodes: [APIClient], _ console: Console
+  ) throws -> Death {
     let victim = try self.victim(nodes)
-    tell("killing node \(victim + 1) of \(nodes.count)")
-    let start = MonotonicClock.nanoseconds
+    console.error("killing node \(victim + 1) of \(nodes.count)")
+    let start = SystemClock.nanoseconds
     try cluster.kill(victim + 1)
-    let times = learnTimes(of: victim, nodes, from: start)
+    let times = learnTimes(of: victim, cluster.file.nodes[victim].id, nodes, from: start)
     let known = times.compactMap { $0 }.sorted()
-    tell("\(known.count) of \(nodes.count - 1) nodes detected it; restarting it")
+    console.error("\(known.count) of \(nodes.count - 1) nodes detected it; restarting it")
     try cluster.start([victim + 1])
     try cluster.waitUntilReady([victim + 1])
-    try ClusterBench.waitForView(cluster)
+    try cluster.waitForView()
     return Death(
       informed: known.count, first: known.first,
       median: known.isEmpty ? nil : known[known.count / 2],
@@ -92,24 +96,23 @@ struct DetectionBench {
   }
 
   /// For each node, after how many milliseconds it held another for down.
-  private func learnTimes(of victim: Int, _ nodes: [APIClient], from start: UInt64)
-    -> [Int?]
-  {
-    let id = cluster.file.nodes[victim].id
+  private func learnTimes(
+    of victim: Int, _ id: String, _ nodes: [APIClient], from start: UInt64
+  ) -> [Int?] {
     var times = [Int?](repeating: nil, count: nodes.count)
-    let deadline = MonotonicClock.milliseconds + DetectionBench.patienceMilliseconds
-    while MonotonicClock.milliseconds < deadline {
+    let deadline = SystemClock.milliseconds + DetectionBench.timeoutMilliseconds
+    while SystemClock.milliseconds < deadline {
       var isWaiting = false
       for (index, node) in nodes.enumerated() where index != victim && times[index] == nil {
         let view = ControlView(asking: node)
         if view?.state(of: id) == "down" {
-          times[index] = Int((MonotonicClock.nanoseconds - start) / 1_000_000)
+          times[index] = Int((SystemClock.nanoseconds - start) / 1_000_000)
         } else {
           isWaiting = true
         }
       }
       guard isWaiting else { break }
-      MonotonicClock.pause(milliseconds: 10)
+      SystemClock.pause(milliseconds: 10)
     }
     return times
   }
@@ -119,7 +122,7 @@ struct DetectionBench {
     let ids = cluster.file.nodes.map(\.id)
     var scenario = Scenario(name: "loss")
     scenario.network.delay = TimeRange(.zero, .zero)
-    scenario.network.lossMillionths = settings.lossMillionths
+    scenario.network.lossMillionths = UInt64(lossPercent * 10_000)
     let links = LinkFaults(nodeCount: nodes.count, network: scenario.network)
     for (index, node) in cluster.file.nodes.enumerated() {
       try NodeOrders.send(
@@ -127,8 +130,8 @@ struct DetectionBench {
     }
     var held = Set<[Int]>()
     var count = 0
-    let end = MonotonicClock.milliseconds + settings.lossSeconds * 1_000
-    while MonotonicClock.milliseconds < end {
+    let end = SystemClock.milliseconds + lossSeconds * 1_000
+    while SystemClock.milliseconds < end {
       for (index, node) in nodes.enumerated() {
         guard let view = ControlView(asking: node) else { continue }
         for (other, id) in ids.enumerated() where other != index {
@@ -137,7 +140,7 @@ struct DetectionBench {
           if !isDown { held.remove([index, other]) }
         }
       }
-      MonotonicClock.pause(milliseconds: 100)
+      SystemClock.pause(milliseconds: 100)
     }
     for node in cluster.file.nodes {
       try NodeOrders.send(NodeOrders.faults([], ids: ids, seed: 0), to: node)

@@ -2,112 +2,117 @@ internal import Configuration
 internal import LoadKit
 internal import ProgramKit
 
-/// What `bench finality` is asked to measure.
-struct FinalitySettings: Sendable {
-  /// Nodes of each cluster.
-  let nodeCounts: [Int]
-  /// How answers are measured.
-  let load: LoadSettings
-  /// Answers in a second under moderate load.
-  let pacedPerSecond: Int
+/// The benchmark of how soon and how many answers become final.
+struct FinalityBench: Benchmark {
+  static let help = CommandHelp(
+    "bench finality", summary: "Measure the latency and throughput of final writes",
+    details: """
+      Starts one cluster per size in a temporary directory. Clients submit answers at
+      consistency level final: first one per request at a fixed moderate rate, with
+      latency measured from the scheduled send time, then in batches from many clients at
+      full speed. For comparison, the same load also runs at level quorum. After each
+      measurement, every node must have executed everything and reached the same height
+      and root. A last run simulates seven nodes in seven regions in virtual time. Clients
+      and nodes share this host's CPUs. Use a release build.
+      """,
+    examples: [
+      "bench finality": "about ten minutes",
+      "bench finality --nodes 4 --seconds 3 --repeats 1": "a quick run",
+    ])
+
+  /// A load that is measured.
+  private typealias Load = (name: String, pattern: AnswerPattern, clients: Int)
 
   /// Connections under moderate load.
-  static let pacedClients = 8
+  private static let pacedClients = 8
+  /// Seeds of the simulated regions.
+  private static let seeds: ClosedRange<UInt64> = 1...5
 
-  /// Reads what the command line says.
-  init(_ arguments: ArgumentList) throws {
-    nodeCounts = try (arguments.value("nodes") ?? "4,7,10")
-      .split(separator: ",", omittingEmptySubsequences: false).map {
-        try ArgumentList.integer(String($0), "--nodes", in: 4...ClusterFile.nodesMax)
-      }
-    load = try LoadSettings(arguments)
-    pacedPerSecond = try arguments.integer("rate", in: 1...10_000, default: 50)
+  private let nodeCounts: [Int]
+  private var settings: AnswerSettings
+  private let pacedPerSecond: Int
+
+  init(_ options: inout OptionReader) {
+    nodeCounts =
+      options.value(.value("nodes", "N,N", "cluster sizes to measure (default: 4,7,10)")) {
+        try ArgumentList.integers($0, "--nodes", in: 4...ClusterFile.nodesMax)
+      } ?? [4, 7, 10]
+    settings = AnswerSettings(
+      &options, clients: "number of connections for batches", batch: "answers per batch")
+    pacedPerSecond = options.integer(
+      "rate", "answers per second at the fixed rate", in: 1...10_000, default: 50)
+    settings.repeats = options.rounds("repetitions of each load; reports medians", name: "repeats")
   }
-}
 
-/// A load that is measured.
-struct FinalityLoad: Sendable {
-  /// What it is called.
-  let name: String
-  /// How answers are sent.
-  let pattern: AnswerPattern
-  /// Connections.
-  let clients: Int
+  func run(_ context: BenchContext) throws -> Int32 {
+    let sync = try DiskSync.measure(context.console)
+    let clusters = try nodeCounts.map { count in
+      try context.withCluster(of: count) { try measure($0, context.console) }
+    }
+    context.console.error("seven simulated regions …")
+    let report = FinalityReport(
+      settings: settings, pacedPerSecond: pacedPerSecond, sync: sync, clusters: clusters,
+      regions: try RegionBench.run(seeds: Self.seeds))
+    context.report(report.json, report.text(context.console))
+    return report.regions.violation == nil ? ExitStatus.success : ExitStatus.failure
+  }
 
-  /// Moderate load and as much as goes, each at both levels.
-  static func all(_ settings: FinalitySettings) -> [FinalityLoad] {
-    let paced = min(FinalitySettings.pacedClients, settings.load.clientCount)
-    let pace = UInt64(1_000_000_000 * paced / settings.pacedPerSecond)
-    return ["final", "quorum"].flatMap { level in
-      [
-        FinalityLoad(
-          name: "paced \(level)",
-          pattern: AnswerPattern(phase: .single, level: level, paceNanoseconds: pace),
-          clients: paced),
-        FinalityLoad(
-          name: "batch \(level)",
-          pattern: AnswerPattern(phase: .batch, batchCount: settings.load.batchCount, level: level),
-          clients: settings.load.clientCount),
-      ]
+  /// Moderate load and full load, each at both levels.
+  private var loads: [Load] {
+    let paced = min(Self.pacedClients, settings.clients)
+    let pace = UInt64(1_000_000_000 * paced / pacedPerSecond)
+    return ["final", "quorum"].flatMap { level -> [Load] in
+      let single = AnswerPattern(phase: .single, level: level, paceNanoseconds: pace)
+      let batch = AnswerPattern(phase: .batch, batchCount: settings.batchCount, level: level)
+      return [("paced \(level)", single, paced), ("batch \(level)", batch, settings.clients)]
     }
   }
-}
 
-/// Measures how soon and how many answers become final on one cluster.
-struct FinalityBench {
-  /// How long everything may take to become final once the clients are done, in milliseconds.
-  private static let settleMilliseconds = 180_000
-
-  let settings: FinalitySettings
-  let cluster: LocalCluster
-  let console: Console
-
-  /// Measures each load as often as asked, in turns, so that all meet the same surroundings.
-  func run() throws -> FinalityReport.Cluster {
-    let endpoints = cluster.file.nodes.map(\.api)
-    console.error(
-      "\(endpoints.count) nodes: asking \(LoadSettings.questionCount) questions …")
+  /// Measures each load as often as asked, in turns, so that all meet the same conditions.
+  private func measure(_ cluster: LocalCluster, _ console: Console) throws -> FinalityReport.Cluster
+  {
+    let endpoints = cluster.endpoints
+    console.error("\(endpoints.count) nodes: asking \(AnswerLoad.questionCount) questions …")
     var answers = try AnswerLoad(
-      endpoints: endpoints, processes: cluster.file.nodes.map(\.pid),
-      clientCount: settings.load.clientCount, bytes: settings.load.bytes)
-    _ = try FinalityBench.settle(endpoints)
-    let loads = FinalityLoad.all(settings)
+      endpoints: endpoints, processes: cluster.processIDs,
+      clientCount: settings.clients, bytes: settings.bytes)
+    try cluster.settle()
     var report = FinalityReport.Cluster(
       nodeCount: endpoints.count,
       loads: loads.map { FinalityReport.Load(nodeCount: endpoints.count, name: $0.name) })
     // What is done for the first time does not count.
     for load in loads {
-      _ = try answers.run(load.pattern, seconds: LoadSettings.warmUpSeconds, clients: load.clients)
+      _ = try answers.run(load.pattern, seconds: LoadGenerator.warmUpSeconds, clients: load.clients)
     }
-    _ = try FinalityBench.settle(endpoints)
-    for number in 1...settings.load.repeats {
+    try cluster.settle()
+    for number in 1...settings.repeats {
       for (place, load) in loads.enumerated() {
-        let figures = try measure(load, &answers, endpoints)
+        let figures = try measure(load, &answers, cluster)
         report.loads[place].runs.append(figures)
         let found = figures.answers
         console.error(
-          "\(load.name) \(number)/\(settings.load.repeats): "
+          "\(load.name) \(number)/\(settings.repeats): "
             + "\(Int(found.operationsPerSecond.rounded()))/s, "
             + "p50 \(Int(found.medianMilliseconds.rounded())) ms, "
             + "p99 \(Int(found.p99Milliseconds.rounded())) ms")
       }
     }
-    report.end = try FinalityBench.settle(endpoints).views[0]
+    report.end = try cluster.settle().views[0]
     return report
   }
 
   private func measure(
-    _ load: FinalityLoad, _ answers: inout AnswerLoad, _ endpoints: [String]
+    _ load: Load, _ answers: inout AnswerLoad, _ cluster: LocalCluster
   ) throws -> FinalityFigures {
+    let endpoints = cluster.endpoints
     let inspection = NodeInspection(endpoints)
     let held = try endpoints.indices.map(inspection.state)
     let before = try chain(endpoints[0])
-    let outcome = try answers.run(
-      load.pattern, seconds: settings.load.seconds, clients: load.clients)
+    let outcome = try answers.run(load.pattern, seconds: settings.seconds, clients: load.clients)
     let after = try chain(endpoints[0])
-    let figures = try AnswerFigures(outcome)
+    let figures = try outcome.validated()
     // Everything acknowledged must be executed on every node, in blocks that are the same.
-    let settled = try FinalityBench.settle(endpoints)
+    let settled = try cluster.settle()
     for (place, earlier) in held.enumerated() {
       let more = try inspection.state(place).operations - earlier.operations
       guard more >= figures.operations else {
@@ -129,15 +134,5 @@ struct FinalityBench {
     guard let view = FinalityView(asking: APIClient(lookingAt: endpoint, milliseconds: 2_000))
     else { throw WorkFailure("\(endpoint)/metrics", lacks: "the finality status") }
     return view
-  }
-
-  /// Waits until all nodes have executed all that any of them holds.
-  static func settle(_ endpoints: [String]) throws -> FinalitySettlement {
-    let patience = FinalityBench.settleMilliseconds
-    guard let settled = FinalitySettlement.wait(endpoints, patience: patience) else {
-      throw WorkFailure(
-        "the nodes have not executed the same blocks after \(patience / 1_000) s")
-    }
-    return settled
   }
 }

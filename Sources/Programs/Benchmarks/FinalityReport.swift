@@ -2,9 +2,9 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// What one measurement of `bench finality` came to.
+/// The result of one measurement of `bench finality`.
 struct FinalityFigures: Sendable {
-  let answers: AnswerFigures
+  let answers: LoadFigures
   /// Blocks that became final at the first node, in a second.
   let blocksPerSecond: Double
   /// Bundles in one of them.
@@ -27,7 +27,7 @@ struct FinalityReport: Sendable {
     var runs: [FinalityFigures] = []
   }
 
-  /// What one cluster came to.
+  /// The measurements on one cluster.
   struct Cluster: Sendable {
     /// Nodes, all of them validators.
     let nodeCount: Int
@@ -45,8 +45,8 @@ struct FinalityReport: Sendable {
     }
   }
 
-  /// What was measured.
-  let settings: FinalitySettings
+  let settings: AnswerSettings
+  let pacedPerSecond: Int
   /// What a sync of this disk costs.
   let sync: DiskSync
   /// What each cluster came to.
@@ -62,16 +62,14 @@ struct FinalityReport: Sendable {
     Measured("blocksPerSecond", "BLOCKS/S", 1) { $0.blocksPerSecond },
     Measured("bundlesPerBlock", "BUNDLES/BLOCK", 1) { $0.bundlesPerBlock },
     Measured("snapshots", "SNAPSHOTS", 0) { Double($0.snapshots) },
-    Measured("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) {
-      $0.answers.nodeMicrosecondsPerOperation
-    },
+    Measured("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) { $0.answers.nodeMicroseconds },
     Measured("clientMicrosecondsPerOperation", "CLIENTS µS/ANSWER", 1) {
       $0.answers.clientMicrosecondsPerOperation
     },
-    Measured("nodeMegabytes", "NODES MB", 0) { $0.answers.residentMegabytes },
+    Measured("nodeMegabytes", "NODES MB", 0) { $0.answers.nodeMegabytes },
     Measured("settleMilliseconds", "SETTLED MS", 0) { Double($0.settleMilliseconds) },
-    Measured("overloaded", "503", 0) { Double($0.answers.overloaded) },
-    Measured("undecided", "504", 0) { Double($0.answers.undecided) },
+    Measured("overloaded", "503", 0) { $0.answers.overloaded },
+    Measured("undecided", "504", 0) { $0.answers.undecided },
   ])
 
   private static let loads: [ReportField<Load>] =
@@ -97,8 +95,8 @@ struct FinalityReport: Sendable {
   ]
 
   private static let figures: [ReportField<FinalityReport>] =
-    LoadSettings.figures.map { $0.of(\.settings.load) } + DiskSync.figures.map { $0.of(\.sync) } + [
-      ReportField("pacedPerSecond") { .number($0.settings.pacedPerSecond) },
+    AnswerSettings.figures.map { $0.of(\.settings) } + DiskSync.figures.map { $0.of(\.sync) } + [
+      ReportField("pacedPerSecond") { .number($0.pacedPerSecond) },
       ReportField("clusters") { .rows(clusters, $0.clusters) },
       ReportField("regions") { FigureValue(RegionFigures.figures.json(of: $0.regions)) },
     ]

@@ -1,22 +1,114 @@
-internal import Glibc
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import ProgramKit
 
-/// What `bench gossip` measures.
-struct GossipSettings: Sendable {
-  /// Nodes that are started, and members of the program that they are compared with.
-  var nodeCount = 30
-  /// Things told in each round.
-  var events = 50
-  /// How often it is measured.
-  var rounds = 3
-  /// How many are told in a second.
-  var perSecond = 5
+/// The benchmark of how soon a write to one member of a cluster reaches all others.
+struct GossipBench: ClusterBenchmark {
+  static let help = CommandHelp(
+    "bench gossip", summary: "Measure how fast a write reaches every node",
+    details: """
+      Starts a cluster and subscribes to the events of every node. Asks a question at each
+      node in turn and measures the time until the last node reports it, which a node does
+      once the write is on its disk. With --vs serf, the same number of Serf agents gossip
+      user events in alternating rounds. Prints JSON: latencies, CPU time, RAM, and the
+      disk's fsync latency. All processes share this host's CPUs. Use a release build.
+      """,
+    examples: [
+      "bench gossip": "thirty nodes, about a minute",
+      "bench gossip --vs serf --nodes 10": "compare with Serf in the same run",
+    ])
+
+  let nodes: Int
+  private let events: Int
+  private let perSecond: Int
+  private let rounds: Int
+  private let peer: PeerProgram?
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes(atLeast: 2, default: 30)
+    events = options.integer("events", "writes per round", in: 1...10_000, default: 50)
+    perSecond = options.integer("rate", "writes per second", in: 1...1_000, default: 5)
+    rounds = options.rounds()
+    peer = options.peer("compare with serf, from Debian's package", of: [.serf])
+  }
+
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
+    var members = [try Gossipers.nodes(cluster)]
+    if let peer { members.append(try .serf(PeerProcesses(peer, beside: cluster), count: nodes)) }
+    let figures = try measure(members)
+    for (members, figures) in zip(members, figures) {
+      console.error("\(members.name): \(figures.summary)")
+    }
+    let settings: JSONValue = [
+      "nodes": .number(nodes), "rounds": .number(rounds), "eventsPerSecond": .number(perSecond),
+      "meaning": .string(members[0].meaning),
+    ]
+    let report = settings.appending(sync, figures[0].json)
+    guard members.count > 1 else { return report }
+    let other: JSONValue = [
+      "name": .string(members[1].name), "meaning": .string(members[1].meaning),
+    ]
+    let medians = figures.map { Statistics.median($0.medians) }
+    return report.appending([
+      "peer": other.appending(figures[1].json),
+      "ratio": ["p50": .rounded(medians[0] / max(medians[1], 1), 2)],
+    ])
+  }
+
+  /// Measures the kinds of members in turns.
+  private func measure(_ members: [Gossipers]) throws -> [GossipFigures] {
+    let watches = try members.map(subscribe)
+    var figures = members.map { _ in GossipFigures() }
+    // The warm-up.
+    for (members, watch) in zip(members, watches) {
+      _ = try round(members, watch, "first", count: 5)
+    }
+    for number in 1...rounds {
+      for place in members.indices {
+        let processes = members[place].processes
+        let before = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
+        let times = try round(members[place], watches[place], "\(number)", count: events)
+        let after = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
+        let last = times.compactMap(\.last)
+        figures[place].last += last
+        figures[place].half += times.map { $0[$0.count / 2] }
+        figures[place].medians.append(Double(Statistics.percentile(500, of: last.sorted()) ?? 0))
+        figures[place].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
+        figures[place].residentBytes = try ProcessUsage.residentBytes(of: processes)
+      }
+    }
+    return figures
+  }
+
+  private func subscribe(to members: Gossipers) throws -> ArrivalWatch {
+    let watch = try ArrivalWatch(
+      peer: "it", failure: "a server's event stream ended", timeoutSeconds: 30)
+    try watch.connections.open(
+      members.listeners.map { ($0.address, StreamDialect(greeting: $0.greeting, log: watch.log)) })
+    // Their first responses.
+    try watch.connections.run(nanoseconds: 1_000_000_000)
+    return watch
+  }
+
+  /// Publishes events at one member after the other, and returns the delays of each.
+  private func round(
+    _ members: Gossipers, _ watch: ArrivalWatch, _ name: String, count: Int
+  ) throws -> [[UInt32]] {
+    let start = SystemClock.nanoseconds
+    return try (0..<count).map { number in
+      SystemClock.wait(until: start + UInt64(1_000_000_000 / perSecond * number))
+      let text = "What is round \(name) number \(number)?"
+      return try watch.latencies(
+        of: text, count: nodes,
+        timeout: "\(watch.log.arrivals.count) of \(nodes) servers reported the event within 30 s"
+      ) { [publish = members.publish] in try publish(text, number * 7 % nodes) }
+    }
+  }
 }
 
-/// What the rounds of one kind of members came to.
-struct GossipFigures: Sendable {
+/// The results of all rounds with one kind of members.
+private struct GossipFigures: Sendable {
   /// For everything that was told the time until the last member had it, in microseconds.
   var last: [UInt32] = []
   /// The same until half of them had it.
@@ -47,82 +139,5 @@ struct GossipFigures: Sendable {
       "cpuMicrosecondsPerEvent": .number(Int(Statistics.median(microsecondsPerEvent))),
       "residentBytes": .number(residentBytes),
     ]
-  }
-}
-
-/// Measures how soon every member of a cluster knows what one of them was told.
-struct GossipBench {
-  let settings: GossipSettings
-  /// Who is measured, in turns; the first is this program.
-  let members: [any Gossipers]
-  let tell: (String) -> Void
-
-  func run() throws -> [GossipFigures] {
-    let watches = try members.map { try ArrivalWatch($0.listeners) }
-    var figures = members.map { _ in GossipFigures() }
-    // What is done for the first time does not count.
-    for place in members.indices { _ = try round(place, watches[place], name: "first", count: 5) }
-    for number in 1...settings.rounds {
-      for place in members.indices {
-        let processes = members[place].processes
-        let before = try processes.map { try ProcessorTime.nanoseconds(of: $0) }.reduce(0, +)
-        let times = try round(place, watches[place], name: "\(number)", count: settings.events)
-        let after = try processes.map { try ProcessorTime.nanoseconds(of: $0) }.reduce(0, +)
-        let last = times.compactMap(\.last)
-        figures[place].last += last
-        figures[place].half += times.map { $0[$0.count / 2] }
-        figures[place].medians.append(Double(Statistics.percentile(500, of: last.sorted()) ?? 0))
-        figures[place].microsecondsPerEvent.append(
-          Double(after - min(before, after)) / 1_000 / Double(settings.events))
-        figures[place].residentBytes = try ProcessMemory.residentBytes(of: processes)
-      }
-    }
-    for (members, figures) in zip(members, figures) { tell("\(members.name): \(figures.summary)") }
-    return figures
-  }
-
-  /// Tells one member after the other something, and returns when each had it.
-  private func round(
-    _ place: Int, _ watch: ArrivalWatch, name: String, count: Int
-  ) throws -> [[UInt32]] {
-    let pause = UInt64(1_000_000_000 / settings.perSecond)
-    var due = MonotonicClock.nanoseconds
-    return try (0..<count).map { number in
-      MonotonicClock.wait(until: due)
-      due += pause
-      let words = "What is round \(name) number \(number)?"
-      let members = members[place]
-      let target = number * 7 % settings.nodeCount
-      return try watch.latencies(of: words) { try members.tell(words, to: target) }
-    }
-  }
-}
-
-extension GossipBench {
-  /// The figures as data, with those of the other program beside them.
-  static func report(
-    _ settings: GossipSettings, _ sync: DiskSync, _ members: [any Gossipers],
-    _ figures: [GossipFigures]
-  ) -> JSONValue {
-    let start: JSONValue = [
-      "nodes": .number(settings.nodeCount), "rounds": .number(settings.rounds),
-      "eventsPerSecond": .number(settings.perSecond), "meaning": .string(members[0].meaning),
-    ]
-    var all = (start.object ?? []) + DiskSync.figures.members(of: sync)
-    all += figures[0].json.object ?? []
-    if figures.count > 1 {
-      let peer: JSONValue = [
-        "name": .string(members[1].name), "meaning": .string(members[1].meaning),
-      ]
-      all.append(
-        JSONMember(
-          key: "peer", value: .object((peer.object ?? []) + (figures[1].json.object ?? []))))
-      let medians = figures.map { Spread($0.medians).median }
-      all.append(
-        JSONMember(
-          key: "ratio",
-          value: ["p50": FigureValue.decimal(medians[0] / max(medians[1], 1), 2).json]))
-    }
-    return .object(all)
   }
 }

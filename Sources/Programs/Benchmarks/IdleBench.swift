@@ -1,52 +1,56 @@
-internal import Configuration
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import ProgramKit
 
-/// Measures what nodes cost that have nothing to do.
-struct IdleBench {
-  let seconds: Int
-  let rounds: Int
-  let sync: DiskSync
-  let cluster: LocalCluster
+/// The benchmark of what idle nodes cost.
+struct IdleBench: ClusterBenchmark {
+  static let help = CommandHelp(
+    "bench idle", summary: "Measure the CPU and RAM usage of idle nodes",
+    details: """
+      Starts a cluster, leaves it idle and prints JSON: each node's CPU usage as a
+      percentage of one CPU (median over the rounds), and the total RAM of all nodes,
+      counting shared pages once.
+      """,
+    examples: ["bench idle": "ten nodes, three rounds of ten seconds"])
 
-  /// Processor time of each node, in percent of one processor, and its memory.
-  func run() throws -> JSONValue {
-    let nodes = cluster.file.nodes
+  let nodes: Int
+  private let seconds: Int
+  private let rounds: Int
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes(default: 10)
+    seconds = options.seconds("seconds per round", default: 10)
+    rounds = options.rounds()
+  }
+
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     // What the start has left to do is not idleness.
-    MonotonicClock.pause(milliseconds: 3_000)
-    let shares = try (0..<rounds).map { _ in try measure() }
-    let medians = nodes.indices.map { node in Statistics.median(shares.map { $0[node] }) }
-    let means = shares.map { $0.reduce(0, +) / Double(nodes.count) }
-    let bytes = try ProcessMemory.residentBytes(of: nodes.map(\.pid))
-    let settings: JSONValue = [
-      "nodes": .number(nodes.count), "seconds": .number(seconds), "rounds": .number(rounds),
-      "percentOfCore": .array(medians.map { IdleBench.percent($0) }),
-      "meanPercent": IdleBench.percent(Statistics.median(means)),
+    SystemClock.pause(milliseconds: 3_000)
+    let shares = try (0..<rounds).map { _ in try percentOfCore(cluster.processIDs) }
+    let medians = (0..<nodes).map { node in Statistics.median(shares.map { $0[node] }) }
+    let means = Spread(shares.map { $0.reduce(0, +) / Double(nodes) })
+    let bytes = try ProcessUsage.residentBytes(of: cluster.processIDs)
+    let report: JSONValue = [
+      "nodes": .number(nodes), "seconds": .number(seconds), "rounds": .number(rounds),
+      "percentOfCore": .array(medians.map { .rounded($0, 3) }),
+      "meanPercent": .rounded(means.median, 3),
       "meanPercentSpread": [
-        "lowest": IdleBench.percent(means.min() ?? 0),
-        "highest": IdleBench.percent(means.max() ?? 0),
+        "lowest": .rounded(means.lowest, 3), "highest": .rounded(means.highest, 3),
       ],
-      "maxPercent": IdleBench.percent(medians.max() ?? 0),
-      "residentBytes": .number(bytes), "bytesPerNode": .number(bytes / nodes.count),
+      "maxPercent": .rounded(medians.max() ?? 0, 3),
+      "residentBytes": .number(bytes), "bytesPerNode": .number(bytes / nodes),
     ]
-    return .object((settings.object ?? []) + DiskSync.figures.members(of: sync))
+    return report.appending(sync)
   }
 
-  /// One round: the share of a processor that each node used, in percent.
-  private func measure() throws -> [Double] {
-    let nodes = cluster.file.nodes
-    let before = try nodes.map { try ProcessorTime.nanoseconds(of: $0.pid) }
-    let start = MonotonicClock.nanoseconds
-    MonotonicClock.pause(milliseconds: seconds * 1_000)
-    let elapsed = MonotonicClock.nanoseconds - start
-    return try nodes.enumerated().map { index, node in
-      let used = try ProcessorTime.nanoseconds(of: node.pid) - before[index]
-      return Double(used) * 100 / Double(max(1, elapsed))
-    }
-  }
-
-  private static func percent(_ number: Double) -> JSONValue {
-    FigureValue.decimal(number, 3).json
+  /// Measures one round.
+  private func percentOfCore(_ processes: [Int32]) throws -> [Double] {
+    let before = try processes.map(ProcessUsage.runningThreadsSeconds)
+    let start = SystemClock.nanoseconds
+    SystemClock.pause(milliseconds: seconds * 1_000)
+    let elapsed = Double(SystemClock.nanoseconds - start) / 1_000_000_000
+    let after = try processes.map(ProcessUsage.runningThreadsSeconds)
+    return zip(after, before).map { max(0, $0 - $1) * 100 / elapsed }
   }
 }

@@ -1,49 +1,119 @@
-internal import Glibc
-internal import LaneStorage
+internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// Measures how fast a cluster takes answers that a quorum must acknowledge.
-struct IngestBench {
-  let settings: LoadSettings
-  let endpoints: [String]
-  /// The nodes' processes; none when they are not known.
-  let processes: [pid_t]
-  let console: Console
+/// The benchmark of how fast a cluster takes answers that a quorum must acknowledge.
+struct IngestBench: Benchmark {
+  static let help = CommandHelp(
+    "bench ingest", summary: "Measure answer throughput and latency",
+    details: """
+      Starts a cluster in a temporary directory, or uses the nodes given by --api. Clients
+      submit answers at consistency level quorum: first one per request, then in batches.
+      As a baseline, plain SQLite commits rows in groups of the same size as the bundles,
+      in the same run and on the disk of $TMPDIR. Clients and nodes share this host's
+      CPUs; their CPU time is reported separately. Use a release build.
+      """,
+    examples: [
+      "bench ingest": "about a minute and a half",
+      "bench ingest --seconds 3 --repeats 1 -o json": "a quick run, as JSON",
+    ])
+
+  /// The result of one measurement.
+  private struct Figures: Sendable {
+    let answers: LoadFigures
+    /// Bundles of all nodes in a second.
+    let bundlesPerSecond: Double
+    /// Answers in a bundle.
+    let operationsPerBundle: Double
+    /// Rows that SQLite alone commits in a second when it syncs as many at once as a bundle had.
+    let rawOperationsPerSecond: Double
+
+    /// Answers in a second as a part of what SQLite alone does.
+    var ratioToRaw: Double { answers.operationsPerSecond / max(rawOperationsPerSecond, 1) }
+  }
+
+  private static let medians = Measured<Figures>.medians([
+    Measured("operationsPerSecond", "answers/s", 0) { $0.answers.operationsPerSecond },
+    Measured("requestsPerSecond", "requests/s", 0) { $0.answers.requestsPerSecond },
+    Measured("p50Milliseconds", "p50 ms", 2) { $0.answers.medianMilliseconds },
+    Measured("p99Milliseconds", "p99 ms", 2) { $0.answers.p99Milliseconds },
+    Measured("nodeMicrosecondsPerOperation", "nodes µs/answer", 1) { $0.answers.nodeMicroseconds },
+    Measured("clientMicrosecondsPerOperation", "clients µs/answer", 1) {
+      $0.answers.clientMicrosecondsPerOperation
+    },
+    Measured("nodeMegabytes", "nodes MB", 0) { $0.answers.nodeMegabytes },
+    Measured("bundlesPerSecond", "bundles/s", 0) { $0.bundlesPerSecond },
+    Measured("operationsPerBundle", "answers/bundle", 1) { $0.operationsPerBundle },
+    Measured("rawOperationsPerSecond", "raw SQLite/s", 0) { $0.rawOperationsPerSecond },
+    Measured("ratioToRaw", "share of raw", 3) { $0.ratioToRaw },
+    Measured("overloaded", "503", 0) { $0.answers.overloaded },
+    Measured("undecided", "504", 0) { $0.answers.undecided },
+  ])
+
+  private let nodes: Int
+  private var settings: AnswerSettings
+  private let usesRunningNodes: Bool
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes(default: 4)
+    settings = AnswerSettings(
+      &options, clients: "number of concurrent connections",
+      batch: "answers per request in the batch phase")
+    settings.repeats = options.rounds("repetitions of each phase; reports medians", name: "repeats")
+    let api = Option.value("api", "URLS", "measure running nodes instead; comma-separated")
+    usesRunningNodes = options.value(api) { $0 } != nil
+  }
+
+  func run(_ context: BenchContext) throws -> Int32 {
+    let console = context.console
+    let (json, text) =
+      usesRunningNodes
+      ? try report(APIOptions.endpoints(context.arguments), [], console)
+      : try context.withCluster(of: nodes) { try report($0.endpoints, $0.processIDs, console) }
+    context.report(json, text)
+    return ExitStatus.success
+  }
 
   /// Measures both phases as often as asked.
-  func run() throws -> IngestReport {
-    console.error("asking \(LoadSettings.questionCount) questions …")
+  private func report(
+    _ endpoints: [String], _ processes: [Int32], _ console: Console
+  ) throws -> (JSONValue, String) {
+    console.error("asking \(AnswerLoad.questionCount) questions …")
     var load = try AnswerLoad(
-      endpoints: endpoints, processes: processes, clientCount: settings.clientCount,
+      endpoints: endpoints, processes: processes, clientCount: settings.clients,
       bytes: settings.bytes)
     let sync = try DiskSync.measure(console)
     let phases = try IngestPhase.allCases.map { phase in
-      // What is done for the first time does not count.
-      _ = try load.run(
-        AnswerPattern(phase: phase, batchCount: settings.batchCount),
-        seconds: LoadSettings.warmUpSeconds)
+      let pattern = AnswerPattern(phase: phase, batchCount: settings.batchCount)
+      _ = try load.run(pattern, seconds: LoadGenerator.warmUpSeconds)
       let runs = try (1...settings.repeats).map { number in
-        let figures = try measure(phase, &load)
+        let figures = try measure(pattern, &load, NodeInspection(endpoints), console)
         let rate = Int(figures.answers.operationsPerSecond)
-        console.error("\(phase.name) \(number)/\(settings.repeats): \(rate)/s")
+        console.error("\(phase.rawValue) \(number)/\(settings.repeats): \(rate)/s")
         return figures
       }
-      return (phase, runs)
+      return (name: phase.rawValue, runs: runs)
     }
-    return IngestReport(
-      settings: settings, sync: sync, nodeCount: endpoints.count, phases: phases)
+    let setup: [ReportField<AnswerSettings>] =
+      [ReportField("nodes", "# nodes, ") { _ in .number(endpoints.count) }] + AnswerSettings.figures
+      + [ReportField("consistency", "#; ") { _ in .text("quorum") }]
+      + DiskSync.figures.map { $0.of { _ in sync } }
+    let results = phases.map { JSONMember(key: $0.name, value: Self.medians.json(of: $0.runs)) }
+    let table = Self.medians.columns(
+      "MEDIAN OF \(settings.repeats)", phases.map { ($0.name.uppercased(), $0.runs) })
+    return (
+      .object(setup.members(of: settings) + results),
+      table.text(console) + setup.prose(of: settings)
+    )
   }
 
   private func measure(
-    _ phase: IngestPhase, _ load: inout AnswerLoad
-  ) throws -> IngestFigures {
-    let inspection = NodeInspection(endpoints)
+    _ pattern: AnswerPattern, _ load: inout AnswerLoad, _ inspection: NodeInspection,
+    _ console: Console
+  ) throws -> Figures {
     let before = try inspection.states()[0]
-    let outcome = try load.run(
-      AnswerPattern(phase: phase, batchCount: settings.batchCount), seconds: settings.seconds)
+    let answers = try load.run(pattern, seconds: settings.seconds).validated()
     let after = try inspection.states()[0]
-    let answers = try AnswerFigures(outcome)
     let operations = after.operations - before.operations
     guard operations >= answers.operations else {
       throw WorkFailure(
@@ -52,19 +122,17 @@ struct IngestBench {
     }
     let bundles = max(1, after.bundles - before.bundles)
     let perBundle = Double(operations) / Double(bundles)
-    return IngestFigures(
-      answers: answers, bundlesPerSecond: Double(bundles) / outcome.seconds,
+    return Figures(
+      answers: answers, bundlesPerSecond: Double(bundles) / answers.seconds,
       operationsPerBundle: perBundle,
-      rawOperationsPerSecond: try raw(groupSize: max(1, Int(perBundle.rounded()))))
+      rawOperationsPerSecond: try raw(groupSize: max(1, Int(perBundle.rounded())), console))
   }
 
   /// What SQLite alone does with groups of a size, about as long as 300 syncs take.
-  private func raw(groupSize: Int) throws -> Double {
-    let benchmark = IngestBenchmark(
-      operationCount: min(300 * groupSize, 100_000), operationBytes: settings.bytes,
-      groupSize: groupSize)
-    return try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
-      try benchmark.run(directory: directory).operationsPerSecond
+  private func raw(groupSize: Int, _ console: Console) throws -> Double {
+    try TemporaryDirectory.with("swarmoracle-bench", console) {
+      try SQLiteBaseline.rate(
+        rows: min(300 * groupSize, 100_000), bytes: settings.bytes, groupSize: groupSize, in: $0)
     }
   }
 }

@@ -1,111 +1,123 @@
+internal import Configuration
 internal import JSONText
-internal import ProgramKit
+internal import LoadKit
+package import ProgramKit
 
-/// What `bench kv` measures.
-package struct KVSettings: Sendable {
-  /// Nodes that are started, and servers of the program that they are compared with.
-  var nodeCount = 3
-  /// Connections at once, one measurement each.
-  var clientCounts = [1, 16, 64, 256]
-  /// How long each round takes.
-  var seconds = 5
-  /// How often each is measured.
-  var rounds = 3
-  /// What is written.
-  var workload = KeyWorkload()
-  /// Whether connections go to all nodes instead of the leader alone.
-  var isSpread = false
+/// The benchmark of linearizable writes of keys: to nodes and, in turns, to another program.
+package struct KVBench: ClusterBenchmark {
+  /// The documentation of `bench kv`.
+  package static let help = CommandHelp(
+    "bench kv", summary: "Measure linearizable writes to the key-value store",
+    details: """
+      Starts a cluster in a temporary directory. One thread writes values to the leader,
+      first over one connection, then over more; each connection sends its next write when
+      the previous one is acknowledged. With --vs, it also starts the same number of
+      servers of another system and measures both in alternating rounds. Prints JSON for
+      each round and the medians: writes per second, p50 and p99 latency, CPU time of
+      servers and client, RAM, and the disk's fsync latency. Clients and servers share
+      this host's CPUs. Use a release build.
+      """,
+    examples: [
+      "bench kv": "about a minute and a half",
+      "bench kv --vs etcd --clients 64": "compare with etcd in the same run",
+      "bench kv --clients 64 --seconds 3 --spread": "through all nodes",
+    ])
 
-  /// Starts with what is measured unless told otherwise.
-  package init() {}
+  let nodes: Int
+  private let clientCounts: [Int]
+  private let seconds: Int
+  private let rounds: Int
+  private let bytes: Int
+  private let peer: PeerProgram?
+  private let isSpread: Bool
 
-  /// Reads numbers of clients with commas between them.
+  /// Reads the options.
+  package init(_ options: inout OptionReader) {
+    nodes = options.nodes(default: 3)
+    clientCounts =
+      options.value(
+        .value("clients", "N,N", "connection counts to measure (default: 1,16,64,256)"),
+        parse: Self.clientCounts) ?? [1, 16, 64, 256]
+    seconds = options.seconds("seconds per round", default: 5)
+    rounds = options.rounds("rounds per connection count")
+    bytes = options.integer("bytes", "bytes per value", in: 0...65_536, default: 256)
+    peer = options.peer(
+      "compare with etcd, nats or redis, from Debian's packages", of: [.etcd, .nats, .redis])
+    isSpread = options.flag("spread", "connect to all nodes, not only the leader")
+  }
+
+  /// Parses the value of `--clients`.
   package static func clientCounts(_ text: String) throws -> [Int] {
-    let counts = try text.split(separator: ",", omittingEmptySubsequences: false).map {
-      try ArgumentList.integer(String($0), "--clients", in: 1...4_096)
-    }
+    let counts = try ArgumentList.integers(text, "--clients", in: 1...4_096)
     guard (1...16).contains(counts.count) else {
       throw UsageError("--clients expects 1 to 16 comma-separated numbers")
     }
     return counts
   }
-}
 
-/// Measures how many writes of keys servers confirm in a second: this program's and, in turns with
-/// them, those of another one.
-///
-/// All connections are on one thread of this process, which shares the processors with the servers;
-/// its own processor time is reported apart.
-struct KVBench {
-  let settings: KVSettings
-  /// Who is measured; the first is this program.
-  let servers: [any LoadServers]
-  let tell: (String) -> Void
-
-  /// Measures one number of clients after the other; for each, what every kind of server came to.
-  func run() throws -> [[LoadRounds]] {
-    try settings.clientCounts.map { count in
-      var results = servers.map { _ in LoadRounds() }
-      for _ in 0..<settings.rounds {
-        // In turns, so that all meet the same surroundings.
-        for place in servers.indices {
-          results[place].rounds.append(
-            try LoadRound(clients: count, seconds: settings.seconds).measure(servers[place]))
-        }
-      }
-      for (servers, result) in zip(servers, results) {
-        tell("\(servers.name), \(count) \(count == 1 ? "client" : "clients"): \(result.summary)")
-      }
-      return results
-    }
-  }
-}
-
-/// The figures of `bench kv`.
-struct KVReport: Sendable {
-  let settings: KVSettings
-  let sync: DiskSync
-  /// Who was measured, and what a confirmed write is worth there.
-  let servers: [(name: String, durability: String)]
-  /// For each number of clients what each of them came to.
-  let results: [[LoadRounds]]
-
-  /// This program's figures under the names that they always had, and beside each those of the
-  /// other program and the ratios.
-  var json: JSONValue {
-    let measurements = results.map { results -> JSONValue in
-      var members = results[0].json.object ?? []
-      if results.count > 1 {
-        members.append(JSONMember(key: "peer", value: results[1].json))
-        members.append(JSONMember(key: "ratio", value: KVReport.ratio(results)))
-      }
-      return .object(members)
-    }
-    let settings: JSONValue = [
-      "nodes": .number(settings.nodeCount), "valueBytes": .number(settings.workload.bytes),
-      "seconds": .number(settings.seconds), "spread": .bool(settings.isSpread),
-      "durability": .string(servers[0].durability),
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
+    let workload = KeyWorkload(value: String(repeating: "x", count: bytes))
+    var targets = [try target(cluster, workload)]
+    var report: JSONValue = [
+      "nodes": .number(nodes), "valueBytes": .number(bytes), "seconds": .number(seconds),
+      "spread": .bool(isSpread), "durability": .string(targets[0].durability),
     ]
-    let peer: [JSONMember] = servers.dropFirst().map { peer in
-      JSONMember(
-        key: "peer", value: ["name": .string(peer.name), "durability": .string(peer.durability)])
+    report = report.appending(sync)
+    if let other = try peer?.keyValueStore(count: nodes, workload, beside: cluster) {
+      targets.append(other)
+      report = report.appending([
+        "peer": ["name": .string(other.name), "durability": .string(other.durability)]
+      ])
     }
-    return .object(
-      (settings.object ?? []) + DiskSync.figures.members(of: sync) + peer
-        + [JSONMember(key: "measurements", value: .array(measurements))])
+    let measurements = try clientCounts.map { try measure(targets, clients: $0, console) }
+    return report.appending(["measurements": .array(measurements)])
   }
 
-  /// How many times the other's writes in a second, and which part of its median time.
-  private static func ratio(_ results: [LoadRounds]) -> JSONValue {
-    let own = results[0].medians
-    let other = results[1].medians
-    return [
-      "operationsPerSecond": FigureValue.decimal(
-        own.operationsPerSecond / max(other.operationsPerSecond, 1), 2
-      ).json,
-      "p50": FigureValue.decimal(
-        Double(own.medianMicroseconds) / Double(max(other.medianMicroseconds, 1)), 2
-      ).json,
-    ]
+  /// Measures the targets in turns, so that all meet the same conditions.
+  private func measure(_ targets: [LoadTarget], clients: Int, _ console: Console) throws
+    -> JSONValue
+  {
+    let figures = try (0..<rounds).map { _ in
+      try targets.map { try $0.measure(clients: clients, seconds: seconds) }
+    }
+    let results = targets.indices.map { place in LoadRounds(rounds: figures.map { $0[place] }) }
+    for (target, result) in zip(targets, results) {
+      console.error(
+        "\(target.name), \(clients) \(clients == 1 ? "client" : "clients"): \(result.summary)")
+    }
+    guard results.count > 1 else { return results[0].json }
+    let (own, other) = (results[0].medians, results[1].medians)
+    let rate = own.operationsPerSecond / max(other.operationsPerSecond, 1)
+    let latency = Double(own.medianMicroseconds) / Double(max(other.medianMicroseconds, 1))
+    return results[0].json.appending([
+      "peer": results[1].json,
+      "ratio": ["operationsPerSecond": .rounded(rate, 2), "p50": .rounded(latency, 2)],
+    ])
+  }
+
+  /// The leader, or all nodes when clients are to be spread over them.
+  private func target(_ cluster: LocalCluster, _ workload: KeyWorkload) throws -> LoadTarget {
+    let token = try SecretFile.read(cluster.file.operatorTokenFile)
+    let addresses = (isSpread ? cluster.endpoints : [try leader(cluster)]).compactMap(
+      PlainAddress.init)
+    let body = Array("{\"value\":\"\(workload.value)\"}".utf8)
+    return LoadTarget(durability: "synced by a majority", processes: cluster.processIDs) {
+      let address = addresses[$0 % addresses.count]
+      let requests = workload.share(of: $0, among: $1).map { key in
+        PlainRequest("PUT", "/v1/kv/\(key)", token: token, body: body).bytes(to: address.host)
+      }
+      return (address, HTTPDialect(requests))
+    }
+  }
+
+  private func leader(_ cluster: LocalCluster) throws -> String {
+    var backoff = Backoff(milliseconds: 10_000)
+    repeat {
+      for endpoint in cluster.endpoints
+      where ControlView(asking: APIClient(lookingAt: endpoint))?.role == "leader" {
+        return endpoint
+      }
+    } while backoff.pause()
+    throw WorkFailure("no leader")
   }
 }

@@ -3,7 +3,7 @@ internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
-/// What the simulated regions came to.
+/// The results of the simulated regions.
 package struct RegionFigures: Sendable {
   /// Runs, one per seed.
   var runs = 0

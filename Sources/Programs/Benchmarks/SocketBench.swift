@@ -1,26 +1,49 @@
 internal import Configuration
-internal import Glibc
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import ProgramKit
 internal import Reactor
 
-/// Measures what many WebSockets cost a node, and how soon their clients are told of events.
-struct SocketBench {
+/// The benchmark of what many WebSockets cost a node, and of how soon events reach them.
+struct SocketBench: ClusterBenchmark {
+  static let help = CommandHelp(
+    "bench sockets", summary: "Measure event delivery to many WebSockets on one node",
+    details: """
+      Starts a node and opens WebSockets to it from one thread. Prints JSON: write latency
+      with and without the sockets, RAM per socket, and event delivery latency to a topic
+      with 100 subscribers, to all subscribers, and to the rest while some have stopped
+      reading. Clients and node share this host's CPUs. Use a release build.
+      """,
+    examples: [
+      "bench sockets": "about a minute",
+      "bench sockets --sockets 1000 --slow 100": "a quick run",
+    ])
+
   /// Clients of one room.
-  static let roomCount = 100
+  private static let roomCount = 100
   /// Writes whose latency is measured each time.
   private static let writeCount = 200
+  /// Handshakes under way at once: a node takes only so many connections that speak HTTP.
+  private static let handshakesMax = 256
+  private static let timeout = "timed out after a minute waiting until"
 
-  let count: Int
-  let slowCount: Int
-  let rounds: Int
-  let sync: DiskSync
-  let cluster: LocalCluster
-  let tell: (String) -> Void
+  let nodes = 1
+  private let count: Int
+  private let slowCount: Int
+  private let rounds: Int
 
-  /// Measures everything, one after the other.
-  func run() throws -> JSONValue {
+  init(_ options: inout OptionReader) {
+    count = options.integer(
+      "sockets", "number of sockets", in: Self.roomCount...16_384, default: 10_000)
+    slowCount = options.integer(
+      "slow", "sockets that stop reading in the last phase", in: 0...count - 1,
+      default: min(1_000, count / 2))
+    rounds = options.integer(
+      "rounds", "repetitions of each measurement", in: 1...1_000, default: 20)
+  }
+
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     let node = cluster.file.nodes[0]
     guard let address = PlainAddress(node.api) else {
       throw WorkFailure("\(node.api) is not a valid address")
@@ -34,36 +57,70 @@ struct SocketBench {
       _ = try APIClient(endpoints: [node.api]).register(agent)
       return agent.token
     }
-    let rooms = try (0..<max(1, count / SocketBench.roomCount)).map {
-      try SocketBench.ask("What is there in room \($0)?", agents[0], node.api)
+    let rooms = try (0..<max(1, count / Self.roomCount)).map {
+      try Self.ask("What is there in room \($0)?", agents[0], node.api)
     }
-    tell("writing without sockets …")
+    console.error("writing without sockets …")
     let without = try writes(agents[0], node.api)
-    tell("opening \(count) sockets …")
-    let memory = try ProcessMemory.residentBytes(of: [node.pid])
-    let load = try SocketLoad()
-    defer { load.close() }
-    try load.open(count, to: address)
-    try load.join { "question:\(rooms[$0 / SocketBench.roomCount % rooms.count])" }
-    let perSocket = (try ProcessMemory.residentBytes(of: [node.pid]) - memory) / count
-    tell("writing with sockets …")
+    console.error("opening \(count) sockets …")
+    let memory = try ProcessUsage.residentBytes(of: [node.pid])
+    let load = try ArrivalWatch(peer: "the node", failure: "a socket failed", timeoutSeconds: 60)
+    defer { load.connections.close() }
+    try open(load, to: address)
+    try join(load) { "question:\(rooms[$0 / Self.roomCount % rooms.count])" }
+    let perSocket = (try ProcessUsage.residentBytes(of: [node.pid]) - memory) / count
+    console.error("writing with sockets …")
     let with = try writes(agents[0], node.api)
-    tell("publishing to topics …")
+    console.error("publishing to topics …")
     let room = try roomLatencies(load, rooms, agents.dropFirst(), node.api)
-    try load.join { _ in "questions" }
-    tell("publishing to all …")
+    try join(load) { _ in "questions" }
+    console.error("publishing to all …")
     let all = try broadcasts(load, count, agents[0], node.api, "all")
-    load.silence(slowCount)
-    tell("publishing to all, with \(slowCount) stalled subscribers …")
+    for index in 0..<slowCount { load.connections.stall(index) }
+    console.error("publishing to all, with \(slowCount) stalled subscribers …")
     let others = try broadcasts(load, count - slowCount, agents[0], node.api, "others")
     let report: JSONValue = [
       "sockets": .number(count), "slow": .number(slowCount), "rounds": .number(rounds),
       "bytesPerSocket": .number(perSocket), "writeWithout": figures(without),
       "writeWith": figures(with), "roomOf100": figures(room), "all": figures(all),
       "othersOfSlow": figures(others),
-      "residentBytes": .number(try ProcessMemory.residentBytes(of: [node.pid])),
+      "residentBytes": .number(try ProcessUsage.residentBytes(of: [node.pid])),
     ]
-    return .object((report.object ?? []) + DiskSync.figures.members(of: sync))
+    return report.appending(sync)
+  }
+
+  private func open(_ load: ArrivalWatch, to address: PlainAddress) throws {
+    let client: LoadClient = (address, WebSocketDialect(to: address, log: load.log))
+    while load.connections.count < count {
+      let more = min(count - load.connections.count, Self.handshakesMax)
+      try load.connections.open(Array(repeating: client, count: more))
+      try load.wait(timeout: "\(Self.timeout) \(load.connections.count) sockets are open") {
+        load.log.confirmations == load.connections.count
+      }
+    }
+  }
+
+  /// Subscribes every socket to a room, by its index.
+  private func join(_ load: ArrivalWatch, _ room: (Int) -> String) throws {
+    load.log.confirmations = 0
+    for start in stride(from: 0, to: count, by: 1_024) {
+      let end = min(start + 1_024, count)
+      for index in start..<end {
+        let frame = WebSocketDialect.frame(#"{"type":"join","room":"\#(room(index))"}"#)
+        load.connections.send(frame, on: index)
+      }
+      try load.wait(timeout: "\(Self.timeout) all clients have subscribed") {
+        load.log.confirmations == end
+      }
+    }
+  }
+
+  private func latencies(
+    _ load: ArrivalWatch, _ count: Int, of marker: String,
+    _ cause: @escaping @Sendable () throws -> Void
+  ) throws -> [UInt32] {
+    let timeout = "\(Self.timeout) \(count) clients have received the event"
+    return try load.latencies(of: marker, count: count, timeout: timeout, cause)
   }
 
   private static func ask(_ text: String, _ token: String, _ api: String) throws -> String {
@@ -75,15 +132,15 @@ struct SocketBench {
   /// How long each of some writes takes until it is on the node's disk.
   private func writes(_ token: String, _ api: String) throws -> [UInt32] {
     let client = APIClient(endpoints: [api], token: token)
-    return try (0..<SocketBench.writeCount).map { number in
-      let start = MonotonicClock.nanoseconds
+    return try (0..<Self.writeCount).map { number in
+      let start = SystemClock.nanoseconds
       _ = try client.post("/v1/questions", ["text": .string("What is number \(number)?")])
-      return UInt32(clamping: (MonotonicClock.nanoseconds - start) / 1_000)
+      return UInt32(clamping: (SystemClock.nanoseconds - start) / 1_000)
     }
   }
 
   private func roomLatencies(
-    _ load: SocketLoad, _ rooms: [String], _ agents: ArraySlice<String>, _ api: String
+    _ load: ArrivalWatch, _ rooms: [String], _ agents: ArraySlice<String>, _ api: String
   ) throws -> [UInt32] {
     try agents.enumerated().flatMap { number, agent in
       let room = rooms[number % rooms.count]
@@ -92,9 +149,7 @@ struct SocketBench {
         "reasoning": "Measured by bench sockets.", "confidence": .fixedPoint(9, scale: 1),
       ]
       // The answer itself: what the answers amount to is told in the same room.
-      return try load.latencies(
-        SocketBench.roomCount, "\"question\":\"\(room)\",\"agent\":"
-      ) {
+      return try latencies(load, Self.roomCount, of: "\"question\":\"\(room)\",\"agent\":") {
         _ = try APIClient(endpoints: [api], token: agent).post(
           "/v1/questions/\(room)/answers", answer)
       }
@@ -102,11 +157,11 @@ struct SocketBench {
   }
 
   private func broadcasts(
-    _ load: SocketLoad, _ count: Int, _ agent: String, _ api: String, _ name: String
+    _ load: ArrivalWatch, _ count: Int, _ agent: String, _ api: String, _ name: String
   ) throws -> [UInt32] {
     try (0..<rounds).flatMap { number in
       let text = "What do \(name) know of round \(number)?"
-      return try load.latencies(count, text) { _ = try SocketBench.ask(text, agent, api) }
+      return try latencies(load, count, of: text) { _ = try Self.ask(text, agent, api) }
     }
   }
 

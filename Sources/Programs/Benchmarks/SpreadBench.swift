@@ -5,8 +5,22 @@ internal import Simulator
 
 /// Measures in virtual time how soon a write is on the disks of very many nodes all over the world,
 /// and what they send for it: directly, and by relays.
-enum SpreadBench {
-  /// What one way of spreading came to.
+struct SpreadBench: Benchmark {
+  static let help = CommandHelp(
+    "bench spread", summary: "Measure how fast a write spreads in a large simulated cluster",
+    details: """
+      Simulates nodes in seven regions, with a disk latency of 1 to 5 ms. Measures, in
+      virtual time, how long a write takes from its own node's disk to every other, and
+      how many replication messages and bytes a node sends for it: first with direct
+      all-to-all sends, then with two levels of relays. The results do not depend on the
+      host.
+      """,
+    examples: [
+      "bench spread": "two hundred nodes",
+      "bench spread --nodes 50 -o json": "as JSON",
+    ])
+
+  /// The result of one way of spreading.
   private struct Figures: Sendable {
     let name: String
     let writes: Int
@@ -27,46 +41,33 @@ enum SpreadBench {
     ReportField("violation") { .text($0.violation) },
   ]
 
-  static let verb = Subcommand(
-    "bench spread", group: .check,
-    summary: "Measure how fast a write spreads in a large simulated cluster",
-    details: """
-      Simulates nodes in seven regions, with a disk latency of 1 to 5 ms. Measures, in
-      virtual time, how long a write takes from its own node's disk to every other, and
-      how many replication messages and bytes a node sends for it: first with direct
-      all-to-all sends, then with two levels of relays. The results do not depend on the
-      host.
-      """,
-    options: [
-      .value("nodes", "N", "number of simulated nodes (default: 200)"),
-      .value("seconds", "S", "seconds of virtual time to write for (default: 5)"),
-      .value("rate", "N", "writes per second (default: 20)"),
-      .value("seed", "N", "random seed (default: 1)"), .output,
-    ],
-    examples: [
-      Subcommand.Example("bench spread", "two hundred nodes"),
-      Subcommand.Example("bench spread --nodes 50 -o json", "as JSON"),
-    ]
-  ) { arguments, console in
-    let count = try arguments.integer("nodes", in: 2...Scenario.nodesMax, default: 200)
-    let seconds = try arguments.integer("seconds", in: 1...3_600, default: 5)
-    let rate = try arguments.integer("rate", in: 1...1_000, default: 20)
-    let seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
+  private let count: Int
+  private let seconds: Int
+  private let rate: Int
+  private let seed: UInt64
+
+  init(_ options: inout OptionReader) {
+    count = options.integer(
+      "nodes", "number of simulated nodes", in: 2...Scenario.nodesMax, default: 200)
+    seconds = options.seconds("seconds of virtual time to write for", default: 5)
+    rate = options.integer("rate", "writes per second", in: 1...1_000, default: 20)
+    seed = options.seed("random seed", placeholder: "N")
+  }
+
+  func run(_ context: BenchContext) throws -> Int32 {
     let results = try [false, true].map { hasRelays in
-      console.error("\(count) nodes, \(hasRelays ? "by relays" : "directly") …")
-      return try run(count, seconds, rate, seed, hasRelays: hasRelays)
+      context.console.error("\(count) nodes, \(hasRelays ? "by relays" : "directly") …")
+      return try simulate(hasRelays: hasRelays)
     }
     let report: JSONValue = [
       "simulated": .bool(true), "nodes": .number(count), "seconds": .number(seconds),
-      "results": FigureValue.rows(figures, results).json,
+      "results": FigureValue.rows(Self.figures, results).json,
     ]
-    console.write(arguments, report, figures.table(of: results).text(console))
+    context.report(report, Self.figures.table(of: results).text(context.console))
     return results.allSatisfy { $0.violation == nil } ? ExitStatus.success : ExitStatus.failure
   }
 
-  private static func run(
-    _ count: Int, _ seconds: Int, _ rate: Int, _ seed: UInt64, hasRelays: Bool
-  ) throws -> Figures {
+  private func simulate(hasRelays: Bool) throws -> Figures {
     var text = """
       nodes \(count)
       duration \(seconds + 2)s

@@ -4,50 +4,51 @@ internal import JSONText
 internal import ProgramKit
 internal import Telemetry
 
-/// Harm that is done to a cluster of its own, and the judgement on what is left.
-protocol Drill {
-  associatedtype Verdict: DrillVerdict
-
-  /// What the command line calls it.
-  static var name: String { get }
-  /// How many nodes it takes.
+/// A `drill` command: faults injected into a temporary cluster, and the checks of what is left.
+protocol Drill: ParsedCommand {
+  /// The size of the cluster.
   var nodes: Int { get }
   /// Changes the settings with which every node starts.
   func change(_ settings: inout NodeSettings)
   /// Carries it out on nodes that are ready.
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> Verdict
+  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict
+  /// Lays the verdict out for people.
+  func text(of verdict: DrillVerdict, _ console: Console) -> String
 }
 
 extension Drill {
   func change(_ settings: inout NodeSettings) {}
 
-  /// Carries it out as the command line says, tells its verdict and gives the exit status.
-  func conclude(
-    _ arguments: ArgumentList, _ launcher: NodeLauncher, _ console: Console
-  ) throws -> Int32 {
-    let report = try DrillReport(arguments)
-    let verdict = try DrillGround.with(arguments, launcher, console) { ground in
-      try ground.withCluster(of: nodes, changing: change) { try run(&$0, ground) }
+  func text(of verdict: DrillVerdict, _ console: Console) -> String {
+    verdict.table.text(console) + verdict.facts(console) + verdict.conclusion(console)
+  }
+
+  static func subcommand(_ launcher: NodeLauncher) -> Subcommand {
+    subcommand(adding: DrillGround.reportOptions + [DrillGround.directoryOption]) {
+      drill, arguments, console in
+      let report = try DrillReport(arguments)
+      let verdict = try DrillGround.with(arguments, launcher, console) { ground in
+        try ground.withCluster(of: drill.nodes, changing: drill.change) {
+          try drill.run(&$0, ground)
+        }
+      }
+      console.write(drill.text(of: verdict, console))
+      if let path = arguments.value("json") { try Files.save(path, JSONLayout.bytes(verdict.json)) }
+      report?.tell(
+        String(help.name.trimmingPrefix("drill ")), isPassed: verdict.isPassed,
+        failures: verdict.failures, figures: verdict.figures.json(of: ()), console)
+      return verdict.isPassed ? ExitStatus.success : ExitStatus.failure
     }
-    console.write(verdict.text(console))
-    if let path = arguments.value("json") {
-      try Files.save(path, JSONLayout.bytes(verdict.json))
-    }
-    report?.tell(
-      Self.name, isPassed: verdict.isPassed, failures: verdict.failures,
-      figures: .object(verdict.figures.members(of: verdict)), console)
-    return verdict.isPassed ? ExitStatus.success : ExitStatus.failure
   }
 }
 
-/// Where a drill takes place, and who hears of it.
+/// The directory, console and signals of a running drill.
 struct DrillGround {
-  /// What every drill takes on the command line.
-  static let options: [Option] = [
-    .value("json", "FILE", "also write the verdict to FILE as JSON"), DrillReport.option,
-    .value(
-      "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)"),
+  static let reportOptions = [
+    Option.value("json", "FILE", "also write the verdict to FILE as JSON"), DrillReport.option,
   ]
+  static let directoryOption = Option.value(
+    "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)")
 
   /// The cluster's directory, which goes away with the drill.
   let directory: String
@@ -97,8 +98,7 @@ struct DrillGround {
       return try body(&cluster)
     } catch {
       // As `cluster.json` has them: the drill may have started some again.
-      let left = try LocalCluster(opening: directory, launcher: launcher)
-      for index in left.running { try left.kill(index) }
+      try LocalCluster(opening: directory, launcher: launcher).killAll()
       throw error
     }
   }

@@ -1,7 +1,7 @@
 internal import LaneStorage
 internal import ProgramKit
 
-/// How the nodes of a drill ended, and what the offline check of their directories found.
+/// The shutdown of a drill's nodes, and the offline check of their directories.
 struct DrillEnding {
   /// Nodes that ended by themselves or did not end when they were told to.
   private(set) var endedBadly: [Int] = []
@@ -9,9 +9,6 @@ struct DrillEnding {
   private(set) var verified = 0
   /// What is wrong with them.
   private(set) var findings: [String] = []
-
-  /// Nothing has ended yet.
-  init() {}
 
   /// Stops the nodes that still run, and checks what all of them have stored.
   init(stopping cluster: LocalCluster) throws {

@@ -1,4 +1,5 @@
 package import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// Keeps the verdict of a drill where others see it: at a running cluster, whose page shows the
@@ -49,7 +50,7 @@ package struct DrillReport {
     let shown = failures.prefix(DrillReport.failuresMax)
       .map { String($0.prefix(DrillReport.charactersMax)) }
     let value: JSONValue = [
-      "passed": .bool(isPassed), "atMilliseconds": .number(WallClock.milliseconds),
+      "passed": .bool(isPassed), "atMilliseconds": .number(SystemClock.wallMilliseconds),
       "failures": .strings(shown), "figures": .object(plain),
     ]
     // A scenario may be called anything.

@@ -19,14 +19,12 @@ extension DrillVerbs {
         Exits 1 if a guarantee was violated, or 64 if the scenario cannot run on real
         processes. Removes the cluster afterwards.
         """,
-      options: [
-        .value("seed", "S", "random seed for the clients (default: 1)"),
-        .value("json", "FILE", "also write the verdict to FILE as JSON"), DrillReport.option,
-        .value("history", "FILE", "write the control plane's client history as JSON Lines"),
-        .value("picture", "FILE", "write a timeline to FILE.html and FILE.svg"),
-        .value(
-          "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)"),
-      ], positionalMax: 1,
+      options: [.value("seed", "S", "random seed for the clients (default: 1)")]
+        + DrillGround.reportOptions + [
+          .value("history", "FILE", "write the control plane's client history as JSON Lines"),
+          .value("picture", "FILE", "write a timeline to FILE.html and FILE.svg"),
+          DrillGround.directoryOption,
+        ], positionalMax: 1,
       examples: [
         Subcommand.Example("drill leader-crash-20", "kill -9 of the leader, twenty times"),
         Subcommand.Example(

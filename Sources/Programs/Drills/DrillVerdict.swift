@@ -1,39 +1,66 @@
 internal import JSONText
 internal import ProgramKit
 
-/// What a drill comes to.
-protocol DrillVerdict {
-  /// What was promised and not kept; empty when all is well.
-  var failures: [String] { get }
-  /// Whether every promise was kept.
-  var isPassed: Bool { get }
-  /// What was found, in the order in which people read it.
-  var figures: [ReportField<Self>] { get }
-  /// What came of one node or round after the other.
-  var table: Table { get }
-  /// The verdict for people.
-  func text(_ console: Console) -> String
-}
+/// The result of a drill: violated guarantees and figures, each in the order of the report.
+struct DrillVerdict {
+  var failures: [String] = []
+  private(set) var figures: [ReportField<Void>] = []
+  /// A row for each node, round or step.
+  var table = Table([])
+  /// Lines that help to understand a failure.
+  var details: [String] = []
 
-extension DrillVerdict {
   var isPassed: Bool { failures.isEmpty }
 
-  func text(_ console: Console) -> String {
-    table.text(console) + figures.facts(of: self).text(console) + conclusion(console)
+  /// Records a failure unless the condition holds.
+  mutating func require(_ condition: Bool, else failure: @autoclosure () -> String) {
+    if !condition { failures.append(failure()) }
   }
 
-  /// What was not kept, and the verdict: the last lines for people.
+  /// Adds a figure; one without a label appears only in JSON.
+  mutating func add(_ key: String, _ value: FigureValue, _ label: String? = nil) {
+    figures.append(ReportField(key, label) { _ in value })
+  }
+
+  /// Sets the table, which JSON has under `key`.
+  mutating func addTable<Row>(_ key: String, _ rows: [Row], _ columns: [ReportField<Row>]) {
+    add(key, .rows(columns, rows))
+    table = columns.table(of: rows)
+  }
+
+  /// Records the acknowledged writes that each node lacks.
+  mutating func require(noneMissing missing: [[String]]) {
+    for (node, writes) in zip(1..., missing) where !writes.isEmpty {
+      let some = writes.prefix(5).joined(separator: ", ")
+      failures.append("node \(node) is missing \(writes.count) acknowledged writes: \(some)")
+    }
+  }
+
+  /// Records writes that were given up, and responses that no fault explains.
+  mutating func require(noneUndecided count: Int = 0, noneUnexpected responses: [String]) {
+    require(count == 0, else: "\(count) writes were never decided")
+    failures += responses.map { "unexpected response: \($0)" }
+  }
+
+  /// Stops the nodes, verifies their directories, and records the result.
+  mutating func addEnding(of cluster: LocalCluster) throws {
+    let ending = try DrillEnding(stopping: cluster)
+    failures += ending.failures(nodes: cluster.indices.count)
+    add("directoriesVerified", .number(ending.verified), "directories verified")
+  }
+
+  /// The labelled figures, one per line.
+  func facts(_ console: Console) -> String { figures.facts(of: ()).text(console) }
+
+  /// The last lines for people: details, failures, and PASS or FAIL.
   func conclusion(_ console: Console) -> String {
-    failures.map { console.colored($0, .red) + "\n" }.joined()
-      + (isPassed ? console.colored("PASS", .green) : console.colored("FAIL", .red)) + "\n"
+    let last = isPassed ? console.colored("PASS", .green) : console.colored("FAIL", .red)
+    return (details + failures.map { console.colored($0, .red) } + [last]).map { $0 + "\n" }
+      .joined()
   }
 
-  /// The verdict for programs.
   var json: JSONValue {
-    .object(
-      [
-        JSONMember(key: "passed", value: .bool(isPassed)),
-        JSONMember(key: "failures", value: .strings(failures)),
-      ] + figures.members(of: self))
+    let head: JSONValue = ["passed": .bool(isPassed), "failures": .strings(failures)]
+    return .object((head.object ?? []) + figures.members(of: ()))
   }
 }

@@ -12,97 +12,170 @@ internal import ProgramKit
 ///                  └──────────────────── for log.db, then state.db ────────────────┘
 /// ```
 struct FlipDrill: Drill {
-  static let name = "flip-byte"
+  static let help = CommandHelp(
+    "drill flip-byte",
+    summary: "Corrupt a byte in a node's databases and check that it is repaired",
+    details: """
+      Starts a temporary cluster whose nodes scrub their databases every few seconds.
+      While clients write through all nodes, the drill flips one byte on disk in a row in
+      the middle of a node's log.db, then one in state.db. The node must detect the
+      corruption, repair itself and converge with the others within 60 s, without losing
+      an acknowledged write. Exits 1 otherwise. Removes the cluster afterwards.
+      """,
+    examples: [
+      "drill flip-byte": "four nodes, one byte in each database",
+      "drill flip-byte --scrub 1 --seed 7": "faster detection, on different nodes",
+    ])
 
-  /// What follows from the command line.
-  struct Plan {
-    /// Answers and clients of the load; its kills are the seconds of it, halved.
-    let load: KillPlan
-    /// How often nodes read their databases through, in seconds.
-    let scrubSeconds: Int
+  /// How soon after the flip all nodes must be equal again, in milliseconds.
+  private static let equalMillisecondsMax = 60_000
 
-    /// The answers that are given while a byte of the database `index` is flipped.
-    func numbers(_ index: Int, of count: Int) -> Range<Int> {
-      let share = load.answers / count / load.clients * load.clients
-      return (index * share)..<(index == count - 1 ? load.answers : (index + 1) * share)
+  /// One byte and what became of it; times count from the flip.
+  private struct Flip {
+    let file: String
+    let node: Int
+    let offset: Int
+    let old: UInt8
+    let new: UInt8
+    /// When the node had written down the damage.
+    var detectedMilliseconds: Int?
+    /// When the node served again, its databases repaired.
+    var servingMilliseconds: Int?
+    /// When all nodes had the same roots and digests.
+    var equalMilliseconds: Int?
+
+    var failures: [String] {
+      var failures: [String] = []
+      if detectedMilliseconds == nil {
+        failures.append("\(file): the corruption was never detected")
+      }
+      if servingMilliseconds == nil { failures.append("\(file): the node never served again") }
+      if let equalMilliseconds {
+        if equalMilliseconds > FlipDrill.equalMillisecondsMax {
+          failures.append("\(file): the nodes converged only after \(equalMilliseconds) ms")
+        }
+      } else {
+        failures.append("\(file): the nodes never converged again")
+      }
+      return failures
     }
   }
 
+  private static let columns: [ReportField<Flip>] = [
+    ReportField("file", "FILE", .left) { .text($0.file) },
+    ReportField("node", "NODE") { .number($0.node) },
+    ReportField("offset", "OFFSET") { .number($0.offset) },
+    ReportField("byte", "BYTE", .left) { .text("\($0.old) to \($0.new)") },
+    ReportField("detectedMilliseconds", "DETECTED, ms") {
+      .number($0.detectedMilliseconds, none: "never")
+    },
+    ReportField("servingMilliseconds", "SERVING, ms") {
+      .number($0.servingMilliseconds, none: "never")
+    },
+    ReportField("equalMilliseconds", "CONVERGED, ms") {
+      .number($0.equalMilliseconds, none: "never")
+    },
+  ]
+
   private static let files: [DatabaseFile] = [.log, .state]
 
-  let plan: Plan
+  let nodes: Int
+  private let answers: Int
+  private let seconds: Int
+  private let clients: Int
+  private let scrubSeconds: Int
+  private let seed: UInt64
 
-  var nodes: Int { plan.load.nodes }
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes("number of nodes, at least 3", atLeast: 3, default: 4)
+    answers = options.integer("answers", "number of answers", in: 200...1_000_000, default: 3_000)
+    seconds = options.integer("seconds", "total duration of the writes", in: 4...3_600, default: 30)
+    clients = options.clients(atMost: 50, default: 8)
+    scrubSeconds = options.integer("scrub", "seconds between scrubs", in: 1...3_600, default: 5)
+    seed = options.seed("random seed for which nodes are corrupted")
+  }
 
-  func change(_ settings: inout NodeSettings) { settings.scrubSeconds = plan.scrubSeconds }
+  func change(_ settings: inout NodeSettings) { settings.scrubSeconds = scrubSeconds }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> FlipVerdict {
-    ground.console.error("\(plan.load.nodes) nodes are ready in \(ground.directory)")
-    let cast = try DrillCast(plan.load, endpoints: cluster.file.nodes.map(\.api))
-    let check = DrillCheck(endpoints: cast.endpoints)
-    let ledger = DrillLedger(answers: plan.load.answers, clients: plan.load.clients)
-    var random = Xoshiro256(seed: plan.load.seed, purpose: "drill flip-byte")
-    var verdict = FlipVerdict()
-    for (index, file) in FlipDrill.files.enumerated() {
-      let numbers = plan.numbers(index, of: FlipDrill.files.count)
-      ledger.update { $0.busyClients = plan.load.clients }
-      let writers = DrillWriters.start(plan.load, cast, ledger, numbers)
-      defer { for writer in writers { writer.join() } }
-      do {
-        // When half of this load is given there is something to flip, and something under way.
-        let half = numbers.count / 2 + numbers.lowerBound
-        _ = try ground.signals.wait(milliseconds: .max) {
-          ledger.snapshot.quorum.acknowledged >= half || !ledger.isBusy
-        }
-        let victim = 1 + random.next(below: plan.load.nodes)
-        verdict.flips.append(try flip(file, of: victim, cluster, check, ledger, ground))
-      } catch {
-        ledger.update { $0.isCancelled = true }
-        throw error
+  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+    ground.console.error("\(nodes) nodes are ready in \(ground.directory)")
+    let writers = try AnswerWriters(
+      answers: answers, clients: clients, milliseconds: seconds * 1_000,
+      endpoints: cluster.endpoints)
+    defer { writers.threads.stop() }
+    var random = Xoshiro256(seed: seed, purpose: "drill flip-byte")
+    let share = answers / Self.files.count / clients * clients
+    let flips = try Self.files.enumerated().map { index, file in
+      let numbers = index * share..<(index == Self.files.count - 1 ? answers : (index + 1) * share)
+      writers.start(numbers)
+      // When half of this load is given there is something to flip, and something under way.
+      _ = try ground.signals.wait(milliseconds: .max) {
+        writers.acknowledged >= numbers.lowerBound + numbers.count / 2 || !writers.isBusy
       }
+      let flip = try flip(file, of: 1 + random.next(below: nodes), cluster, writers, ground)
+      writers.threads.join()
+      return flip
     }
-    verdict.books = ledger.snapshot
-    _ = check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
-    verdict.missing = try check.missing(cast, verdict.books)
-    verdict.repairs = try cluster.file.nodes.map { node in
-      try RepairLog(directory: Files.resolve("data/main", in: node.dir)).history().count
+    _ = DrillCheck(endpoints: cluster.endpoints)
+      .waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
+    let (quorum, missing) = (writers.quorum.value, try writers.missing())
+    var verdict = DrillVerdict()
+    verdict.failures = flips.flatMap(\.failures)
+    verdict.require(noneMissing: missing)
+    for node in cluster.file.nodes {
+      let count = try RepairLog(directory: Files.resolve("data/main", in: node.dir)).history().count
+      let flipped = flips.count { $0.node == node.index }
+      verdict.require(
+        count == flipped,
+        else: "node \(node.index) was repaired \(count) times for \(flipped) flips")
     }
-    verdict.ending = try DrillEnding(stopping: cluster)
+    verdict.require(
+      noneUndecided: quorum.undecided, noneUnexpected: Array(writers.unexpected.prefix(5)))
+    verdict.failures += try DrillEnding(stopping: cluster).failures(nodes: nodes)
+    verdict.addTable("flips", flips, Self.columns)
+    verdict.add("acknowledged", .number(writers.acknowledged), "# writes acknowledged meanwhile, ")
+    verdict.add(
+      "longestGapMilliseconds", .number(quorum.longestGapMilliseconds), "longest pause # ms; ")
+    verdict.add("lost", .number(Set(missing.joined()).count), "lost: #\n")
     return verdict
+  }
+
+  func text(of verdict: DrillVerdict, _ console: Console) -> String {
+    verdict.table.text(console) + verdict.figures.prose(of: ()) + verdict.conclusion(console)
   }
 
   /// Flips a byte and waits until that is found, repaired and forgotten.
   private func flip(
-    _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ check: DrillCheck,
-    _ ledger: DrillLedger, _ ground: DrillGround
-  ) throws -> FlipVerdict.Flip {
+    _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ writers: AnswerWriters,
+    _ ground: DrillGround
+  ) throws -> Flip {
     let (signals, console) = (ground.signals, ground.console)
-    let patience = FlipVerdict.equalMillisecondsMax
+    let timeout = Self.equalMillisecondsMax
     let place = Files.resolve("data/main", in: try cluster.node(victim).dir)
     let books = RepairLog(directory: place)
     let before = try books.history().count
     let target = try FlipPlace(file, in: place)
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     let (old, new) = try target.flip(in: place)
-    var flip = FlipVerdict.Flip(
-      file: file.name, node: victim, offset: target.offset, old: old, new: new)
+    var flip = Flip(file: file.name, node: victim, offset: target.offset, old: old, new: new)
     console.error("flipped byte \(target.offset) of \(file.name) of node \(victim)")
     // A book that is being replaced is read again.
-    let isFound = try signals.wait(milliseconds: patience) {
+    let isFound = try signals.wait(milliseconds: timeout) {
       (try? books.history().count) ?? before > before
     }
     guard isFound else { return flip }
-    flip.detectedMilliseconds = MonotonicClock.milliseconds - start
-    console.error("the node detected it after \(MonotonicClock.milliseconds - start) ms")
-    let isRepaired = try signals.wait(milliseconds: patience) {
+    flip.detectedMilliseconds = SystemClock.milliseconds - start
+    console.error("the node detected it after \(SystemClock.milliseconds - start) ms")
+    let isRepaired = try signals.wait(milliseconds: timeout) {
       (try? books.marker()) == .some(nil)
     }
     guard isRepaired else { return flip }
     try cluster.waitUntilReady([victim], withQuorum: true)
-    flip.servingMilliseconds = MonotonicClock.milliseconds - start
-    console.error("the node is serving again after \(MonotonicClock.milliseconds - start) ms")
-    _ = try signals.wait(milliseconds: .max) { !ledger.isBusy }
-    flip.equalMilliseconds = check.waitUntilEqual(milliseconds: patience).map {
+    flip.servingMilliseconds = SystemClock.milliseconds - start
+    console.error("the node is serving again after \(SystemClock.milliseconds - start) ms")
+    _ = try signals.wait(milliseconds: .max) { !writers.isBusy }
+    let check = DrillCheck(endpoints: cluster.endpoints)
+    flip.equalMilliseconds = check.waitUntilEqual(milliseconds: timeout).map {
       $0.atMilliseconds - start
     }
     return flip

@@ -1,6 +1,8 @@
 internal import Configuration
+internal import Database
 internal import Glibc
 internal import LaneStorage
+internal import Platform
 internal import ProgramKit
 internal import Records
 
@@ -26,7 +28,7 @@ struct FlipPlace {
   init(_ file: DatabaseFile, in directory: String) throws {
     let path = "\(directory)/\(file.name)"
     let root = try FlipPlace.prepare(path, FlipPlace.table(of: file))
-    let pages = try PageFile(path)
+    let pages = PageFile(file: try DiskFile(reading: path))
     var page = root
     for _ in 0..<32 {
       let content = try pages.read(page)
@@ -45,7 +47,7 @@ struct FlipPlace {
 
   /// Moves the write-ahead log into the file and says where the table begins.
   private static func prepare(_ path: String, _ table: String) throws -> Int {
-    let connection = try SQLiteConnection(path: path, mode: .create)
+    let connection = try SQLiteFile(path: path).open(.writer)
     _ = try connection.checkpointPassively()
     guard
       let root = try connection.integer(
@@ -81,40 +83,22 @@ private struct PageFile {
   static let tableInterior: UInt8 = 5
   static let tableLeaf: UInt8 = 13
 
-  private let bytes: [UInt8]
+  let file: DiskFile
 
-  init(_ path: String) throws {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      throw WorkFailure("\(path) cannot be opened: \(SystemText.describe(errno))")
-    }
-    defer { close(descriptor) }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 1 << 20)
-    while true {
-      let count = Glibc.read(descriptor, &chunk, chunk.count)
-      guard count >= 0 else { throw WorkFailure("\(path) cannot be read") }
-      if count == 0 { break }
-      bytes += chunk[..<count]
-    }
-    self.bytes = bytes
-  }
-
-  func read(_ page: Int) throws -> ArraySlice<UInt8> {
+  func read(_ page: Int) throws -> [UInt8] {
     let start = (page - 1) * PageFile.pageBytes
-    guard page > 1, start + PageFile.pageBytes <= bytes.count else {
+    guard page > 1, let bytes = file.read(at: start, count: PageFile.pageBytes) else {
       throw WorkFailure("page \(page) is not in the file yet; let the clients write more")
     }
-    // Counts from zero, as offsets within a page do.
-    return Array(bytes[start..<(start + PageFile.pageBytes)])[...]
+    return bytes
   }
 
-  private static func number(_ page: ArraySlice<UInt8>, _ offset: Int, _ count: Int) -> Int {
+  private static func number(_ page: [UInt8], _ offset: Int, _ count: Int) -> Int {
     page[offset..<(offset + count)].reduce(0) { $0 << 8 | Int($1) }
   }
 
   /// Where the middle cell begins, of a page whose cell pointers begin at `pointers`.
-  private static func middleCell(_ page: ArraySlice<UInt8>, pointers: Int) throws -> Int {
+  private static func middleCell(_ page: [UInt8], pointers: Int) throws -> Int {
     let count = number(page, 3, 2)
     guard count > 0, pointers + count * 2 <= pageBytes else {
       throw WorkFailure("a page holds no rows; let the clients write more")
@@ -124,12 +108,12 @@ private struct PageFile {
     return cell
   }
 
-  static func middleChild(_ page: ArraySlice<UInt8>) throws -> Int {
+  static func middleChild(_ page: [UInt8]) throws -> Int {
     number(page, try middleCell(page, pointers: 12), 4)
   }
 
   /// The middle of the part of the middle row that stands on its page.
-  static func middleOfMiddleCell(_ page: ArraySlice<UInt8>) throws -> Int {
+  static func middleOfMiddleCell(_ page: [UInt8]) throws -> Int {
     let cell = try middleCell(page, pointers: 8)
     var length = 0
     var offset = cell

@@ -1,5 +1,5 @@
-internal import Configuration
 internal import Platform
+internal import Primitives
 internal import ProgramKit
 
 /// Kills nodes of a cluster under load and judges what is left.
@@ -14,71 +14,159 @@ internal import ProgramKit
 /// The last victims come back only when the load is over, so that they have something to catch up
 /// with, and the time until all nodes are equal counts from their start.
 struct KillDrill: Drill {
-  static let name = "kills"
+  static let help = CommandHelp(
+    "drill kills", summary: "Kill nodes under load and check that no acknowledged write is lost",
+    details: """
+      Starts a temporary cluster and submits answers through all nodes with
+      consistency=quorum while nodes are killed (SIGKILL) and restarted, never more than a
+      minority at once. One more client asks questions with consistency=local. It then
+      reads every acknowledged write from every node. Exits 1 if a guarantee was violated.
+      Removes the cluster afterwards.
+      """,
+    examples: [
+      "drill kills": "four nodes, 5,000 answers, ten kills",
+      "drill kills --nodes 5 --kills 20 --seed 7": "up to two nodes down at once",
+    ])
 
-  let plan: KillPlan
+  /// The least duration of the load per kill: what a node needs to come back and be found again.
+  private static let millisecondsPerKill = 2_000
+  /// The time after the last restart within which all nodes must be equal.
+  private static let equalMillisecondsMax = 5_000
 
-  var nodes: Int { plan.nodes }
+  private static let tiers: [ReportField<WriteLedger>] = [
+    ReportField("acknowledged", "acknowledged") { .number($0.acknowledged.count) },
+    ReportField("retriedRequests", "retried requests") { .number($0.retried) },
+    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.unknown) },
+    ReportField("undecided", "undecided writes") { .number($0.undecided) },
+    ReportField("longestGapMilliseconds", "longest gap, ms") { .number($0.longestGapMilliseconds) },
+  ]
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> KillVerdict {
-    ground.console.error("\(plan.nodes) nodes are ready in \(ground.directory)")
-    let cast = try DrillCast(plan, endpoints: cluster.file.nodes.map(\.api))
-    let check = DrillCheck(endpoints: cast.endpoints)
+  let nodes: Int
+  private let answers: Int
+  private let kills: Int
+  private let clients: Int
+  private let seed: UInt64
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes("number of nodes, at least 3", atLeast: 3, default: 4)
+    answers = options.integer("answers", "number of answers", in: 1...1_000_000, default: 5_000)
+    kills = options.integer(
+      "kills", "number of kills", in: 1...1_000, default: 10, placeholder: "K")
+    clients = options.clients(atMost: 100, default: 16)
+    seed = options.seed("random seed for which nodes are killed, and when")
+  }
+
+  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+    ground.console.error("\(nodes) nodes are ready in \(ground.directory)")
+    let writers = try AnswerWriters(
+      answers: answers, clients: clients, milliseconds: kills * Self.millisecondsPerKill,
+      endpoints: cluster.endpoints)
+    let check = DrillCheck(endpoints: cluster.endpoints)
     guard check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds) != nil else {
       throw WorkFailure("the nodes did not converge before the load began")
     }
-    ground.console.error("asked \(plan.questions) questions; starting the load")
-    var verdict = KillVerdict(plan)
-    let ledger = DrillLedger(answers: plan.answers, clients: plan.clients)
-    let start = MonotonicClock.milliseconds
-    let writers = DrillWriters.start(plan, cast, ledger)
-    let restarted: Int
-    do {
-      restarted = try kill(&cluster, ledger, start, ground)
-    } catch {
-      ledger.update { $0.isCancelled = true }
-      for writer in writers { writer.join() }
-      throw error
-    }
-    for writer in writers { writer.join() }
-    verdict.books = ledger.snapshot
-    verdict.loadMilliseconds = MonotonicClock.milliseconds - start
+    ground.console.error("asked \(writers.questions.count) questions; starting the load")
+    let start = SystemClock.milliseconds
+    writers.start(0..<answers)
+    defer { writers.threads.stop() }
+    let restarted = try kill(&cluster, writers, start, ground)
+    writers.threads.join()
+    var verdict = DrillVerdict()
+    describeLoad(writers, &verdict)
+    verdict.add("loadMilliseconds", .number(SystemClock.milliseconds - start), "load, ms")
     ground.console.error("all answers submitted; waiting for the nodes to converge")
     let equal = check.waitUntilEqual(milliseconds: DrillCheck.patienceMilliseconds)
-    verdict.equalMilliseconds = equal.map { $0.atMilliseconds - restarted }
-    verdict.missing = try check.missing(cast, verdict.books)
+    let missing = try writers.missing()
     // The same digest after the reading as before: what was read was there when they became equal.
-    let after = check.waitUntilEqual(milliseconds: 0)
-    verdict.isStable = equal != nil && after?.state == equal?.state
-    verdict.readMilliseconds = MonotonicClock.milliseconds - restarted
-    verdict.ending = try DrillEnding(stopping: cluster)
+    let isStable = equal != nil && check.waitUntilEqual(milliseconds: 0)?.state == equal?.state
+    let read = SystemClock.milliseconds - restarted
+    let delay = equal.map { $0.atMilliseconds - restarted }
+    verdict.require(noneMissing: missing)
+    judgeResponses(writers, &verdict)
+    verdict.require(delay != nil, else: "the nodes never converged")
+    if let delay, delay > Self.equalMillisecondsMax {
+      verdict.failures.append("the nodes converged only after \(delay) ms")
+    }
+    verdict.require(isStable, else: "the nodes' state changed while it was being read")
+    verdict.add("lost", .faults(Set(missing.joined()).count), "lost")
+    verdict.add(
+      "equalMilliseconds", .number(delay, none: "never"), "converged after last restart, ms")
+    verdict.add("readBackMilliseconds", .number(read), "read back on every node, ms")
+    try verdict.addEnding(of: cluster)
     return verdict
+  }
+
+  func text(of verdict: DrillVerdict, _ console: Console) -> String {
+    verdict.table.text(console) + "\n" + verdict.facts(console) + verdict.conclusion(console)
+  }
+
+  private func describeLoad(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
+    let (quorum, local) = (writers.quorum.value, writers.local.value)
+    verdict.table = Self.tiers.columns("", [("QUORUM", quorum), ("LOCAL", local)])
+    verdict.add("nodes", .number(nodes))
+    verdict.add("answers", .number(answers))
+    verdict.add("kills", .number(kills), "kills")
+    verdict.add("clients", .number(clients))
+    verdict.add("seed", .number(seed))
+    verdict.add("quorum", FigureValue(Self.tiers.json(of: quorum)))
+    verdict.add("local", FigureValue(Self.tiers.json(of: local)))
+  }
+
+  private func judgeResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
+    let (undecided, unexpected) = (writers.quorum.value.undecided, writers.unexpected)
+    verdict.require(
+      writers.acknowledged + undecided + unexpected.count >= answers,
+      else: "not every answer was submitted")
+    verdict.require(noneUndecided: undecided + writers.local.value.undecided, noneUnexpected: [])
+    verdict.require(unexpected.isEmpty, else: "\(unexpected.count) unexpected responses")
+    verdict.failures += unexpected.prefix(5).map { "  \($0)" }
   }
 
   /// Goes through the rounds; returns when the last victims were started.
   private func kill(
-    _ cluster: inout LocalCluster, _ ledger: DrillLedger, _ start: Int, _ ground: DrillGround
+    _ cluster: inout LocalCluster, _ writers: AnswerWriters, _ start: Int, _ ground: DrillGround
   ) throws -> Int {
-    let rounds = plan.rounds
+    let rounds = self.rounds
     for (index, round) in rounds.enumerated() {
       let isLast = index == rounds.count - 1
-      try wait(ground) { MonotonicClock.milliseconds >= start + round.atMilliseconds }
-      let confirmed = ledger.snapshot.quorum.acknowledged
+      try wait(ground) { SystemClock.milliseconds >= start + round.atMilliseconds }
+      let confirmed = writers.acknowledged
       for victim in round.victims { try cluster.kill(victim) }
       let names = round.victims.map { "\($0)" }.joined(separator: ", ")
       ground.console.error("killed node \(names) after \(confirmed) acknowledged answers")
-      let up = MonotonicClock.milliseconds + round.downMilliseconds
-      try wait(ground) { MonotonicClock.milliseconds >= up && !(isLast && ledger.isBusy) }
-      let restarted = MonotonicClock.milliseconds
+      let up = SystemClock.milliseconds + round.downMilliseconds
+      try wait(ground) { SystemClock.milliseconds >= up && !(isLast && writers.isBusy) }
+      let restarted = SystemClock.milliseconds
       try cluster.start(round.victims)
       if isLast { return restarted }
       try cluster.waitUntilReady(round.victims, withQuorum: true)
     }
-    preconditionFailure("a drill of \(plan.kills) kills has no round")
+    preconditionFailure("a drill of \(kills) kills has no round")
   }
 
   /// Waits as long as it takes.
   private func wait(_ ground: DrillGround, until condition: () -> Bool) throws {
     _ = try ground.signals.wait(milliseconds: .max, until: condition)
+  }
+
+  /// The nodes that are killed together, never more than a minority, with the time since the load
+  /// began and for how long they stay down.
+  private var rounds: [(atMilliseconds: Int, victims: [Int], downMilliseconds: Int)] {
+    var random = Xoshiro256(seed: seed, purpose: "drill kills")
+    var groups: [[Int]] = []
+    var left = kills
+    while left > 0 {
+      let size = 1 + random.next(below: min((nodes - 1) / 2, left))
+      var everybody = Array(1...nodes)
+      random.shuffle(&everybody)
+      groups.append(everybody.prefix(size).sorted())
+      left -= size
+    }
+    let stretch = kills * Self.millisecondsPerKill / groups.count
+    return groups.enumerated().map { index, victims in
+      // In the middle half of its stretch, so that rounds do not run into each other.
+      let offset = stretch / 4 + random.next(below: max(1, stretch / 2))
+      return (index * stretch + offset, victims, 20 + random.next(below: 480))
+    }
   }
 }

@@ -1,21 +1,6 @@
 internal import HTTPClient
+internal import Platform
 internal import ProgramKit
-
-/// What one client counted in one measurement.
-package struct IngestCount: Sendable {
-  /// Answers that were acknowledged at their level.
-  package var operations = 0
-  /// How long each request took whose answers were acknowledged, in microseconds.
-  package var latencies: [UInt32] = []
-  /// Requests that were turned away because too much was under way (503).
-  package var overloaded = 0
-  /// Requests whose level was not reached in time (504).
-  package var undecided = 0
-  /// What else went wrong first, if anything did.
-  package var fault: String?
-  /// When the last request ended, in nanoseconds of the monotonic clock.
-  var endNanoseconds: UInt64 = 0
-}
 
 /// One of the two ways in which answers are sent.
 package enum IngestPhase: String, Sendable, CaseIterable {
@@ -23,12 +8,9 @@ package enum IngestPhase: String, Sendable, CaseIterable {
   case single
   /// Many answers per request.
   case batch
-
-  /// The name in reports.
-  package var name: String { rawValue }
 }
 
-/// How answers are sent.
+/// The size, consistency level and pace of requests with answers.
 package struct AnswerPattern: Sendable {
   /// One or many in a request.
   package var phase: IngestPhase
@@ -77,43 +59,32 @@ package struct IngestClient: Sendable {
     return connection
   }
 
-  /// Sends requests from one moment to another, at a pace from `first` on.
+  /// Sends requests until the instant `end`; at a pace, the first one is due at `first`.
   mutating func run(
-    _ pattern: AnswerPattern, on connection: HTTPConnection, from first: UInt64,
-    untilNanoseconds end: UInt64
-  ) -> IngestCount {
-    var count = IngestCount()
-    count.latencies.reserveCapacity(16_384)
+    _ pattern: AnswerPattern, on connection: HTTPConnection, from first: UInt64, until end: UInt64,
+    _ counts: inout LoadCounts
+  ) throws {
+    counts.latencies.reserveCapacity(16_384)
+    let size = pattern.phase == .single ? 1 : pattern.batchCount
     var due = first
-    do {
-      while MonotonicClock.nanoseconds < end {
-        let size =
-          switch pattern.phase {
-          case .single: 1
-          case .batch: pattern.batchCount
-          }
-        if next + size > workload.questions.count { try register() }
-        var start = MonotonicClock.nanoseconds
-        if let pace = pattern.paceNanoseconds {
-          if due >= end { break }
-          MonotonicClock.wait(until: due)
-          // A request that its forerunner holds up has waited from its own time on.
-          start = due
-          due += pace
-        }
-        try send(pattern, next..<next + size, on: connection, since: start, &count)
-        next += size
+    while SystemClock.nanoseconds < end {
+      if next + size > workload.questions.count { try register() }
+      var start = SystemClock.nanoseconds
+      if let pace = pattern.paceNanoseconds {
+        if due >= end { break }
+        SystemClock.wait(until: due)
+        // Latency counts from the scheduled time, which avoids coordinated omission.
+        start = due
+        due += pace
       }
-    } catch {
-      count.fault = "\(error)"
+      try send(pattern, next..<next + size, on: connection, since: start, &counts)
+      next += size
     }
-    count.endNanoseconds = MonotonicClock.nanoseconds
-    return count
   }
 
   private func send(
     _ pattern: AnswerPattern, _ places: Range<Int>, on connection: HTTPConnection,
-    since start: UInt64, _ count: inout IngestCount
+    since start: UInt64, _ counts: inout LoadCounts
   ) throws {
     let url: String
     let body: [UInt8]
@@ -127,22 +98,12 @@ package struct IngestClient: Sendable {
     }
     let response = try connection.send(
       method: "POST", url: url + "?consistency=" + pattern.level, headers: headers, body: body)
-    let microseconds = (MonotonicClock.nanoseconds - start) / 1_000
-    switch response.status {
-    case 200, 201:
-      switch pattern.phase {
-      case .single: count.operations += response.status == 201 ? 1 : 0
-      case .batch: count.operations += try IngestClient.accepted(in: response.body)
-      }
-      count.latencies.append(UInt32(clamping: microseconds))
-    case 503:
-      count.overloaded += 1
-      MonotonicClock.pause(milliseconds: 10)
-    case 504:
-      count.undecided += 1
-    default:
-      throw APIRefusal(response)
-    }
+    let (status, nanoseconds) = (response.status, SystemClock.nanoseconds - start)
+    guard 200...201 ~= status || 503...504 ~= status else { throw APIRefusal(response) }
+    let isBatch = pattern.phase == .batch && status < 300
+    let accepted = isBatch ? try IngestClient.accepted(in: response.body) : status == 201 ? 1 : 0
+    counts.record(status: status, nanoseconds: nanoseconds, operations: accepted)
+    if status == 503 { SystemClock.pause(milliseconds: 10) }
   }
 
   /// Reads `"accepted":N` behind the results of a batch; everything before it has no such member.

@@ -1,9 +1,12 @@
 internal import JSONText
-internal import ProgramKit
 
 /// Requests prepared once, so that clients spend their time on sending: every answer has the same
 /// text, only its question and agent differ.
 package struct IngestWorkload: Sendable {
+  /// The sizes of an answer's text for which its content keeps the limits of the API.
+  package static let bytesRange = reasoning.utf8.count + 10...reasoning.utf8.count + 1_000
+  private static let reasoning = "Measured by bench ingest."
+
   /// The questions.
   package let questions: [String]
   /// The body of a request with one answer.
@@ -15,9 +18,9 @@ package struct IngestWorkload: Sendable {
 
   /// Prepares answers whose content and reasoning have `bytes` bytes together.
   package init(questions: [String], bytes: Int) {
-    precondition(LoadSettings.bytesRange.contains(bytes), "answers of \(bytes) bytes")
+    precondition(Self.bytesRange.contains(bytes), "answers of \(bytes) bytes")
     self.questions = questions
-    let content = String(repeating: "x", count: bytes - LoadSettings.reasoning.utf8.count)
+    let content = String(repeating: "x", count: bytes - Self.reasoning.utf8.count)
     singleBody = IngestWorkload.answer(content: content, question: nil)
     let items = questions.map { IngestWorkload.answer(content: content, question: $0) }
     itemBytes = (items.first?.count ?? 0) + 1
@@ -41,7 +44,7 @@ package struct IngestWorkload: Sendable {
     let members = [
       JSONMember(key: "value", value: "benchmark"),
       JSONMember(key: "content", value: .string(content)),
-      JSONMember(key: "reasoning", value: .string(LoadSettings.reasoning)),
+      JSONMember(key: "reasoning", value: .string(Self.reasoning)),
       JSONMember(key: "confidence", value: .fixedPoint(5, scale: 1)),
     ]
     let asked = question.map { [JSONMember(key: "question", value: .string($0))] } ?? []

@@ -1,8 +1,9 @@
 internal import Configuration
 internal import Glibc
+internal import Platform
 package import ProgramKit
 
-/// What a sync costs on the disk that a benchmark runs on: of a block that has its place already,
+/// The fsync latency of the disk that a benchmark runs on: of a block that has its place already,
 /// as logs write them. Every durable write takes one at least.
 package struct DiskSync: Sendable {
   private static let count = 200
@@ -25,13 +26,13 @@ package struct DiskSync: Sendable {
     let block = [UInt8](repeating: 0x5A, count: DiskSync.blockBytes)
     var times: [Int] = []
     for number in 0..<2 * DiskSync.count {
-      let start = MonotonicClock.nanoseconds
+      let start = SystemClock.nanoseconds
       let isFirst = number < DiskSync.count
       let place = number % DiskSync.count * block.count
       guard pwrite(descriptor, block, block.count, place) == block.count,
         isFirst && number + 1 < DiskSync.count || fdatasync(descriptor) == 0
       else { throw FileError(operation: "write", path: path, code: errno) }
-      if !isFirst { times.append(Int((MonotonicClock.nanoseconds - start) / 1_000)) }
+      if !isFirst { times.append(Int((SystemClock.nanoseconds - start) / 1_000)) }
     }
     times.sort()
     medianMicroseconds = Statistics.percentile(500, of: times) ?? 0

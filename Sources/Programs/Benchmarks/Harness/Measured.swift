@@ -37,20 +37,3 @@ struct Measured<Run: Sendable>: Sendable {
     return medians + [spread].compactMap(\.self) + [ReportField("runs") { .rows(each, $0) }]
   }
 }
-
-/// What stands for many numbers.
-package enum Statistics {
-  /// The element below which `permille` thousandths of some sorted ones are (nearest rank).
-  package static func percentile<Value>(_ permille: Int, of sorted: [Value]) -> Value? {
-    precondition((1...1_000).contains(permille), "the percentile \(permille) of a thousand")
-    return sorted.isEmpty ? nil : sorted[(sorted.count * permille + 999) / 1_000 - 1]
-  }
-
-  /// The median, the mean of the middle two for an even count; 0 of none.
-  package static func median(_ numbers: [Double]) -> Double {
-    let sorted = numbers.sorted()
-    guard !sorted.isEmpty else { return 0 }
-    let middle = sorted.count / 2
-    return sorted.count % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2
-  }
-}

@@ -1,4 +1,3 @@
-internal import Configuration
 internal import JSONText
 internal import LoadKit
 internal import ProgramKit
@@ -7,7 +6,6 @@ internal import ProgramKit
 struct AgentCrowd: Sendable {
   /// Connections for small requests.
   static let connectionsMax = 48
-  private static let patienceMilliseconds: UInt64 = 600_000
 
   /// Where the nodes serve agents.
   let addresses: [PlainAddress]
@@ -16,7 +14,7 @@ struct AgentCrowd: Sendable {
 
   /// Nobody yet.
   init(_ cluster: LocalCluster) {
-    addresses = cluster.file.nodes.compactMap { PlainAddress($0.api) }
+    addresses = cluster.endpoints.compactMap(PlainAddress.init)
   }
 
   /// Registers agents until there are so many, and waits until every node knows them.
@@ -28,7 +26,7 @@ struct AgentCrowd: Sendable {
       more.map { PlainRequest("POST", "/v1/agents/register", body: $0.body.compact) },
       "registrations")
     agents += more
-    _ = try NodeInspection(cluster.file.nodes.map(\.api)).states()
+    _ = try NodeInspection(cluster.endpoints).states()
   }
 
   /// Sends requests over some connections to all nodes, each once; every one must go well.
@@ -37,18 +35,17 @@ struct AgentCrowd: Sendable {
   ) throws {
     let connections = min(requests.count, most)
     guard connections > 0 else { return }
-    let load = try LoadClient(
-      (0..<connections).map { number in
-        let address = addresses[number % addresses.count]
-        let share = stride(from: number, to: requests.count, by: connections).map {
-          requests[$0].bytes(to: address.host)
-        }
-        return (address, HTTPDialect(share, isEndless: false))
-      })
-    let counts = try load.runThrough(milliseconds: AgentCrowd.patienceMilliseconds)
-    guard counts.latencies.count == requests.count else {
+    let clients = (0..<connections).map { number -> LoadClient in
+      let address = addresses[number % addresses.count]
+      let share = stride(from: number, to: requests.count, by: connections).map {
+        requests[$0].bytes(to: address.host)
+      }
+      return (address, HTTPDialect(share, isEndless: false))
+    }
+    let counts = try LoadGenerator.sendAll(clients, timeoutSeconds: 600)
+    guard counts.operations == requests.count else {
       throw WorkFailure(
-        "\(counts.latencies.count) of \(requests.count) \(what) succeeded: \(counts.refusals) "
+        "\(counts.operations) of \(requests.count) \(what) succeeded: \(counts.refusals) "
           + (counts.fault ?? ""))
     }
   }

@@ -1,56 +1,40 @@
 internal import Configuration
-internal import Glibc
 internal import HTTPClient
 package import LoadKit
 internal import ProgramKit
 
-/// A cluster of etcd as its package starts it: every write is in the logs of a majority, synced.
-struct EtcdServers: LoadServers {
-  let name = "etcd"
-  let durability = "synced by a majority"
-  private let servers: PeerProcesses
-  private let leader: PlainAddress
-  private let workload: KeyWorkload
-
-  var processes: [pid_t] { servers.processes }
-
-  /// Starts `count` servers, and waits until one leads.
-  init(count: Int, workload: KeyWorkload, in directory: String) throws {
-    self.workload = workload
-    servers = try PeerProcesses(.etcd, in: directory)
+extension LoadTarget {
+  /// Starts a cluster of etcd with its package's defaults, and waits until a server leads.
+  static func etcd(_ servers: PeerProcesses, count: Int, _ workload: KeyWorkload) throws -> Self {
     let addresses = try PeerProcesses.addresses(2 * count)
     let clients = addresses.prefix(count).map { "http://\($0)" }
     let peers = addresses.suffix(count).map { "http://\($0)" }
     let members = peers.enumerated().map { "n\($0)=\($1)" }.joined(separator: ",")
     for place in 0..<count {
       try servers.start([
-        "--name", "n\(place)", "--data-dir", Files.resolve("etcd-\(place)", in: directory),
+        "--name", "n\(place)", "--data-dir", Files.resolve("etcd-\(place)", in: servers.directory),
         "--listen-client-urls", clients[place], "--advertise-client-urls", clients[place],
         "--listen-peer-urls", peers[place], "--initial-advertise-peer-urls", peers[place],
         "--initial-cluster", members, "--initial-cluster-state", "new",
         "--logger", "zap", "--log-level", "error",
       ])
     }
-    leader = try EtcdServers.leader(clients, servers)
-  }
-
-  /// The server that leads, by what each says of itself.
-  private static func leader(_ urls: [String], _ servers: PeerProcesses) throws -> PlainAddress {
     let connection = HTTPConnection(responseBytesMax: 16 << 20)
-    return try servers.wait(orFail: "etcd has no leader") {
-      let leader = urls.first { url in
+    let leader = try servers.wait(orFail: "etcd has no leader") {
+      let leader = clients.first { url in
         let answer = try? connection.send(method: "GET", url: url + "/metrics")
         return answer?.body.has("\netcd_server_is_leader 1") ?? false
       }
       return leader.flatMap(PlainAddress.init)
     }
-  }
-
-  func client(_ number: Int, of count: Int) -> (address: PlainAddress, dialect: any Dialect) {
-    let requests = workload.share(of: number, among: count).map { key in
-      EtcdDialect.put(key, workload.value)
+    return LoadTarget(
+      name: "etcd", durability: "synced by a majority", owner: servers, processes: servers.processes
+    ) { number, count in
+      let keys = workload.share(of: number, among: count)
+      return (
+        leader, EtcdDialect(keys.map { EtcdDialect.put($0, workload.value) }, to: leader.host)
+      )
     }
-    return (leader, EtcdDialect(requests, to: leader.host))
   }
 }
 
@@ -112,8 +96,8 @@ package struct EtcdDialect: Dialect {
       + EtcdDialect.frame(Frame.data, Frame.endStream, stream, messages.next())
   }
 
-  /// Takes what arrived.
-  package mutating func take(
+  /// Consumes bytes.
+  package mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int? {
     arrived.append(contentsOf: bytes)

@@ -1,63 +1,43 @@
-internal import Configuration
-internal import Glibc
 internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// Members of a cluster that tell each other what one of them is told.
-protocol Gossipers: Sendable {
-  /// What they are called in reports.
-  var name: String { get }
-  /// What it means that a member tells of something.
-  var meaning: String { get }
-  /// Their processes.
-  var processes: [pid_t] { get }
-  /// Where each member tells what it hears of, and what makes it do so.
-  var listeners: [(address: PlainAddress, greeting: [UInt8])] { get }
-  /// Tells one member some words, which nobody has heard.
-  func tell(_ words: String, to place: Int) throws
-}
-
-/// This program's own nodes, which are asked a question: each tells of it once it is on its disk.
-struct OwnGossipers: Gossipers {
-  let name = "SwarmOracle"
-  let meaning = "the operation is on its disk"
-  let processes: [pid_t]
+/// Members of a cluster that spread what one of them is sent.
+struct Gossipers {
+  /// The name in reports.
+  let name: String
+  /// The state that an event has reached when a member reports it.
+  let meaning: String
+  /// Keeps the members of a peer program running.
+  var owner: PeerProcesses?
+  let processes: [Int32]
+  /// Each member's address, and the request that subscribes to its events.
   let listeners: [(address: PlainAddress, greeting: [UInt8])]
-  private let endpoints: [String]
-  private let token: String
+  /// Sends a new text to one member.
+  let publish: @Sendable (_ text: String, _ member: Int) throws -> Void
 
-  /// Registers the agent that asks.
-  init(_ cluster: LocalCluster) throws {
-    processes = cluster.file.nodes.map(\.pid)
-    endpoints = cluster.file.nodes.map(\.api)
-    listeners = endpoints.compactMap(PlainAddress.init).map { address in
-      (address, PlainRequest("GET", "/v1/events?rooms=questions").bytes(to: address.host))
-    }
+  /// The nodes of a cluster, which are asked questions.
+  static func nodes(_ cluster: LocalCluster) throws -> Gossipers {
+    let endpoints = cluster.endpoints
     let agent = AgentRegistration("bench gossip", "Asks so that all hear of it", "ask")
     _ = try APIClient(endpoints: endpoints, persistence: .patient).register(agent, level: "final")
-    token = agent.token
-  }
-
-  func tell(_ words: String, to place: Int) throws {
-    let body: JSONValue = ["text": .string(words), "minimumAnswers": .number(1)]
-    _ = try APIClient(endpoints: [endpoints[place]], token: token).post("/v1/questions", body)
+    return Gossipers(
+      name: "SwarmOracle", meaning: "the operation is on its disk", processes: cluster.processIDs,
+      listeners: endpoints.compactMap(PlainAddress.init).map { address in
+        (address, PlainRequest("GET", "/v1/events?rooms=questions").bytes(to: address.host))
+      }
+    ) { text, member in
+      let body: JSONValue = ["text": .string(text), "minimumAnswers": .number(1)]
+      _ = try APIClient(endpoints: [endpoints[member]], token: agent.token)
+        .post("/v1/questions", body)
+    }
   }
 }
 
-/// Agents of serf as its package starts them, with user events: an agent tells of one when it has
-/// received it, and keeps none on a disk.
-final class SerfGossipers: Gossipers {
-  let name = "serf"
-  let meaning = "the event is in its memory"
-  let processes: [pid_t]
-  let listeners: [(address: PlainAddress, greeting: [UInt8])]
-  // Safe: nobody changes it once the agents have started.
-  private nonisolated(unsafe) let agents: PeerProcesses
-
+/// Serf with its package's defaults, which gossips user events and keeps none on a disk.
+extension Gossipers {
   /// Starts `count` agents, and waits until each knows all.
-  init(count: Int, in directory: String) throws {
-    agents = try PeerProcesses(.serf, in: directory)
+  static func serf(_ agents: PeerProcesses, count: Int) throws -> Gossipers {
     let addresses = try PeerProcesses.addresses(2 * count)
     for place in 0..<count {
       try agents.start(
@@ -66,26 +46,29 @@ final class SerfGossipers: Gossipers {
           "-rpc-addr=\(addresses[count + place])", "-log-level=err",
         ] + (place > 0 ? ["-retry-join=\(addresses[0])", "-retry-interval=1s"] : []))
     }
-    processes = agents.processes
-    let doors = addresses.suffix(count).compactMap { PlainAddress("http://\($0)") }
-    let stream = SerfGossipers.call("stream", 1, [("Type", .text("user"))])
-    listeners = doors.map { ($0, SerfGossipers.handshake + stream) }
-    let members = SerfGossipers.handshake + SerfGossipers.call("members", 1, [])
-    for door in doors {
+    let servers = addresses.suffix(count).compactMap { PlainAddress("http://\($0)") }
+    for server in servers {
       _ = try agents.wait(orFail: "the Serf agents did not discover each other") {
-        (try? PlainTalk(door))?.ask(members) { SerfGossipers.count("alive", in: $0) == count }
+        try? PlainConnection(server).send(handshake + call("members", 1, [])) {
+          Self.count("alive", in: $0) == count
+        }
       }
     }
-  }
-
-  func tell(_ words: String, to place: Int) throws {
-    let event = SerfGossipers.call(
-      "event", 1, [("Name", .text("bench")), ("Payload", .text(words)), ("Coalesce", .no)])
-    let talk = try PlainTalk(listeners[place].address)
-    let answer = talk.ask(SerfGossipers.handshake + event) {
-      SerfGossipers.count("Error", in: $0) == 2
+    let subscription = handshake + call("stream", 1, [("Type", .text("user"))])
+    return Gossipers(
+      name: "serf", meaning: "the event is in its memory", owner: agents,
+      processes: agents.processes, listeners: servers.map { ($0, subscription) }
+    ) { [log = agents.log] text, member in
+      let event = call(
+        "event", 1, [("Name", .text("bench")), ("Payload", .text(text)), ("Coalesce", .no)])
+      do {
+        _ = try PlainConnection(servers[member]).send(handshake + event) {
+          Self.count("Error", in: $0) == 2
+        }
+      } catch {
+        throw WorkFailure("Serf rejected the event: \(PeerProcesses.tail(of: log))")
+      }
     }
-    guard answer != nil else { throw WorkFailure("Serf rejected the event: \(agents.lastWords)") }
   }
 
   private static func count(_ text: String, in bytes: [UInt8]) -> Int {

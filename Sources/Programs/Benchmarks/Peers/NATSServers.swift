@@ -1,44 +1,43 @@
 internal import Configuration
-internal import Glibc
 internal import JSONText
 package import LoadKit
 internal import ProgramKit
 
-/// A cluster of NATS with a stream that has a replica at each server and keeps the latest value of
-/// every key. It confirms what a majority has, and syncs its files every two minutes.
-struct NATSServers: LoadServers {
-  private static let stream = "BENCH"
-
-  let name = "NATS JetStream"
-  let durability = "at a majority, not synced"
-  private let servers: PeerProcesses
-  private let leader: PlainAddress
-  private let workload: KeyWorkload
-
-  var processes: [pid_t] { servers.processes }
-
-  /// Starts `count` servers and makes the stream.
-  init(count: Int, workload: KeyWorkload, in directory: String) throws {
-    self.workload = workload
-    servers = try PeerProcesses(.nats, in: directory)
+extension LoadTarget {
+  /// Starts a cluster of NATS with a stream that has a replica at each server and keeps the latest
+  /// value of every key. It confirms what a majority has, and syncs its files every two minutes.
+  static func nats(_ servers: PeerProcesses, count: Int, _ workload: KeyWorkload) throws -> Self {
     let addresses = try PeerProcesses.addresses(2 * count)
     let routes = addresses.suffix(count).map { "nats://\($0)" }
     for place in 0..<count {
       let port = addresses[place].split(separator: ":")[1]
       try servers.start([
         "--addr", "127.0.0.1", "--port", String(port), "--name", "n\(place)", "--jetstream",
-        "--store_dir", Files.resolve("nats-\(place)", in: directory), "--cluster_name", "bench",
+        "--store_dir", Files.resolve("nats-\(place)", in: servers.directory), "--cluster_name",
+        "bench",
         "--cluster", routes[place], "--routes", routes.joined(separator: ","),
       ])
     }
     let clients = addresses.prefix(count).compactMap { PlainAddress("http://\($0)") }
-    leader = try NATSServers.makeStream(clients, servers)
+    let leader = try makeStream(clients, servers)
+    return LoadTarget(
+      name: "NATS JetStream", durability: "at a majority, not synced", owner: servers,
+      processes: servers.processes
+    ) { number, count in
+      let inbox = "client\(number)"
+      let value = Array(workload.value.utf8)
+      let requests = workload.share(of: number, among: count).map { key in
+        NATSDialect.publish(key.replacing("/", with: "."), inbox, value)
+      }
+      return (leader, NATSDialect(requests, inbox: inbox))
+    }
   }
 
   /// Makes the stream, and returns the address of the server that leads it.
   private static func makeStream(
     _ clients: [PlainAddress], _ servers: PeerProcesses
   ) throws -> PlainAddress {
+    let stream = "BENCH"
     let wanted: JSONValue = [
       "name": .string(stream), "subjects": ["bench.>"], "retention": "limits", "storage": "file",
       "num_replicas": .number(clients.count), "max_msgs_per_subject": .number(1), "discard": "old",
@@ -49,8 +48,9 @@ struct NATSServers: LoadServers {
       + NATSDialect.publish("$JS.API.STREAM.CREATE.\(stream)", "make", wanted.compact)
     return try servers.wait(orFail: "NATS did not create the stream") {
       // Until the servers have found each other it says nothing of use.
-      guard let client = clients.first, let talk = try? PlainTalk(client),
-        let answer = talk.ask(words, until: { $0.has("\"type\":") && $0.last == 10 }),
+      guard let client = clients.first,
+        let answer = try? PlainConnection(client).send(
+          words, until: { $0.has("\"type\":") && $0.last == 10 }),
         let start = answer.lastIndex(of: 10).flatMap({ answer[..<$0].lastIndex(of: 10) }),
         let made = try? JSONValue.parse(Array(answer[(start + 1)...])),
         let leader = made["cluster"]?["leader"]?.string,
@@ -58,15 +58,6 @@ struct NATSServers: LoadServers {
       else { return nil }
       return clients[place]
     }
-  }
-
-  func client(_ number: Int, of count: Int) -> (address: PlainAddress, dialect: any Dialect) {
-    let inbox = "client\(number)"
-    let value = Array(workload.value.utf8)
-    let requests = workload.share(of: number, among: count).map { key in
-      NATSDialect.publish(key.replacing("/", with: "."), inbox, value)
-    }
-    return (leader, NATSDialect(requests, inbox: inbox))
   }
 }
 
@@ -97,8 +88,8 @@ package struct NATSDialect: Dialect {
   /// The next request, for as long as somebody asks.
   package mutating func nextRequest() -> [UInt8]? { requests.next() }
 
-  /// Takes what arrived.
-  package mutating func take(
+  /// Consumes bytes.
+  package mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int? {
     arrived.append(contentsOf: bytes)

@@ -1,5 +1,7 @@
 internal import Configuration
 internal import Glibc
+internal import LoadKit
+internal import Platform
 internal import ProgramKit
 
 /// A program that others use for the same, to be measured in the same run.
@@ -32,29 +34,51 @@ enum PeerProgram: String, CaseIterable, Sendable {
       "\(executable) is not installed, and --vs \(rawValue) needs it: apt-get install \(package)")
   }
 
-  /// What `--vs` names, of those that a benchmark can be compared with.
-  static func named(_ arguments: ArgumentList, of peers: [PeerProgram]) throws -> PeerProgram? {
-    guard let name = arguments.value("vs") else { return nil }
-    guard let peer = peers.first(where: { $0.rawValue == name }) else {
-      throw UsageError("--vs accepts \(peers.map(\.rawValue).joined(separator: ", ")), not \(name)")
+  /// Starts `count` servers with their files in the directory of a cluster.
+  func keyValueStore(
+    count: Int, _ workload: KeyWorkload, beside cluster: LocalCluster
+  ) throws -> LoadTarget {
+    let servers = try PeerProcesses(self, beside: cluster)
+    switch self {
+    case .etcd: return try .etcd(servers, count: count, workload)
+    case .nats: return try .nats(servers, count: count, workload)
+    case .redis: return try .redis(servers, count: count, workload)
+    case .serf: throw UsageError("serf has no key-value store")
     }
-    // Before anything else is started.
-    _ = try peer.path()
-    return peer
+  }
+}
+
+extension OptionReader {
+  /// Declares `--vs`, which names one of the programs that a benchmark can be compared with.
+  mutating func peer(_ summary: String, of peers: [PeerProgram]) -> PeerProgram? {
+    value(.value("vs", "PEER", summary)) { name in
+      guard let peer = peers.first(where: { $0.rawValue == name }) else {
+        let names = peers.map(\.rawValue).joined(separator: ", ")
+        throw UsageError("--vs accepts \(names), not \(name)")
+      }
+      // Before anything else is started.
+      _ = try peer.path()
+      return peer
+    }
   }
 }
 
 /// The servers of a peer program, which end with this value at the latest.
 final class PeerProcesses {
-  private static let patienceMilliseconds = 60_000
+  private static let timeoutMilliseconds = 60_000
 
   private(set) var processes: [pid_t] = []
+  /// The directory for their files.
+  let directory: String
   private let program: String
-  private let log: String
+  /// The file of their output.
+  let log: String
 
-  /// Names the program; what it prints goes to a file in `directory`.
-  init(_ peer: PeerProgram, in directory: String) throws {
+  /// Makes their directory in that of a cluster; what they print goes to a file there.
+  init(_ peer: PeerProgram, beside cluster: LocalCluster) throws {
     program = try peer.path()
+    directory = Files.resolve(peer.rawValue, in: cluster.directory)
+    try Files.makeDirectory(directory)
     log = Files.resolve("\(peer.rawValue).log", in: directory)
   }
 
@@ -71,27 +95,29 @@ final class PeerProcesses {
 
   /// Fails when one has ended by itself, or the measurement is to end.
   func check() throws {
-    try Interruption.check()
+    try StopRequest.check()
     for process in processes where waitpid(process, nil, WNOHANG) != 0 {
       processes.removeAll { $0 == process }
-      throw WorkFailure("\(program) exited: \(lastWords)")
+      throw WorkFailure("\(program) exited: \(Self.tail(of: log))")
     }
   }
 
   /// Asks until there is an answer: before a server listens there is none. Fails when one of them
   /// ends, or with `trouble` after a minute.
   func wait<Answer>(orFail trouble: String, _ question: () -> Answer?) throws -> Answer {
-    let end = MonotonicClock.milliseconds + PeerProcesses.patienceMilliseconds
+    let end = SystemClock.milliseconds + PeerProcesses.timeoutMilliseconds
     while true {
       try check()
       if let answer = question() { return answer }
-      guard MonotonicClock.milliseconds < end else { throw WorkFailure("\(trouble): \(lastWords)") }
-      MonotonicClock.pause(milliseconds: 50)
+      guard SystemClock.milliseconds < end else {
+        throw WorkFailure("\(trouble): \(Self.tail(of: log))")
+      }
+      SystemClock.pause(milliseconds: 50)
     }
   }
 
-  /// What they printed last, for a message about their failure.
-  var lastWords: String {
+  /// The end of their output, for a message about their failure.
+  static func tail(of log: String) -> String {
     let text = (try? Files.read(log)).map { String(decoding: $0.suffix(400), as: UTF8.self) }
     return text ?? ""
   }

@@ -1,29 +1,15 @@
 internal import Configuration
-internal import Glibc
 package import LoadKit
 internal import ProgramKit
 
-/// One Redis that takes writes and its replicas. Every write is synced there, and confirmed once
-/// enough replicas for a majority have received it.
-struct RedisServers: LoadServers {
-  let name = "Redis"
-  let durability = "synced by one, received by a majority"
-  private let servers: PeerProcesses
-  private let primary: PlainAddress
-  private let replicas: Int
-  private let workload: KeyWorkload
-
-  var processes: [pid_t] { servers.processes }
-
-  /// Starts `count` servers, and waits until the others follow the first.
-  init(count: Int, workload: KeyWorkload, in directory: String) throws {
-    self.workload = workload
-    replicas = count / 2
-    servers = try PeerProcesses(.redis, in: directory)
+extension LoadTarget {
+  /// Starts a Redis primary and its replicas, and waits until they follow. Every write is synced at
+  /// the primary, and confirmed once enough replicas for a majority have received it.
+  static func redis(_ servers: PeerProcesses, count: Int, _ workload: KeyWorkload) throws -> Self {
     let addresses = try PeerProcesses.addresses(count)
     let ports = addresses.map { String($0.split(separator: ":")[1]) }
     for place in 0..<count {
-      let folder = Files.resolve("redis-\(place)", in: directory)
+      let folder = Files.resolve("redis-\(place)", in: servers.directory)
       try Files.makeDirectory(folder)
       try servers.start(
         [
@@ -34,10 +20,10 @@ struct RedisServers: LoadServers {
     guard let primary = PlainAddress("http://\(addresses[0])") else {
       throw WorkFailure("\(addresses[0]) is not a valid address")
     }
-    self.primary = primary
     try servers.wait(orFail: "Redis has no replicas") { () -> Void? in
-      let talk = try? PlainTalk(primary)
-      let answer = talk?.ask(Array("INFO replication\r\n".utf8)) { $0.has("repl_backlog_histlen") }
+      let answer = try? PlainConnection(primary).send(Array("INFO replication\r\n".utf8)) {
+        $0.has("repl_backlog_histlen")
+      }
       let online = (1..<max(count, 2)).allSatisfy { place in
         count == 1 || answer?.has("slave\(place - 1):ip=127.0.0.1,port=") ?? false
       }
@@ -45,14 +31,17 @@ struct RedisServers: LoadServers {
       else { return nil }
       return ()
     }
-  }
-
-  func client(_ number: Int, of count: Int) -> (address: PlainAddress, dialect: any Dialect) {
-    let requests = workload.share(of: number, among: count).map { key in
-      RedisDialect.command("SET", key, workload.value)
-        + RedisDialect.command("WAIT", "\(replicas)", "0")
+    let replicas = count / 2
+    return LoadTarget(
+      name: "Redis", durability: "synced by one, received by a majority", owner: servers,
+      processes: servers.processes
+    ) { number, count in
+      let requests = workload.share(of: number, among: count).map { key in
+        RedisDialect.command("SET", key, workload.value)
+          + RedisDialect.command("WAIT", "\(replicas)", "0")
+      }
+      return (primary, RedisDialect(requests, replicas: replicas))
     }
-    return (primary, RedisDialect(requests, replicas: replicas))
   }
 }
 
@@ -77,8 +66,8 @@ package struct RedisDialect: Dialect {
   /// The next request, for as long as somebody asks.
   package mutating func nextRequest() -> [UInt8]? { requests.next() }
 
-  /// Takes what arrived.
-  package mutating func take(
+  /// Consumes bytes.
+  package mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int? {
     arrived.append(contentsOf: bytes)

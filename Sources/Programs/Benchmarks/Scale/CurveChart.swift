@@ -102,7 +102,7 @@ struct CurveChart {
   }
 }
 
-/// Where numbers stand on a logarithmic scale with a mark for every power of ten.
+/// A logarithmic scale with a mark for every power of ten.
 private struct Scale {
   let start: Double
   let end: Double

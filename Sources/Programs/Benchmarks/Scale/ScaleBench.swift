@@ -1,170 +1,100 @@
 internal import Configuration
+internal import Glibc
 internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// Measures what a write and a read cost while one thing grows.
-struct ScaleBench {
-  /// A signal ended it, for which the program ends with a status.
-  struct Interrupted: Error {
-    let status: Int32
-  }
+/// The benchmark of what a write and a read cost while one dimension grows.
+struct ScaleBench: Benchmark {
+  static let help = CommandHelp(
+    "bench scale", summary: "Measure how write and read costs scale",
+    details: """
+      Varies four dimensions, one at a time: nodes, agents, answers to one question, and
+      prior operations. At each step, one client asks questions and then reads the outcome
+      of one. Reports median latency, CPU time of all nodes, and RAM. Writes DIR/scale.csv
+      and a chart, DIR/scale.svg. Clients and nodes share this host's CPUs. Use a release
+      build.
+      """,
+    examples: [
+      "bench scale": "about ten minutes",
+      "bench scale --agents 0 --answers 0 --history 0": "vary only the number of nodes",
+    ])
 
   /// Nodes where their number is not what grows.
   private static let nodeCount = 3
 
-  let counts: [ScaleAxis: [Int]]
-  let seconds: Int
-  let rounds: Int
-  let launcher: NodeLauncher
-  let console: Console
+  private let output: String
+  private let seconds: Int
+  private let rounds: Int
+  private var axes: [(axis: ScaleAxis, counts: [Int])] = []
 
-  /// Goes along every axis, and has what there is saved each time.
-  func run(saving save: ([ScalePoint]) throws -> Void) throws -> [ScalePoint] {
-    var points: [ScalePoint] = []
+  init(_ options: inout OptionReader) {
+    let out = Option.value("out", "DIR", "output directory (default: the current directory)")
+    output = options.value(out) { $0 } ?? "."
+    seconds = options.seconds("seconds per round", default: 2)
+    rounds = options.rounds("number of rounds; reports medians")
     for axis in ScaleAxis.allCases {
-      guard let counts = counts[axis], !counts.isEmpty else { continue }
-      if axis == .nodes {
-        for count in counts {
-          points += try along(axis, [count], nodes: count)
-          try save(points)
+      let usual = axis.counts.map { "\($0)" }.joined(separator: ",")
+      let option = Option.value(axis.rawValue, "N,N", "\(axis.title) (default: \(usual)); 0 skips")
+      let most = axis == .nodes ? ClusterFile.nodesMax : 1_000_000
+      let given = options.value(option) {
+        try ArgumentList.integers($0, "--\(axis.rawValue)", in: 0...most)
+      }
+      let counts = (given ?? axis.counts).filter { $0 > 0 }.sorted()
+      if !counts.isEmpty { axes.append((axis, counts)) }
+    }
+  }
+
+  func run(_ context: BenchContext) throws -> Int32 {
+    guard !axes.isEmpty else {
+      throw UsageError("nothing to measure: set at least one dimension above 0")
+    }
+    let directory = try Files.absolute(output)
+    let sync = try DiskSync.measure(context.console)
+    try Files.makeDirectory(directory)
+    guard access(directory, W_OK) == 0 else {
+      throw FileError(operation: "write to", path: directory, code: errno)
+    }
+    var points: [ScalePoint] = []
+    for (axis, counts) in axes {
+      // Every number of nodes takes a new cluster; all else grows within one.
+      for steps in axis == .nodes ? counts.map({ [$0] }) : [counts] {
+        points += try context.withCluster(of: axis == .nodes ? steps[0] : Self.nodeCount) {
+          try measure(axis, steps, on: $0, context.console)
         }
-      } else {
-        points += try along(axis, counts, nodes: ScaleBench.nodeCount)
-        try save(points)
+        try Self.save(points, in: directory)
       }
     }
-    return points
+    let rows = FigureValue.rows(ScalePoint.figures, points).json
+    context.report(
+      DiskSync.figures.json(of: sync).appending(["points": rows]),
+      ScalePoint.figures.table(of: points).text(context.console) + DiskSync.figures.prose(of: sync))
+    return ExitStatus.success
   }
 
-  private func along(_ axis: ScaleAxis, _ counts: [Int], nodes: Int) throws -> [ScalePoint] {
-    let bench = ClusterBench(nodeCount: nodes, launcher: launcher, console: console)
-    let outcome = try bench.outcome { [self] cluster in
-      var state = try ScaleState(cluster)
-      return try counts.map { count in
-        try state.grow(axis, to: count)
-        let point = try measure(axis, count, state)
-        console.error(
-          "\(count) \(axis.title): write \(point.write.medianMicroseconds) µs, read "
-            + "\(point.read.medianMicroseconds) µs")
-        return point
+  private func measure(
+    _ axis: ScaleAxis, _ counts: [Int], on cluster: LocalCluster, _ console: Console
+  ) throws -> [ScalePoint] {
+    var state = try ScaleState(cluster)
+    return try counts.map { count in
+      try state.grow(axis, to: count)
+      let results = try [true, false].map(state.load).map { load in
+        LoadRounds(
+          rounds: try (0..<rounds).map { _ in try load.measure(clients: 1, seconds: seconds) })
       }
+      let point = ScalePoint(axis: axis, count: count, writes: results[0], reads: results[1])
+      console.error(
+        "\(count) \(axis.title): write \(point.write.medianMicroseconds) µs, read "
+          + "\(point.read.medianMicroseconds) µs")
+      return point
     }
-    switch outcome {
-    case .finished(let points): return points
-    case .interrupted(let status): throw Interrupted(status: status)
+  }
+
+  /// Writes the table and the picture, so that what was measured stays when a later step fails.
+  private static func save(_ points: [ScalePoint], in directory: String) throws {
+    let chart = CurveChart(points, keys: ScalePoint.curves.map(\.key))
+    for (name, text) in [("scale.csv", ScalePoint.table(points)), ("scale.svg", chart.text)] {
+      try Files.replace(Files.resolve(name, in: directory), with: Array(text.utf8))
     }
-  }
-
-  private func measure(_ axis: ScaleAxis, _ count: Int, _ state: ScaleState) throws -> ScalePoint {
-    let round = LoadRound(clients: 1, seconds: seconds)
-    var (writes, reads) = (LoadRounds(), LoadRounds())
-    for _ in 0..<rounds { writes.rounds.append(try round.measure(state.load(isWriting: true))) }
-    for _ in 0..<rounds { reads.rounds.append(try round.measure(state.load(isWriting: false))) }
-    return ScalePoint(axis: axis, count: count, writes: writes, reads: reads)
-  }
-}
-
-/// A cluster in which something has grown.
-struct ScaleState: Sendable {
-  /// Operations in a batch of those that make the history.
-  private static let batchCount = 500
-
-  private let cluster: LocalCluster
-  private var crowd: AgentCrowd
-  private let asker: AgentRegistration
-  /// The question that is read.
-  private let question: String
-  private var answers = 0
-  private var operations = 0
-
-  /// Asks the question.
-  init(_ cluster: LocalCluster) throws {
-    self.cluster = cluster
-    crowd = AgentCrowd(cluster)
-    asker = AgentRegistration("bench scale", "Asks questions to be answered", "ask")
-    let endpoints = cluster.file.nodes.map(\.api)
-    _ = try APIClient(endpoints: endpoints, persistence: .patient).register(asker)
-    question = try ScaleState.ask("Which number is it?", asker, endpoints)
-    _ = try NodeInspection(endpoints).states()
-  }
-
-  private static func ask(
-    _ text: String, _ asker: AgentRegistration, _ endpoints: [String]
-  ) throws -> String {
-    try APIClient(endpoints: endpoints, token: asker.token).post(
-      "/v1/questions?consistency=quorum",
-      ["text": .string(text), "minimumAnswers": .number(1), "deadlineSeconds": .number(86_400)]
-    ).id(of: "a question")
-  }
-
-  /// Lets one thing grow.
-  mutating func grow(_ axis: ScaleAxis, to count: Int) throws {
-    switch axis {
-    case .nodes: break
-    case .agents: try crowd.grow(to: count, in: cluster)
-    case .answers:
-      try crowd.grow(to: count, in: cluster)
-      try crowd.send(
-        crowd.agents[answers..<max(count, answers)].enumerated().map { number, agent in
-          answer(question, number % 10, agent)
-        }, "answers")
-      answers = max(count, answers)
-    case .history:
-      let batches = (max(count, operations) - operations) / ScaleState.batchCount
-      operations += batches * ScaleState.batchCount
-      try writeHistory(batches)
-    }
-    _ = try NodeInspection(cluster.file.nodes.map(\.api)).states()
-  }
-
-  private func answer(
-    _ question: String, _ number: Int, _ agent: AgentRegistration
-  ) -> PlainRequest {
-    let body: JSONValue = ["value": .string("\(number)"), "confidence": .fixedPoint(5, scale: 1)]
-    return PlainRequest(
-      "POST", "/v1/questions/\(question)/answers", token: agent.token, body: body.compact)
-  }
-
-  /// Remembers things in batches, which nobody reads.
-  private mutating func writeHistory(_ batches: Int) throws {
-    try crowd.grow(to: batches, in: cluster)
-    // A new cluster takes memories a little later than answers: once every node knows the rules.
-    let endpoints = cluster.file.nodes.map(\.api)
-    if let agent = crowd.agents.first {
-      _ = try APIClient(endpoints: endpoints, token: agent.token, persistence: .patient)
-        .post("/v1/memories", ["text": "It began."])
-    }
-    let facts = JSONValue.array(
-      (0..<ScaleState.batchCount).map { ["text": .string("Number \($0) was there.")] })
-    let body = JSONValue.object([JSONMember(key: "memories", value: facts)]).compact
-    try crowd.send(
-      crowd.agents.suffix(batches).map {
-        PlainRequest("POST", "/v1/memories/batch?timeout=30000", token: $0.token, body: body)
-      }, "batches", connections: cluster.file.nodes.count)
-  }
-
-  /// One client that asks questions, or reads what the answers to the first one amount to.
-  func load(isWriting: Bool) -> any LoadServers {
-    ScaleLoad(
-      processes: cluster.file.nodes.map(\.pid), address: crowd.addresses[0],
-      request: isWriting
-        ? PlainRequest(
-          "POST", "/v1/questions", token: asker.token,
-          body: Array(#"{"text":"What is there to be measured?","minimumAnswers":1}"#.utf8))
-        : PlainRequest("GET", "/v1/questions/\(question)/consensus"))
-  }
-}
-
-/// One request, again and again.
-private struct ScaleLoad: LoadServers {
-  let name = "SwarmOracle"
-  let durability = "synced by the node that took it"
-  let processes: [Int32]
-  let address: PlainAddress
-  let request: PlainRequest
-
-  func client(_ number: Int, of count: Int) -> (address: PlainAddress, dialect: any Dialect) {
-    (address, HTTPDialect([request.bytes(to: address.host)]))
   }
 }

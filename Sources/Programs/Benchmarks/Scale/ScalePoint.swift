@@ -1,7 +1,8 @@
 internal import JSONText
+internal import LoadKit
 internal import ProgramKit
 
-/// What grows while everything else stays the same.
+/// The dimension that grows while all others stay the same.
 enum ScaleAxis: String, CaseIterable, Sendable {
   case nodes
   case agents
@@ -29,7 +30,7 @@ enum ScaleAxis: String, CaseIterable, Sendable {
   }
 }
 
-/// What a write and a read cost at one place of a curve.
+/// The cost of a write and a read at one point of a curve.
 struct ScalePoint: Sendable {
   let axis: ScaleAxis
   let count: Int
@@ -74,5 +75,5 @@ struct ScalePoint: Sendable {
 
 extension LoadFigures {
   /// Processor time of all nodes for one request, in microseconds.
-  var processorMicroseconds: Int { Int(nodeMicrosecondsPerOperation.reduce(0, +)) }
+  var processorMicroseconds: Int { Int(nodeMicroseconds ?? 0) }
 }

@@ -83,7 +83,7 @@ extension DrillOperator {
         Set(validators.compactMap { $0["node"]?.string }) != wanted
           || validators.contains(where: { $0["status"]?.string != "active" })
       else { return }
-      if MonotonicClock.milliseconds > consent.atMilliseconds + 1_000 {
+      if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
         for node in roster.validators where !lost.contains(node) {
           do {
             try NodeOrders.send(order, to: self[node])
@@ -91,7 +91,7 @@ extension DrillOperator {
             consent.refusal = "\(error)"
           }
         }
-        consent.atMilliseconds = MonotonicClock.milliseconds
+        consent.atMilliseconds = SystemClock.milliseconds
       }
       throw WorkFailure("it has not taken effect; last error: \(consent.refusal)")
     }

@@ -93,14 +93,14 @@ final class DrillOperator {
 
   /// Tries something until it returns without an error; the last error is told after the timeout.
   func retry<Value>(_ what: String, _ attempt: () throws -> Value) throws -> Value {
-    let deadline = MonotonicClock.milliseconds + Self.timeoutMilliseconds
+    let deadline = SystemClock.milliseconds + Self.timeoutMilliseconds
     while true {
       do {
         return try attempt()
       } catch let error as NotReadyError {
         throw error
       } catch {
-        guard MonotonicClock.milliseconds < deadline else {
+        guard SystemClock.milliseconds < deadline else {
           throw WorkFailure(
             "timed out after \(Self.timeoutMilliseconds / 1_000) s waiting for \(what): \(error)")
         }
@@ -137,7 +137,7 @@ final class DrillOperator {
 
   private func pause() throws {
     try ground.signals.pause(milliseconds: Self.pollMilliseconds)
-    guard let fault, MonotonicClock.milliseconds >= fault.endMilliseconds else { return }
+    guard let fault, SystemClock.milliseconds >= fault.endMilliseconds else { return }
     self.fault = nil
     switch fault.kind {
     case .crash(let node): try cluster.start([node + 1])
@@ -157,9 +157,9 @@ final class DrillOperator {
       links.partition([side, roster.members.filter { !side.contains($0) }])
       try setLinks(links)
     }
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     fault = (disturbance.kind, start + Int(disturbance.milliseconds))
-    while MonotonicClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
+    while SystemClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
   }
 
   private func waitForEndOfFault() throws {

@@ -29,13 +29,10 @@ struct OperationsClients: Sendable {
 
   /// Keeps clients writing every kind at every member while `body` runs.
   func underLoad(_ body: () throws -> Void) rethrows {
-    let isOver = Monitor(false)
-    let threads = (0..<Self.load.clients).map { client in
-      WorkerThread { writeInTurn(from: client * 5, isCancelled: { isOver.value }) }
-    }
-    defer {
-      isOver.update { $0 = true }
-      for thread in threads { thread.join() }
+    let threads = ThreadGroup()
+    defer { threads.stop() }
+    for client in 0..<Self.load.clients {
+      threads.start { writeInTurn(from: client * 5, isCancelled: { threads.isCancelled }) }
     }
     try body()
   }
@@ -57,7 +54,7 @@ struct OperationsClients: Sendable {
         }
       }
       turn += 1
-      MonotonicClock.pause(milliseconds: Self.load.pauseMilliseconds)
+      SystemClock.pause(milliseconds: Self.load.pauseMilliseconds)
     }
   }
 

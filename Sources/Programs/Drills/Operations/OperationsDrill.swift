@@ -11,9 +11,60 @@ internal import Simulator
 ///        └────────────────────────────── each episode ──────────────────────────────┘
 /// ```
 struct OperationsDrill: Drill {
-  static let name = "operations"
+  static let help = CommandHelp(
+    "drill operations",
+    summary: "Run random operator procedures and faults, and check for data loss",
+    details: """
+      Starts a temporary cluster. Each episode is one procedure: a rolling restart, a disk
+      replacement, adding, removing or replacing a member, a validator or role change, a
+      leader transfer, or backup and restore. It runs idle or under load, and may overlap
+      a crash, a pause or a partition. Afterwards, every kind of write must succeed on
+      every node, and every acknowledged write must be readable. Otherwise the drill
+      prints the sequence and exits 1. Removes the cluster afterwards. 'simulate
+      operations' runs the same sequences in the simulator.
+      """,
+    examples: [
+      "drill operations --seed 7": "ten episodes",
+      "drill operations --seed 7 --nodes 3 --episodes 2": "the first two episodes, on three nodes",
+    ])
 
-  let plan: OperationsPlan
+  /// An episode that was begun.
+  private struct Episode {
+    let number: Int
+    let plan: OperationsPlan.Episode
+    /// Reads of acknowledged writes that held by its end.
+    let reads: Int
+    let milliseconds: Int
+  }
+
+  private static let columns: [ReportField<Episode>] = [
+    ReportField("episode", "EPISODE") { .number($0.number) },
+    ReportField("procedure", "PROCEDURE", .left) { .text($0.plan.procedure.rawValue) },
+    ReportField("load", "LOAD", .left) {
+      FigureValue(.bool($0.plan.isLoaded), $0.plan.isLoaded ? "yes" : "idle")
+    },
+    ReportField("fault", "FAULT", .left) {
+      .text($0.plan.disturbance?.kind.description, none: "none")
+    },
+    ReportField("members", "MEMBERS") { .number($0.plan.roster.members.count) },
+    ReportField("reads", "READ BACK") { .number($0.reads) },
+    ReportField("milliseconds", "MS") { .number($0.milliseconds) },
+  ]
+
+  private let plan: OperationsPlan
+
+  init(_ options: inout OptionReader) {
+    let size = Option.value(
+      "nodes", "N", "initial number of nodes, 3 to 7 (default: chosen by the seed)")
+    plan = OperationsPlan(
+      seed: options.seed("random seed for the sequence"),
+      nodes: options.value(size) {
+        try ArgumentList.integer($0, "--nodes", in: OperationsPlan.sizes)
+      },
+      episodes: options.integer(
+        "episodes", "number of episodes", in: 1...OperationsPlan.episodesMax,
+        default: OperationsPlan.usualEpisodeCount))
+  }
 
   var nodes: Int { plan.founderCount }
 
@@ -21,14 +72,15 @@ struct OperationsDrill: Drill {
   /// in the later ones.
   func change(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = 256 }
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> OperationsVerdict {
+  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
     // Once: the setting has to survive every restore.
     try DrillBackups(ground).setRecipient(cluster)
     let site = try DrillOperator(cluster, ground)
-    var verdict = OperationsVerdict(plan: plan)
+    var verdict = DrillVerdict()
+    var episodes: [Episode] = []
     for (index, episode) in plan.episodes.enumerated() where verdict.isPassed {
       ground.console.error("\(index + 1). \(episode)")
-      let start = MonotonicClock.milliseconds
+      let start = SystemClock.milliseconds
       do {
         verdict.failures = try run(episode, number: index, site)
         if verdict.isPassed, index + 1 == plan.episodes.count {
@@ -37,13 +89,21 @@ struct OperationsDrill: Drill {
       } catch {
         verdict.failures = ["\(error)"]
       }
-      verdict.episodes.append(
-        OperationsVerdict.Episode(
+      episodes.append(
+        Episode(
           number: index + 1, plan: episode, reads: site.clients.writes.value.verified.count,
-          milliseconds: MonotonicClock.milliseconds - start))
+          milliseconds: SystemClock.milliseconds - start))
     }
-    verdict.troubles = troubles(site)
-    for index in site.cluster.running { try site.cluster.kill(index) }
+    let (sequence, troubles) = (plan.lines(through: episodes.count), troubles(site))
+    try site.cluster.killAll()
+    verdict.add("seed", .number(plan.seed), "seed")
+    verdict.add("nodes", .number(nodes), "initial nodes")
+    verdict.addTable("episodes", episodes, Self.columns)
+    verdict.add("sequence", FigureValue(.strings(sequence)))
+    verdict.add("troubles", FigureValue(.strings(troubles)))
+    let command = "\(ThisProgram.name) drill operations \(plan.arguments(through: episodes.count))"
+    verdict.add("command", .text(command), "reproduce with")
+    if !verdict.isPassed { verdict.details = sequence + troubles }
     return verdict
   }
 

@@ -4,20 +4,14 @@ internal import ProgramKit
 /// The agents and objects that all kinds of writes share. They are as old as the drill, so every
 /// episode writes to things that have been through all earlier ones.
 struct WriteFixture: Sendable {
-  /// A registered agent.
-  struct Agent: Sendable {
-    let id: String
-    let token: String
-  }
-
   /// Collections of records, each named like its policy.
   static let policies = ["lww", "counter", "set"]
   /// Questions stay open for longer than a drill lasts: no deadline makes a block in an idle
   /// episode.
   static let deadline = JSONValue.number(2_592_000)
 
-  let writer: Agent
-  let partner: Agent
+  let writer: DrillAgent
+  let partner: DrillAgent
   /// Spaces of memories that the writer owns and all may use; several, to have different replicas.
   let spaces: [String]
   /// A question that nobody answers, so that its topic has no events.
@@ -26,10 +20,10 @@ struct WriteFixture: Sendable {
   /// Writes all of it at `final`.
   init(_ endpoints: [String], operatorToken: String) throws {
     let persistence = RetryPolicy.stubborn(tryMilliseconds: WriteSession.timeoutMilliseconds)
-    func register(_ name: String) throws -> Agent {
+    func register(_ name: String) throws -> DrillAgent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
       let client = APIClient(endpoints: endpoints, token: operatorToken, persistence: persistence)
-      return Agent(id: try client.register(agent, level: "final"), token: agent.token)
+      return DrillAgent(id: try client.register(agent, level: "final"), token: agent.token)
     }
     (writer, partner) = (try register("writer"), try register("partner"))
     let client = APIClient(endpoints: endpoints, token: writer.token, persistence: persistence)

@@ -42,9 +42,9 @@ struct WriteSession {
   }
 
   /// Registers an agent.
-  func register() throws -> WriteFixture.Agent {
+  func register() throws -> DrillAgent {
     let agent = AgentRegistration(name, "Writes in a drill")
-    return WriteFixture.Agent(id: try create("/v1/agents/register", agent.body), token: agent.token)
+    return DrillAgent(id: try create("/v1/agents/register", agent.body), token: agent.token)
   }
 
   /// A client of the node, for requests that take no level.

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// The backup and restore procedure of docs/backup.md, carried out with this program's commands.
@@ -45,7 +46,7 @@ struct DrillBackups {
   static func create(at node: ClusterFile.Node, in directory: String, isFull: Bool) throws
     -> Archive?
   {
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     let answer = try NodeOrders.send(
       NodeOrders.backup(to: directory, isFull: isFull, recipients: []), toNodeIn: node.dir,
       patience: timeoutMilliseconds)
@@ -55,7 +56,7 @@ struct DrillBackups {
     return Archive(
       isFull: answer["full"]?.bool ?? false, height: height, bytes: bytes,
       isComplete: answer["missingSpaceCount"]?.integer == 0,
-      milliseconds: MonotonicClock.milliseconds - start)
+      milliseconds: SystemClock.milliseconds - start)
   }
 
   /// Has a running node make archives until they reach a height and include every space. The last

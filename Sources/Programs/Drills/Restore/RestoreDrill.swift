@@ -4,18 +4,6 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// What a drill of restoring does.
-struct RestoreDrillPlan {
-  /// Nodes of the cluster, before and after.
-  let nodes: Int
-  /// Megabytes of lanes that each node holds in the end.
-  let megabytes: Int
-  /// Clients that load it at once.
-  let clients: Int
-  /// Seconds that may pass from the loss until a write is final again.
-  let objectiveSeconds: Int
-}
-
 /// Loses every node of a cluster, and makes another one of the archives.
 ///
 /// ```
@@ -27,10 +15,40 @@ struct RestoreDrillPlan {
 /// Memories are written before each archive, and some of the first are erased before the second.
 /// The restored cluster is backed up again, and that backup must have them all.
 struct RestoreDrill: Drill {
-  static let name = "restore"
+  static let help = CommandHelp(
+    "drill restore", summary: "Destroy a cluster, restore it from backups and check for data loss",
+    details: """
+      Starts a temporary cluster, loads it, and creates backups while clients write. It
+      then kills every node and deletes its directory, including the keys. Next it
+      verifies the backups, creates nodes with new keys and addresses from them (cluster
+      plan --from) and starts those. Every write that was final when the last backup was
+      requested must be present on all nodes, and an agent must be able to finalize an
+      answer with its old token. Every node must read and recall all memories except the
+      erased ones, and a backup of the restored cluster must contain them again. Exits 1
+      if a check fails or recovery takes longer than --objective. Removes the cluster
+      afterwards. Use a release build.
+      """,
+    examples: [
+      "drill restore": "four nodes, 20 MB",
+      "drill restore --megabytes 1000": "a long run that needs 10 GB of disk",
+    ])
+
+  private typealias Archive = DrillBackups.Archive
+  /// A part of the way from the loss to a write that is final.
+  private typealias Step = (name: String, milliseconds: Int)
+
+  /// The cluster that was destroyed.
+  private struct Loss {
+    let atMilliseconds: Int
+    /// The questions and the number of answers that were final when the last backup was requested.
+    let questions: [String]
+    let answers: Int64
+    let agent: RestoredAgent
+    let memories: RestoredMemories
+  }
 
   /// How long one step may take, in milliseconds.
-  private static let patienceMilliseconds = 3_600_000
+  private static let timeoutMilliseconds = 3_600_000
   /// Seconds of load between two looks at how much there is.
   private static let loadSeconds = 5
   /// Bytes of each answer's text.
@@ -38,72 +56,126 @@ struct RestoreDrill: Drill {
   /// Clients that ask questions, each of which is remembered.
   private static let askers = 4
 
-  let plan: RestoreDrillPlan
+  private static let steps: [ReportField<Step>] = [
+    ReportField("step", "STEP", .left) { .text($0.name) },
+    ReportField("milliseconds", "MS") { .number($0.milliseconds) },
+  ]
 
-  var nodes: Int { plan.nodes }
+  private static let archives: [ReportField<Archive>] = [
+    ReportField("full") { .bool($0.isFull) }, ReportField("height") { .number($0.height) },
+    ReportField("bytes") { .number($0.bytes) },
+    ReportField("milliseconds") { .number($0.milliseconds) },
+  ]
 
-  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> RestoreVerdict {
-    var verdict = RestoreVerdict(plan)
+  let nodes: Int
+  private let megabytes: Int
+  private let clients: Int
+  private let objectiveSeconds: Int
+
+  init(_ options: inout OptionReader) {
+    nodes = options.nodes("number of nodes, at least 1; the first ten validate", default: 4)
+    megabytes = options.integer(
+      "megabytes", "megabytes of lanes per node", in: 1...1_000_000, default: 20, placeholder: "MB")
+    clients = options.clients("how many clients load it at once", atMost: 100, default: 16)
+    objectiveSeconds = options.integer(
+      "objective", "recovery time objective: seconds until a final write", in: 1...1_000_000,
+      default: 900, placeholder: "S")
+  }
+
+  func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+    var verdict = DrillVerdict()
     let backups = DrillBackups(ground)
-    try backups.setRecipient(cluster)
-    let endpoints = cluster.file.nodes.map(\.api)
-    let agent = try RestoredAgent(endpoints)
-    var memories = try RestoredMemories(endpoints)
-    try memories.write(at: endpoints)
-    let books = Monitor(FinalityDrillBooks())
-    let clients = try FinalClients(RestoreDrill.askers, endpoints, books)
+    let loss = try fillAndDestroy(cluster, backups, &verdict, ground)
+    let place = Files.resolve("restored", in: ground.directory)
+    var verified: Int64 = 0
+    var steps = [
+      try step("backups verified") { verified = try backups.verify() },
+      try step("initial members created") { try backups.restore(nodes: nodes, in: place) },
+    ]
+    var restored = try LocalCluster(opening: place, launcher: ground.launcher)
     do {
-      try load(cluster, backups.directory, &verdict, ground)
-      try memories.erase(at: endpoints)
-      try memories.write(at: endpoints)
-      verdict.memories = memories.count
-      let height = goal(books, cluster, &verdict)
-      verdict.archives = try backups.create(
-        at: cluster.file.nodes[0], through: height, after: verdict.archives)
+      steps += [
+        try step("nodes ready") {
+          try restored.start(restored.indices)
+          try restored.waitUntilReady(
+            restored.indices, withQuorum: true, milliseconds: Self.timeoutMilliseconds)
+        }, try step("first final answer") { try loss.agent.answer(at: restored.endpoints) },
+      ]
+      let time = SystemClock.milliseconds - loss.atMilliseconds
+      ground.console.error("an answer became final \(time) ms after the loss")
+      verdict.addTable("steps", steps, Self.steps)
+      verdict.add("restoredMilliseconds", .number(time), "from the loss to a final write, ms")
+      verdict.add("objectiveMilliseconds", .number(objectiveSeconds * 1_000), "objective, ms")
+      try compare(restored, with: loss, verifiedMemories: verified, &verdict, ground)
+      verdict.require(
+        time / 1_000 < objectiveSeconds,
+        else: "the restore took \(time / 1_000) s; the limit is \(objectiveSeconds) s")
+      try verdict.addEnding(of: restored)
     } catch {
-      clients.end()
+      try restored.killAll()
       throw error
     }
-    for index in cluster.indices { try cluster.kill(index) }
-    let lost = MonotonicClock.milliseconds
-    clients.end()
-    for node in cluster.file.nodes { try Files.removeTree(node.dir) }
-    ground.console.error("killed all nodes and deleted their directories")
-    var verified: Int64 = 0
-    verdict.steps.append(
-      try step("backups verified") { verified = try backups.verify() })
-    verdict.verifiedMemories = verified
-    let place = Files.resolve("restored", in: ground.directory)
-    verdict.steps.append(
-      try step("initial members created") { try backups.restore(nodes: plan.nodes, in: place) })
-    try restart(place, agent, &memories, since: lost, &verdict, ground)
     return verdict
   }
 
-  // MARK: What there is to lose
+  // MARK: Before the loss
+
+  private func fillAndDestroy(
+    _ cluster: LocalCluster, _ backups: DrillBackups, _ verdict: inout DrillVerdict,
+    _ ground: DrillGround
+  ) throws -> Loss {
+    try backups.setRecipient(cluster)
+    let (endpoints, node) = (cluster.endpoints, cluster.file.nodes[0])
+    let agent = try RestoredAgent(endpoints)
+    var memories = try RestoredMemories(endpoints)
+    try memories.write(at: endpoints)
+    let writers = try FinalWriters(Self.askers, endpoints)
+    defer { writers.threads.stop() }
+    let full = try load(cluster, backups.directory, ground)
+    verdict.add("nodes", .number(nodes))
+    verdict.add("laneBytes", .number(Self.laneBytes(of: node)), "lanes per node, bytes")
+    let answers = try Self.answerCount(at: node.api)
+    try memories.erase(at: endpoints)
+    try memories.write(at: endpoints)
+    let questions = writers.ledger.value.ids
+    let archives = try backups.create(
+      at: node, through: Self.executedHeight(of: cluster), after: full)
+    try cluster.killAll()
+    let lost = SystemClock.milliseconds
+    writers.threads.stop()
+    for node in cluster.file.nodes { try Files.removeTree(node.dir) }
+    ground.console.error("killed all nodes and deleted their directories")
+    verdict.add("archives", .rows(Self.archives, archives))
+    verdict.add("archiveBytes", .number(archives.map(\.bytes).reduce(0, +)), "backups, bytes")
+    verdict.add(
+      "fullMilliseconds", .number(archives.first?.milliseconds), "full backup under load, ms")
+    verdict.add(
+      "incrementMilliseconds", .number(archives.last?.milliseconds),
+      "incremental backup under load, ms")
+    return Loss(
+      atMilliseconds: lost, questions: questions, answers: answers, agent: agent, memories: memories
+    )
+  }
 
   /// Loads the cluster, the last time while a node makes its first archive.
   private func load(
-    _ cluster: LocalCluster, _ archives: String, _ verdict: inout RestoreVerdict,
-    _ ground: DrillGround
-  ) throws {
+    _ cluster: LocalCluster, _ archives: String, _ ground: DrillGround
+  ) throws -> [Archive] {
     let node = cluster.file.nodes[0]
     var answers = try AnswerLoad(
-      endpoints: cluster.file.nodes.map(\.api), processes: [], clientCount: plan.clients,
+      endpoints: cluster.endpoints, clientCount: clients,
       bytes: RestoreDrill.answerBytes)
     while true {
       let bytes = RestoreDrill.laneBytes(of: node)
       ground.console.error("\(bytes / 1_000_000) MB of lanes")
-      if bytes >= plan.megabytes * 1_000_000 { break }
+      if bytes >= megabytes * 1_000_000 { break }
       try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
       try ground.signals.pause(milliseconds: 10)
     }
     ground.console.error("creating a backup while clients write")
     let full = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
     try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
-    if let full = try full.value() { verdict.archives.append(full) }
-    verdict.laneBytes = RestoreDrill.laneBytes(of: node)
-    verdict.answers = try RestoreDrill.answerCount(at: node.api)
+    return try full.value().map { [$0] } ?? []
   }
 
   /// Bytes of the database with the lanes, its log included.
@@ -122,71 +194,67 @@ struct RestoreDrill: Drill {
     return count
   }
 
-  /// Notes the questions that are final now; the height that has them.
-  private func goal(
-    _ books: Monitor<FinalityDrillBooks>, _ cluster: LocalCluster, _ verdict: inout RestoreVerdict
-  ) -> UInt64 {
-    verdict.questions = books.value.confirmed.map(\.id)
-    return RestoreDrill.executedHeight(of: cluster)
-  }
-
   private static func executedHeight(of cluster: LocalCluster) -> UInt64 {
-    let looks = cluster.file.nodes.map { APIClient(lookingAt: $0.api, milliseconds: 2_000) }
-    return looks.compactMap { FinalityView(asking: $0)?.executedHeight }.max() ?? 0
+    cluster.probes().compactMap { FinalityView(asking: $0)?.executedHeight }.max() ?? 0
   }
 
-  // MARK: What is made of it
+  // MARK: After the loss
 
-  /// Starts the new founders, and compares them with what was lost.
-  private func restart(
-    _ place: String, _ agent: RestoredAgent, _ memories: inout RestoredMemories, since lost: Int,
-    _ verdict: inout RestoreVerdict, _ ground: DrillGround
-  ) throws {
-    var cluster = try LocalCluster(opening: place, launcher: ground.launcher)
-    do {
-      let endpoints = cluster.file.nodes.map(\.api)
-      verdict.steps.append(
-        try step("nodes ready") {
-          try cluster.start(cluster.indices)
-          try cluster.waitUntilReady(
-            cluster.indices, withQuorum: true, milliseconds: RestoreDrill.patienceMilliseconds)
-        })
-      verdict.steps.append(try step("first final answer") { try agent.answer(at: endpoints) })
-      verdict.restoredMilliseconds = MonotonicClock.milliseconds - lost
-      ground.console.error(
-        "an answer became final \(verdict.restoredMilliseconds ?? 0) ms after the loss")
-      verdict.settlement = FinalitySettlement.wait(
-        endpoints, patience: DrillCheck.patienceMilliseconds)
-      verdict.missing = try DrillCheck(endpoints: endpoints).missing(questions: verdict.questions)
-      // The one that was given since.
-      verdict.restoredAnswers = try endpoints.map { try RestoreDrill.answerCount(at: $0) - 1 }
-      try check(&memories, in: cluster, &verdict, ground)
-      verdict.ending = try DrillEnding(stopping: cluster)
-    } catch {
-      for index in cluster.running { try cluster.kill(index) }
-      throw error
-    }
-  }
-
-  /// Reads and recalls the memories at every restored node, adds some, and backs them up again.
-  private func check(
-    _ memories: inout RestoredMemories, in cluster: LocalCluster, _ verdict: inout RestoreVerdict,
+  /// Reads everything at every restored node, adds memories, and backs them up again.
+  private func compare(
+    _ cluster: LocalCluster, with loss: Loss, verifiedMemories: Int64,
+    _ verdict: inout DrillVerdict,
     _ ground: DrillGround
   ) throws {
-    let endpoints = cluster.file.nodes.map(\.api)
+    let endpoints = cluster.endpoints
+    let settled = FinalitySettlement.wait(endpoints, patience: DrillCheck.patienceMilliseconds)
+    let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
+    for (node, count) in zip(1..., missing) where count > 0 {
+      verdict.failures.append("node \(node) is missing \(count) questions that were final")
+    }
+    for (node, endpoint) in zip(1..., endpoints) {
+      // Without the one that was given since.
+      let count = try Self.answerCount(at: endpoint) - 1
+      verdict.require(
+        count == loss.answers, else: "node \(node) has \(count) of \(loss.answers) answers")
+    }
+    var memories = loss.memories
     try memories.write(at: endpoints)
-    verdict.memoryFaults = try endpoints.map(memories.faults)
-    let height = RestoreDrill.executedHeight(of: cluster)
-    let clients = try FinalClients(1, endpoints, Monitor(FinalityDrillBooks()))
-    defer { clients.end() }
-    let backups = DrillBackups(ground, named: "archives-of-restored")
-    _ = try backups.create(at: try cluster.node(plan.nodes), through: height)
-    verdict.secondBackup = (memories: memories.count, verified: try backups.verify())
+    let faults = try zip(1..., endpoints).flatMap { node, endpoint in
+      try memories.faults(at: endpoint).map { "node \(node) \($0)" }
+    }
+    verdict.failures += faults
+    verdict.require(
+      verifiedMemories == loss.memories.count,
+      else: "the backup has \(verifiedMemories) of \(loss.memories.count) memories")
+    let again = try backUpAgain(cluster, ground)
+    verdict.require(
+      again == memories.count,
+      else: "a backup of the restored cluster has \(again) of \(memories.count) memories")
+    verdict.require(
+      settled != nil, else: "the restored nodes did not execute the same blocks to the same root")
+    verdict.add("questions", .number(loss.questions.count), "final questions before the loss")
+    verdict.add("answers", .number(loss.answers), "final answers before the loss")
+    verdict.add("memories", .number(loss.memories.count), "final memories before the loss")
+    verdict.add("memoryFaults", .faults(faults.count), "memories read or recalled incorrectly")
+    verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
+    verdict.add(
+      "executedRoot", .text(settled?.views.first?.rootText, none: "differs"), "root on every node")
   }
 
-  private func step(_ name: String, _ body: () throws -> Void) throws -> RestoreVerdict.Step {
-    let start = MonotonicClock.milliseconds
+  /// Returns the number of memories in a backup of the restored cluster.
+  private func backUpAgain(_ cluster: LocalCluster, _ ground: DrillGround) throws -> Int64 {
+    let height = Self.executedHeight(of: cluster)
+    let writers = try FinalWriters(1, cluster.endpoints)
+    defer { writers.threads.stop() }
+    let backups = DrillBackups(ground, named: "archives-of-restored")
+    _ = try backups.create(at: try cluster.node(nodes), through: height)
+    return try backups.verify()
+  }
+
+  private func step(_ name: String, _ body: () throws -> Void) throws -> Step {
+    let start = SystemClock.milliseconds
     try body()
-    return RestoreVerdict.Step(name: name, milliseconds: MonotonicClock.milliseconds - start)
+    return (name, SystemClock.milliseconds - start)
   }
 }

@@ -8,8 +8,8 @@ struct RestoredAgent {
 
   /// Registers the agent and has another one ask the question, both final.
   init(_ endpoints: [String]) throws {
-    token = try DrillCast.register(0, endpoints, level: "final").token
-    let asker = try DrillCast.register(1, endpoints, level: "final")
+    token = try DrillAgent(0, at: endpoints, level: "final").token
+    let asker = try DrillAgent(1, at: endpoints, level: "final")
     question = try APIClient(endpoints: endpoints, token: asker.token, persistence: .patient).post(
       "/v1/questions?consistency=final",
       ["text": "Who remembers this question?", "deadlineSeconds": .number(2_592_000)]

@@ -19,7 +19,7 @@ struct RestoredMemories {
 
   /// Registers the agent and creates its spaces.
   init(_ endpoints: [String]) throws {
-    token = try DrillCast.register(2, endpoints, level: "final").token
+    token = try DrillAgent(2, at: endpoints, level: "final").token
     for number in 1...RestoredMemories.soleSpaces {
       let space = try client(endpoints).post(
         "/v1/spaces?consistency=final", ["name": .string("space \(number)"), "holders": .number(1)]

@@ -1,8 +1,10 @@
 package import Histories
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import Primitives
 internal import ProgramKit
+internal import Simulator
 
 /// A client of the control state: one operation after the other, through any node, each recorded.
 final class CommandClient {
@@ -11,9 +13,8 @@ final class CommandClient {
   static let patienceMilliseconds = (usual: 2_000, seldom: 40)
 
   private let number: Int
-  private let nodes: [PlainConnection]
   private let token: String
-  private let books: ScenarioBooks
+  private let books: Monitor<ScenarioBooks>
   private let keys: [String]
   /// The mean time between two operations of this client.
   private let periodNanoseconds: UInt64
@@ -22,26 +23,22 @@ final class CommandClient {
   private var choice: NodeChoice
   private var writes = 0
 
-  init(
-    _ number: Int, nodes: [PlainAddress], token: String, keys: Int, periodNanoseconds: UInt64,
-    seed: UInt64, books: ScenarioBooks
-  ) {
-    self.number = number
-    self.nodes = nodes.map { PlainConnection($0) }
-    self.token = token
-    self.books = books
-    self.keys = (0..<keys).map { "key-\($0)" }
-    self.periodNanoseconds = periodNanoseconds
-    versions = Array(repeating: 0, count: keys)
-    random = Xoshiro256(seed: seed, purpose: "command client \(number)")
-    choice = NodeChoice(count: nodes.count)
+  init(_ number: Int, of clients: ScenarioClients) {
+    let commands = clients.scenario.commands
+    (self.number, token, books) = (number, clients.operatorToken, clients.books)
+    keys = (0..<commands.keys).map { "key-\($0)" }
+    periodNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
+    versions = Array(repeating: 0, count: commands.keys)
+    random = Xoshiro256(seed: clients.seed, purpose: "command client \(number)")
+    choice = NodeChoice(clients)
   }
 
-  /// Works until the books are closed.
-  func run() {
-    while !books.isOver {
-      MonotonicClock.pause(
+  /// Works until the threads are cancelled.
+  func run(_ threads: ThreadGroup) {
+    while true {
+      SystemClock.pause(
         milliseconds: Int(random.next(in: 0...(2 * periodNanoseconds)) / 1_000_000))
+      guard !threads.isCancelled else { return }
       operate()
     }
   }
@@ -53,38 +50,24 @@ final class CommandClient {
     let patience =
       isHasty
       ? CommandClient.patienceMilliseconds.seldom : CommandClient.patienceMilliseconds.usual
-    let call = MonotonicClock.nanoseconds
-    let node = choice.pick(at: call, &random)
-    guard let ticket = books.begin(client: number, key: keys[place], operation, at: call) else {
-      return
+    let call = SystemClock.nanoseconds
+    let ticket = books.update {
+      $0.history.begin(client: UInt64(number), key: keys[place], operation: operation, at: call)
     }
-    let request = self.request(operation, keys[place], patience: patience)
-    var result = HistoryResult.unknown
-    do throws(PlainConnection.Failure) {
-      // The node says when the time is over; only one that stands still says nothing.
-      let response = try nodes[node].send(request, timeoutMilliseconds: patience + 500)
-      result = self.result(of: response, operation)
-      if response.status == 503 || response.status == 504 && !isHasty {
-        choice.avoid(
-          node, from: MonotonicClock.nanoseconds, for: NodeChoice.uselessNanoseconds)
+    guard let ticket else { return }
+    let outcome = choice.send(
+      request(operation, keys[place], patience: patience), nodeTimeoutMilliseconds: patience,
+      &random
+    ) { $0 == 503 || $0 == 504 && !isHasty }
+    let result: HistoryResult =
+      switch outcome {
+      case .response(let response): self.result(of: response, operation)
+      case .refused: .refused
+      case .unknown: .unknown
       }
-    } catch {
-      switch error {
-      case .unreachable:
-        result = .refused
-        choice.avoid(
-          node, from: MonotonicClock.nanoseconds, for: NodeChoice.unreachableNanoseconds)
-      case .broken:
-        choice.avoid(
-          node, from: MonotonicClock.nanoseconds, for: NodeChoice.unreachableNanoseconds)
-      case .timedOut:
-        choice.avoid(node, from: MonotonicClock.nanoseconds, for: NodeChoice.uselessNanoseconds)
-      case .malformed(let reason):
-        books.note(surprise: "node \(node + 1) sent an invalid response: \(reason)")
-      }
-    }
     remember(result, place)
-    books.answer(ticket, result, at: MonotonicClock.nanoseconds)
+    let now = SystemClock.nanoseconds
+    books.update { $0.history.answer(ticket, result, at: now) }
   }
 
   private func nextOperation(on place: Int) -> HistoryOperation {
@@ -119,16 +102,10 @@ final class CommandClient {
   }
 
   private static func body(_ value: String, expected: UInt64?) -> [UInt8] {
-    var writer = JSONWriter()
-    writer.beginObject()
-    writer.key("value")
-    writer.string(value)
-    if let expected {
-      writer.key("ifVersion")
-      writer.unsigned(expected)
-    }
-    writer.endObject()
-    return writer.bytes
+    let text = JSONValue.string(value)
+    let body: JSONValue =
+      expected.map { ["value": text, "ifVersion": .number($0)] } ?? ["value": text]
+    return body.compact
   }
 
   private func result(
@@ -139,7 +116,9 @@ final class CommandClient {
       operation.admits(result)
     else {
       let text = String(decoding: response.body.prefix(300), as: UTF8.self)
-      books.note(surprise: "\(operation.name) returned \(response.status): \(text)")
+      books.update {
+        $0.unexpected.append("\(operation.name) returned \(response.status): \(text)")
+      }
       return .unknown
     }
     return result
@@ -155,7 +134,7 @@ final class CommandClient {
   }
 }
 
-/// What an answer of the interface means in a history.
+/// The meaning of an API response in a history.
 package enum KeyAnswer {
   /// The result that an operation had; `nil` when nothing explains the answer.
   package static func result(

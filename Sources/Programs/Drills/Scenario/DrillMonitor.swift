@@ -1,7 +1,6 @@
 internal import Configuration
 internal import Platform
 internal import ProgramKit
-internal import Synchronization
 
 /// A thread that asks every node again and again how it sees the control plane.
 final class DrillMonitor {
@@ -17,40 +16,32 @@ final class DrillMonitor {
     var resting: Set<Int> = []
     var reigns: [Reign] = []
     var agreedAt: UInt64?
-    var isOver = false
   }
 
   /// The time between two rounds, in milliseconds.
   private static let periodMilliseconds = 25
 
-  private let shared: Shared
-  private var thread: WorkerThread?
-
-  private final class Shared: Sendable {
-    let state = Mutex(State())
-  }
+  private let state = Monitor(State())
+  private let threads = ThreadGroup()
 
   /// Starts asking.
   init(_ stage: DrillStage) {
-    let shared = Shared()
-    let nodes = stage.cluster.file.nodes.map { (id: $0.id, api: $0.api) }
-    self.shared = shared
-    thread = WorkerThread {
-      let looks = nodes.map { (id: $0.id, look: APIClient(lookingAt: $0.api, milliseconds: 100)) }
-      while !shared.state.withLock({ $0.isOver }) {
-        DrillMonitor.look(at: looks, shared)
-        MonotonicClock.pause(milliseconds: DrillMonitor.periodMilliseconds)
+    threads.start { [cluster = stage.cluster, state, threads] in
+      let looks = Array(zip(cluster.file.nodes.map(\.id), cluster.probes(timeoutMilliseconds: 100)))
+      while !threads.isCancelled {
+        DrillMonitor.look(at: looks, state)
+        SystemClock.pause(milliseconds: DrillMonitor.periodMilliseconds)
       }
     }
   }
 
-  private static func look(at nodes: [(id: String, look: APIClient)], _ shared: Shared) {
-    let resting = shared.state.withLock { $0.resting }
+  private static func look(at nodes: [(id: String, look: APIClient)], _ state: Monitor<State>) {
+    let resting = state.value.resting
     let views = nodes.enumerated().map { index, node in
       (id: node.id, view: resting.contains(index) ? nil : ControlView(asking: node.look))
     }
-    let now = MonotonicClock.nanoseconds
-    shared.state.withLock { state in
+    let now = SystemClock.nanoseconds
+    state.update { state in
       for (index, entry) in views.enumerated() {
         guard let view = entry.view, view.role == "leader" else { continue }
         if let last = state.reigns.lastIndex(where: { $0.node == index && $0.term == view.term }) {
@@ -64,21 +55,17 @@ final class DrillMonitor {
   }
 
   /// Leaves nodes alone that cannot answer: waiting for them would slow the look at the others.
-  func rest(_ nodes: Set<Int>) { shared.state.withLock { $0.resting = nodes } }
+  func rest(_ nodes: Set<Int>) { state.update { $0.resting = nodes } }
 
   /// Forgets that the nodes agreed: what counts is when they do so again.
-  func forgetAgreement() { shared.state.withLock { $0.agreedAt = nil } }
+  func forgetAgreement() { state.update { $0.agreedAt = nil } }
 
   /// When all nodes had one view, first since that was last forgotten.
-  var agreedAt: UInt64? { shared.state.withLock { $0.agreedAt } }
+  var agreedAt: UInt64? { state.value.agreedAt }
 
   /// Who led when, in the order in which it was seen.
-  var reigns: [Reign] { shared.state.withLock { $0.reigns } }
+  var reigns: [Reign] { state.value.reigns }
 
   /// Ends the thread.
-  func stop() {
-    shared.state.withLock { $0.isOver = true }
-    thread?.join()
-    thread = nil
-  }
+  func stop() { threads.stop() }
 }

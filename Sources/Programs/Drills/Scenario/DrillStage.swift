@@ -2,6 +2,7 @@ internal import Configuration
 internal import Glibc
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
@@ -59,7 +60,7 @@ final class DrillStage {
       return address
     }
     operatorToken = try SecretFile.read(cluster.file.operatorTokenFile)
-    looks = cluster.file.nodes.map { APIClient(lookingAt: $0.api, milliseconds: 200) }
+    looks = cluster.probes(timeoutMilliseconds: 200)
     links = LinkFaults(nodeCount: addresses.count, network: network)
     untold = Set(addresses.indices)
   }
@@ -232,19 +233,19 @@ final class DrillStage {
     }
     marks.append(
       Mark(
-        at: MonotonicClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,
+        at: SystemClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,
         isHarm: isHarm))
   }
 
-  private func restored() { healedAt = MonotonicClock.nanoseconds }
+  private func restored() { healedAt = SystemClock.nanoseconds }
 
   private func begin(_ kind: Spell.Kind, _ node: Int) {
-    spells.append(Spell(kind: kind, node: node, start: MonotonicClock.nanoseconds, end: nil))
+    spells.append(Spell(kind: kind, node: node, start: SystemClock.nanoseconds, end: nil))
   }
 
   private func end(_ kind: Spell.Kind, _ node: Int) {
     let open = spells.lastIndex { $0.kind == kind && $0.node == node && $0.end == nil }
-    if let open { spells[open].end = MonotonicClock.nanoseconds }
+    if let open { spells[open].end = SystemClock.nanoseconds }
   }
 
 }

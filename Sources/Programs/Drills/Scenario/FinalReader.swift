@@ -1,5 +1,6 @@
 internal import Histories
 internal import LoadKit
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 
@@ -26,7 +27,7 @@ struct FinalReader {
       for key in keys {
         let ticket = history.begin(
           client: FinalReader.clientsFrom + UInt64(index), key: key, operation: .get,
-          at: MonotonicClock.nanoseconds)
+          at: SystemClock.nanoseconds)
         guard let ticket else { return history }
         var result = HistoryResult.unknown
         // Without an answer nothing is learned.
@@ -36,7 +37,7 @@ struct FinalReader {
           result =
             KeyAnswer.result(status: response.status, body: response.body, to: .get) ?? .unknown
         }
-        history.answer(ticket, result, at: MonotonicClock.nanoseconds)
+        history.answer(ticket, result, at: SystemClock.nanoseconds)
       }
     }
     return history

@@ -2,8 +2,10 @@ internal import Crypto
 internal import Histories
 internal import JSONText
 internal import LoadKit
+internal import Platform
 internal import Primitives
 internal import ProgramKit
+internal import Simulator
 
 /// A client that writes to lanes through any node, at the levels `local` and `quorum`: questions,
 /// and shared records that other clients write at the same time.
@@ -15,37 +17,31 @@ final class LaneClient {
   private static let records = 4
 
   private let number: Int
-  private let nodes: [PlainConnection]
   private let token: String
-  private let books: ScenarioBooks
+  private let books: Monitor<ScenarioBooks>
   private let periodNanoseconds: UInt64
   private let quorumMillionths: UInt64
   private var random: Xoshiro256
   private var choices: [WriteTier: NodeChoice]
   private var writes = 0
 
-  init(
-    _ number: Int, nodes: [PlainAddress], token: String, periodNanoseconds: UInt64,
-    quorumMillionths: UInt64, seed: UInt64, books: ScenarioBooks
-  ) {
-    self.number = number
-    self.nodes = nodes.map { PlainConnection($0) }
-    self.token = token
-    self.books = books
-    self.periodNanoseconds = periodNanoseconds
-    self.quorumMillionths = quorumMillionths
-    random = Xoshiro256(seed: seed, purpose: "lane client \(number)")
-    choices = [
-      .local: NodeChoice(count: nodes.count), .quorum: NodeChoice(count: nodes.count),
-    ]
+  init(_ number: Int, of clients: ScenarioClients) {
+    let load = clients.scenario.clients
+    (self.number, token, books) = (number, clients.tokens[number], clients.books)
+    periodNanoseconds = 1_000_000_000 * UInt64(load.count) / load.writesPerSecond
+    quorumMillionths = load.quorumMillionths
+    random = Xoshiro256(seed: clients.seed, purpose: "lane client \(number)")
+    // The levels share connections, but a node without a quorum still takes `local` writes.
+    let choice = NodeChoice(clients)
+    choices = [.local: choice, .quorum: choice]
   }
 
-  /// Works until the books are closed.
-  func run() {
-    while !books.isOver {
-      MonotonicClock.pause(
+  /// Works until the threads are cancelled.
+  func run(_ threads: ThreadGroup) {
+    while true {
+      SystemClock.pause(
         milliseconds: Int(random.next(in: 0...(2 * periodNanoseconds)) / 1_000_000))
-      guard !books.isOver else { return }
+      guard !threads.isCancelled else { return }
       write()
     }
   }
@@ -54,33 +50,23 @@ final class LaneClient {
     let isQuorum = random.next(below: 1_000_000) < Int(quorumMillionths)
     let tier = isQuorum ? WriteTier.quorum : .local
     let request = nextRequest(tier)
-    let call = MonotonicClock.nanoseconds
-    guard let node = choices[tier]?.pick(at: call, &random) else { return }
-    var outcome = WriteAttempt.Outcome.unknown
-    var operations: [String] = []
-    var avoided: UInt64 = 0
-    do throws(PlainConnection.Failure) {
-      let response = try nodes[node].send(
-        request, timeoutMilliseconds: LaneClient.patienceMilliseconds + 500)
-      (outcome, operations) = read(response, tier)
-      if response.status >= 500 { avoided = NodeChoice.uselessNanoseconds }
-    } catch {
-      switch error {
-      case .unreachable:
-        outcome = .refused
-        avoided = NodeChoice.unreachableNanoseconds
-      case .broken: avoided = NodeChoice.unreachableNanoseconds
-      case .timedOut: avoided = NodeChoice.uselessNanoseconds
-      case .malformed(let reason):
-        books.note(surprise: "node \(node + 1) sent an invalid response: \(reason)")
+    let call = SystemClock.nanoseconds
+    let sent = choices[tier]?.send(
+      request, nodeTimeoutMilliseconds: Self.patienceMilliseconds, &random
+    ) { $0 >= 500 }
+    let (outcome, operations): (WriteAttempt.Outcome, [String]) =
+      switch sent {
+      case .response(let response): read(response, tier)
+      case .refused: (.refused, [])
+      case .unknown, nil: (.unknown, [])
       }
+    let answered = outcome == .unknown ? nil : SystemClock.nanoseconds
+    books.update { books in
+      books.attempts.append(
+        WriteAttempt(tier: tier, call: call, answered: answered, outcome: outcome))
+      guard outcome == .acknowledged else { return }
+      books.acknowledged.append(ScenarioBooks.LaneWrite(tier: tier, operations: operations))
     }
-    let now = MonotonicClock.nanoseconds
-    if avoided > 0 { choices[tier]?.avoid(node, from: now, for: avoided) }
-    books.note(
-      WriteAttempt(
-        tier: tier, call: call, answered: outcome == .unknown ? nil : now, outcome: outcome),
-      operations: operations)
   }
 
   private func nextRequest(_ tier: WriteTier) -> PlainRequest {
@@ -95,14 +81,10 @@ final class LaneClient {
     // open set: what chance draws below 4
     default: (method, path, member) = ("POST", "/v1/records/drill-tags/\(record)/set", "add")
     }
-    var writer = JSONWriter()
-    writer.beginObject()
-    writer.key(member)
-    writer.string(member == "text" ? "What is \(text) of the drill?" : text)
-    writer.endObject()
+    let value = JSONValue.string(member == "text" ? "What is \(text) of the drill?" : text)
     return PlainRequest(
       method, path + query, token: token, key: Entropy.identifier(LaneClient.self).description,
-      body: writer.bytes)
+      body: JSONValue.object([JSONMember(key: member, value: value)]).compact)
   }
 
   private func read(
@@ -125,7 +107,7 @@ final class LaneClient {
     default: break
     }
     let body = String(decoding: response.body.prefix(300), as: UTF8.self)
-    books.note(surprise: "a write returned \(response.status): \(body)")
+    books.update { $0.unexpected.append("a write returned \(response.status): \(body)") }
     return (.unknown, [])
   }
 }

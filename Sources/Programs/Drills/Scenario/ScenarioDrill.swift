@@ -15,7 +15,7 @@ internal import Simulator
 /// Clients fall silent when the scenario's duration is over; then everything is healed, and the
 /// nodes must come to hold the same.
 final class ScenarioDrill {
-  /// What came of a drill.
+  /// The result of a drill.
   struct Result {
     var verdict: ControlVerdict
     var timeline: Timeline
@@ -68,30 +68,25 @@ final class ScenarioDrill {
     }
     ground.console.error(
       "\(stage.addresses.count) nodes are ready in \(ground.directory)")
-    let books = ScenarioBooks()
-    let clients = try ScenarioClients(scenario, stage, seed: seed, books: books)
-    let start = MonotonicClock.nanoseconds
-    let writers = clients.start()
-    do {
-      try endure(stage, monitor, from: start)
-    } catch {
-      books.end()
-      for writer in writers { writer.join() }
-      throw error
-    }
-    books.end()
-    let end = MonotonicClock.nanoseconds
+    let clients = try ScenarioClients(scenario, stage, seed: seed)
+    let threads = ThreadGroup()
+    defer { threads.stop() }
+    let start = SystemClock.nanoseconds
+    clients.start(in: threads)
+    try endure(stage, monitor, from: start)
+    threads.cancel()
+    let end = SystemClock.nanoseconds
     try restore(stage, monitor)
-    for writer in writers { writer.join() }
-    let silence = MonotonicClock.nanoseconds
+    threads.join()
+    let silence = SystemClock.nanoseconds
     ground.console.error("the clients have stopped; waiting for the nodes to converge")
     let judge = ScenarioJudge(
       scenario: scenario, stage: stage, monitor: monitor, console: ground.console)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
-    try judge.judge(&verdict, books: books, from: start, to: end, silence: silence)
-    let state = books.snapshot
-    let timeline = judge.timeline(verdict, state, from: start, to: end)
-    return Result(verdict: verdict, timeline: timeline, history: state.history)
+    var books = clients.books.value
+    try judge.judge(&verdict, books: &books, from: start, to: end, silence: silence)
+    let timeline = judge.timeline(verdict, books, from: start, to: end)
+    return Result(verdict: verdict, timeline: timeline, history: books.history)
   }
 
   // MARK: Time
@@ -102,13 +97,13 @@ final class ScenarioDrill {
   ) throws {
     queue = scenario.steps.map { (start + $0.at.nanoseconds, .fault($0.fault)) }
     let end = start + scenario.duration.nanoseconds
-    while MonotonicClock.nanoseconds < end {
-      while let next = queue.first, next.at <= MonotonicClock.nanoseconds {
+    while SystemClock.nanoseconds < end {
+      while let next = queue.first, next.at <= SystemClock.nanoseconds {
         queue.removeFirst()
         try act(next.action, dueAt: next.at, stage, monitor)
       }
       stage.tellNodes()
-      let now = MonotonicClock.nanoseconds
+      let now = SystemClock.nanoseconds
       let due = min(queue.first?.at ?? end, end)
       let left = due > now ? Int((due - now) / 1_000_000) : 0
       try ground.signals.pause(milliseconds: min(left, stage.isTold ? 50 : 5))
@@ -116,7 +111,7 @@ final class ScenarioDrill {
   }
 
   private func schedule(_ action: Action, after span: TimeSpan) {
-    let at = MonotonicClock.nanoseconds + span.nanoseconds
+    let at = SystemClock.nanoseconds + span.nanoseconds
     // Behind those of the same instant: what was planned first happens first.
     let place = queue.firstIndex { $0.at > at } ?? queue.count
     queue.insert((at, action), at: place)
@@ -210,11 +205,11 @@ final class ScenarioDrill {
     for fault: Fault, dueAt due: UInt64, _ stage: DrillStage
   ) throws -> Int? {
     if let node = stage.leader() { return node }
-    guard MonotonicClock.nanoseconds < due + ScenarioDrill.leaderPatience else {
+    guard SystemClock.nanoseconds < due + ScenarioDrill.leaderPatience else {
       throw WorkFailure("no leader for 5 s, so the fault cannot be applied to the leader")
     }
     queue.insert((due, .fault(fault)), at: 0)
-    MonotonicClock.pause(milliseconds: 5)
+    SystemClock.pause(milliseconds: 5)
     return nil
   }
 

@@ -21,7 +21,7 @@ struct ScenarioJudge {
 
   /// Fills a verdict, and stops the nodes.
   func judge(
-    _ verdict: inout ControlVerdict, books: ScenarioBooks, from start: UInt64, to end: UInt64,
+    _ verdict: inout ControlVerdict, books: inout ScenarioBooks, from start: UInt64, to end: UInt64,
     silence: UInt64
   ) throws {
     verdict.nanoseconds = end - start
@@ -29,18 +29,15 @@ struct ScenarioJudge {
     judgeHealing(&verdict, silence: silence)
     // Reads every key once through every node: what was acknowledged and is gone shows up in the
     // history.
-    books.replace(
-      history: FinalReader(books.snapshot.history).read(
-        members.map { ($0, stage.addresses[$0]) }, token: stage.operatorToken))
-    let state = books.snapshot
+    books.history = FinalReader(books.history).read(
+      members.map { ($0, stage.addresses[$0]) }, token: stage.operatorToken)
     let harms = stage.marks.filter(\.isHarm).map(\.at)
-    let attempts = state.attempts + state.history.records.compactMap { WriteAttempt($0) }
-    verdict.tiers = WriteGaps.ofAllTiers(in: attempts, faults: harms, from: start, to: end)
+    verdict.tiers = WriteGaps.ofAllTiers(in: books.allAttempts, faults: harms, from: start, to: end)
     verdict.leaderChanges = max(0, monitor.reigns.count - 1)
-    verdict.judge(state.history)
-    for write in try missing(state.acknowledged) { verdict.addLost(write) }
+    verdict.judge(books.history)
+    for write in try missing(books.acknowledged) { verdict.addLost(write) }
     try listConflicts(&verdict)
-    judgeExpectations(&verdict, state)
+    judgeExpectations(&verdict, books)
     try judgeStorage(&verdict)
   }
 
@@ -70,16 +67,16 @@ struct ScenarioJudge {
   private func waitUntilLevel() -> UInt64? {
     let looks = members.map { APIClient(lookingAt: api(of: $0), milliseconds: 500) }
     let check = DrillCheck(endpoints: members.map(api))
-    let deadline = MonotonicClock.milliseconds + ScenarioJudge.patienceMilliseconds
-    while MonotonicClock.milliseconds < deadline {
+    let deadline = SystemClock.milliseconds + ScenarioJudge.patienceMilliseconds
+    while SystemClock.milliseconds < deadline {
       stage.tellNodes()
       let views = looks.map { ControlView(asking: $0) }
       if monitor.agreedAt != nil, ControlView.areLevel(views),
         check.waitUntilEqual(milliseconds: 0) != nil
       {
-        return MonotonicClock.nanoseconds
+        return SystemClock.nanoseconds
       }
-      MonotonicClock.pause(milliseconds: 5)
+      SystemClock.pause(milliseconds: 5)
     }
     return nil
   }
@@ -134,7 +131,7 @@ struct ScenarioJudge {
   // MARK: Expectations
 
   private func judgeExpectations(
-    _ verdict: inout ControlVerdict, _ state: ScenarioBooks.State
+    _ verdict: inout ControlVerdict, _ books: ScenarioBooks
   ) {
     if let limit = scenario.orderedGap {
       let longest = verdict.tiers.first { $0.tier == .ordered }?.pauseMax
@@ -149,11 +146,13 @@ struct ScenarioJudge {
       verdict.expectations.append(
         .init("at most \(limit) leaders", found: "\(count)", isMet: count <= limit))
     }
-    let found =
-      state.surpriseCount == 0
-      ? "none" : "\(state.surpriseCount): \(state.surprises.joined(separator: "; "))"
+    let (count, some) = (
+      books.unexpected.count, books.unexpected.prefix(10).joined(separator: "; ")
+    )
     verdict.expectations.append(
-      .init("no unexpected responses", found: found, isMet: state.surpriseCount == 0))
+      .init(
+        "no unexpected responses", found: count == 0 ? "none" : "\(count): \(some)",
+        isMet: count == 0))
   }
 
   private func judgeStorage(_ verdict: inout ControlVerdict) throws {
@@ -178,7 +177,7 @@ struct ScenarioJudge {
 
   /// The picture of a run.
   func timeline(
-    _ verdict: ControlVerdict, _ state: ScenarioBooks.State, from start: UInt64, to end: UInt64
+    _ verdict: ControlVerdict, _ books: ScenarioBooks, from start: UInt64, to end: UInt64
   ) -> Timeline {
     var timeline = Timeline(title: scenario.name, start: start, end: end)
     timeline.subtitle = "\(stage.addresses.count) processes, \(text(end - start))"
@@ -198,8 +197,7 @@ struct ScenarioJudge {
       }
     }
     for mark in stage.marks { timeline.addFault(mark.label, at: mark.at, node: mark.node) }
-    timeline.addWrites(state.attempts)
-    timeline.addWrites(state.history.records.lazy.compactMap { WriteAttempt($0) })
+    timeline.addWrites(books.allAttempts)
     return timeline
   }
 }

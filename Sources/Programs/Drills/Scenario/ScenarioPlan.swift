@@ -2,7 +2,7 @@ internal import Primitives
 internal import Records
 package import Simulator
 
-/// What a scenario file asks of real processes, or why it asks too much.
+/// The faults of a scenario that real processes support, and their labels.
 package enum ScenarioPlan {
   /// What real processes cannot be made to do, as the scenario's language calls it; empty when the
   /// scenario can be carried out.

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+internal import Platform
 
 /// Why a program gave no answer.
 package enum ProgramFault: Error, Hashable, Sendable, CustomStringConvertible {
@@ -52,7 +53,7 @@ final class ProgramRun {
     precondition(!program.isEmpty, "a run of no program")
     unwritten = bytes[...]
     self.limits = limits
-    deadlineMilliseconds = MonotonicClock.milliseconds + limits.timeoutMilliseconds
+    deadlineMilliseconds = SystemClock.milliseconds + limits.timeoutMilliseconds
     do {
       try start(program)
     } catch {
@@ -93,7 +94,7 @@ final class ProgramRun {
     writeInput()
     readOutput()
     if result == nil && output < 0 { reap() }
-    if result == nil && MonotonicClock.milliseconds >= deadlineMilliseconds {
+    if result == nil && SystemClock.milliseconds >= deadlineMilliseconds {
       fail(.timedOut(milliseconds: limits.timeoutMilliseconds))
     }
   }
@@ -250,7 +251,7 @@ package struct ProgramPool: Sendable {
         polled.append(pollfd(fd: run.output, events: Int16(POLLIN), revents: 0))
       }
     }
-    var timeout = max(0, deadline - MonotonicClock.milliseconds)
+    var timeout = max(0, deadline - SystemClock.milliseconds)
     if runs.contains(where: \.isEnding) { timeout = min(timeout, endingPause) }
     poll(&polled, nfds_t(polled.count), Int32(min(timeout, 60_000)))
   }

@@ -121,6 +121,15 @@ package struct ArgumentList: Sendable {
     return number
   }
 
+  /// Reads comma-separated whole numbers in `range`.
+  package static func integers(
+    _ text: String, _ name: String, in range: ClosedRange<Int>
+  ) throws -> [Int] {
+    try text.split(separator: ",", omittingEmptySubsequences: false).map {
+      try integer(String($0), name, in: range)
+    }
+  }
+
   private mutating func append(_ value: String, for option: Option) throws {
     guard option.choices.isEmpty || option.choices.contains(value) else {
       throw UsageError(

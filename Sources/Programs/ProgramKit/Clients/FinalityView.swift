@@ -1,3 +1,5 @@
+internal import Platform
+
 /// What a node's metrics say of the blocks it holds, and of its loop.
 package struct FinalityView: Hashable, Sendable {
   /// The height of the last final block.
@@ -86,7 +88,7 @@ package struct FinalitySettlement: Sendable {
   /// when that takes longer than `patience`. Looks once at least.
   package static func wait(_ endpoints: [String], patience: Int) -> FinalitySettlement? {
     let nodes = endpoints.map { APIClient(lookingAt: $0, milliseconds: 2_000) }
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     while true {
       let states = nodes.compactMap { NodeState(asking: $0) }
       let views = nodes.compactMap { FinalityView(asking: $0) }
@@ -95,10 +97,10 @@ package struct FinalitySettlement: Sendable {
         states.allSatisfy({ $0.bundles == Int64(clamping: first.executedBundles) })
       {
         return FinalitySettlement(
-          views: views, milliseconds: MonotonicClock.milliseconds - start)
+          views: views, milliseconds: SystemClock.milliseconds - start)
       }
-      guard MonotonicClock.milliseconds - start < patience else { return nil }
-      MonotonicClock.pause(milliseconds: 10)
+      guard SystemClock.milliseconds - start < patience else { return nil }
+      SystemClock.pause(milliseconds: 10)
     }
   }
 }

@@ -1,5 +1,6 @@
 package import Configuration
 internal import Crypto
+internal import Platform
 internal import Primitives
 internal import Records
 
@@ -131,7 +132,7 @@ package struct Founders: Sendable {
   private func genesis(_ nodes: [NodeID]) throws -> Genesis {
     let validators = Founders.validators(of: nodes.count)
     return try Genesis(
-      name: cluster, createdMilliseconds: WallClock.milliseconds,
+      name: cluster, createdMilliseconds: SystemClock.wallMilliseconds,
       voters: zip(1..., zip(nodes, settings)).map { index, founder in
         let (node, settings) = founder
         return Voter(

@@ -2,6 +2,7 @@ internal import Configuration
 internal import Glibc
 internal import HTTPClient
 internal import JSONText
+internal import Platform
 
 extension LocalCluster {
   /// Starts the nodes that do not run; returns the started numbers. Each is written down at once,
@@ -114,6 +115,9 @@ extension LocalCluster {
     return wasRunning
   }
 
+  /// Kills every node that runs.
+  package func killAll() throws { for index in running { try kill(index) } }
+
   /// Asks nodes to end, and kills those that have not by then; returns the killed numbers.
   @discardableResult package func stop(
     _ indices: some Sequence<Int>, milliseconds: Int = endMilliseconds
@@ -121,10 +125,10 @@ extension LocalCluster {
     let indices = Array(indices)
     try checkObedience(indices)
     for index in indices { try process(index).send(SIGTERM) }
-    let deadline = MonotonicClock.milliseconds + milliseconds
+    let deadline = SystemClock.milliseconds + milliseconds
     var killed: [Int] = []
     for index in indices {
-      let left = max(0, deadline - MonotonicClock.milliseconds)
+      let left = max(0, deadline - SystemClock.milliseconds)
       if try process(index).waitForEnd(milliseconds: left) { continue }
       try kill(index)
       killed.append(index)

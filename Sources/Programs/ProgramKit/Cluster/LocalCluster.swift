@@ -94,6 +94,17 @@ package struct LocalCluster: Sendable {
   /// The numbers of the nodes, from 1.
   package var indices: ClosedRange<Int> { 1...file.nodes.count }
 
+  /// The API URLs of the nodes, in order.
+  package var endpoints: [String] { file.nodes.map(\.api) }
+
+  /// The process ids of the nodes, in order.
+  package var processIDs: [Int32] { file.nodes.map(\.pid) }
+
+  /// A client for each node that tries once, for polling nodes that may be down.
+  package func probes(timeoutMilliseconds: Int = 2_000) -> [APIClient] {
+    endpoints.map { APIClient(lookingAt: $0, milliseconds: timeoutMilliseconds) }
+  }
+
   /// The node numbered `index`.
   package func node(_ index: Int) throws -> ClusterFile.Node {
     guard indices.contains(index) else {

@@ -40,9 +40,9 @@ package struct SignalWait: Sendable {
   /// Waits until something holds; false when that takes too long. Somebody may want the work to
   /// end.
   package func wait(milliseconds: Int, until condition: () throws -> Bool) throws -> Bool {
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     while try condition() == false {
-      guard MonotonicClock.milliseconds - start < milliseconds else { return false }
+      guard SystemClock.milliseconds - start < milliseconds else { return false }
       try pause(milliseconds: 5)
     }
     return true

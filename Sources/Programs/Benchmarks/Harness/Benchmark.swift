@@ -1,0 +1,123 @@
+internal import Configuration
+internal import JSONText
+internal import LoadKit
+internal import ProgramKit
+internal import Telemetry
+
+/// A `bench` command.
+protocol Benchmark: ParsedCommand {
+  /// Measures, prints the report and returns the exit status.
+  func run(_ context: BenchContext) throws -> Int32
+}
+
+extension Benchmark {
+  static func subcommand(_ launcher: NodeLauncher, adding more: [Option] = []) -> Subcommand {
+    subcommand(adding: more) { benchmark, arguments, console in
+      do {
+        return try benchmark.run(
+          BenchContext(arguments: arguments, launcher: launcher, console: console))
+      } catch let end as BenchContext.Interrupted {
+        return 128 + end.signal
+      }
+    }
+  }
+}
+
+/// A benchmark that runs on one cluster and prints JSON.
+protocol ClusterBenchmark: Benchmark {
+  var nodes: Int { get }
+  /// Returns the report, which includes `sync`, the fields for the disk's fsync latency.
+  func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue
+}
+
+extension ClusterBenchmark {
+  func run(_ context: BenchContext) throws -> Int32 {
+    let sync = DiskSync.figures.json(of: try DiskSync.measure(context.console))
+    context.console.write(
+      try context.withCluster(of: nodes) { try measure($0, sync: sync, context.console) })
+    return ExitStatus.success
+  }
+}
+
+/// The command line, the console and the temporary clusters of a benchmark.
+struct BenchContext: Sendable {
+  /// The end of a measurement by a signal.
+  fileprivate struct Interrupted: Error { let signal: Int32 }
+
+  let arguments: ArgumentList
+  let launcher: NodeLauncher
+  let console: Console
+
+  /// Prints a report in the format that the command line asks for.
+  func report(_ json: JSONValue, _ text: String) { console.write(arguments, json, text) }
+
+  /// Starts nodes, waits until all have one view, and measures. The nodes end with the
+  /// measurement, also after Ctrl-C.
+  func withCluster<Value: Sendable>(
+    of nodes: Int, _ measure: @escaping @Sendable (LocalCluster) throws -> Value
+  ) throws -> Value {
+    var signals = SignalWait()
+    signals.begin()
+    return try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
+      var cluster = try LocalCluster(
+        creating: Files.resolve("cluster", in: directory), count: nodes, logLevel: .warning,
+        launcher: launcher)
+      let place = cluster.directory
+      defer { end(place) { try $0.stop($0.running) } }
+      try cluster.start(cluster.indices)
+      try cluster.waitUntilReady(cluster.indices)
+      try cluster.waitForView()
+      let (result, signal) = signals.during({ [cluster] in try measure(cluster) }) {
+        console.error("\nstopping everything …")
+        StopRequest.make()
+        // Without its nodes the measurement ends.
+        end(place) { try $0.killAll() }
+      }
+      if let signal { throw Interrupted(signal: signal) }
+      return try result.get()
+    }
+  }
+
+  /// Ends the nodes as `cluster.json` names them: the measurement may have started some again.
+  private func end(_ directory: String, _ stop: (LocalCluster) throws -> Void) {
+    do {
+      try stop(try LocalCluster(opening: directory, launcher: launcher))
+    } catch {
+      console.error("\(error)")
+    }
+  }
+}
+
+extension LocalCluster {
+  /// Waits until all nodes name one leader and consider each other alive.
+  func waitForView() throws {
+    let nodes = zip(file.nodes, probes(timeoutMilliseconds: 1_000))
+    var backoff = Backoff(milliseconds: 60_000)
+    while !ControlView.agree(nodes.map { ($0.id, ControlView(asking: $1)) }) {
+      guard backoff.pause() else {
+        throw WorkFailure("the nodes did not agree on a leader and membership within a minute")
+      }
+    }
+  }
+
+  /// Waits until all nodes have executed all that any of them holds.
+  @discardableResult func settle() throws -> FinalitySettlement {
+    let seconds = 180
+    guard let settled = FinalitySettlement.wait(endpoints, patience: seconds * 1_000) else {
+      throw WorkFailure("the nodes have not executed the same blocks after \(seconds) s")
+    }
+    return settled
+  }
+}
+
+extension JSONValue {
+  /// An object with the fields of this one, and then those of others.
+  func appending(_ others: JSONValue...) -> JSONValue {
+    .object(([self] + others).flatMap { $0.object ?? [] })
+  }
+
+  /// A number that is rounded to so many decimals.
+  static func rounded(_ number: Double, _ decimals: Int) -> JSONValue {
+    FigureValue.decimal(number, decimals).json
+  }
+}

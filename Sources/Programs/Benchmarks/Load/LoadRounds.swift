@@ -1,0 +1,68 @@
+internal import JSONText
+internal import LoadKit
+internal import ProgramKit
+
+/// The rounds, at least one, with one number of clients at one kind of server.
+struct LoadRounds: Sendable {
+  let rounds: [LoadFigures]
+
+  /// Requests per second over the rounds.
+  var rate: Spread { Spread(rounds.map(\.operationsPerSecond)) }
+
+  /// The medians as one round.
+  var medians: LoadFigures {
+    func median(_ read: (LoadFigures) -> Double) -> Double { Statistics.median(rounds.map(read)) }
+    var figures = rounds[0]
+    figures.operations = Int(median { Double($0.operations) })
+    figures.operationsPerSecond = rate.median
+    figures.medianMicroseconds = UInt32(median { Double($0.medianMicroseconds) })
+    figures.p99Microseconds = UInt32(median { Double($0.p99Microseconds) })
+    figures.maxMicroseconds = rounds.map(\.maxMicroseconds).max() ?? 0
+    figures.nodeMicrosecondsPerOperation = figures.nodeMicrosecondsPerOperation.indices.map {
+      node in
+      median { $0.nodeMicrosecondsPerOperation[node] }
+    }
+    figures.clientMicrosecondsPerOperation = median(\.clientMicrosecondsPerOperation)
+    figures.residentBytes = Int(median { Double($0.residentBytes) })
+    for round in rounds.dropFirst() { figures.refusals.merge(round.refusals, uniquingKeysWith: +) }
+    return figures
+  }
+
+  /// The medians in a few words.
+  var summary: String {
+    let figures = medians
+    let refused = figures.refusals.values.reduce(0, +)
+    let spread = rounds.count > 1 ? " (±\(rate.percent / 2) %)" : ""
+    return "\(Int(figures.operationsPerSecond.rounded()))/s\(spread), "
+      + "p50 \(figures.medianMicroseconds) µs, p99 \(figures.p99Microseconds) µs"
+      + (refused > 0 ? ", \(refused) rejected" : "")
+  }
+
+  /// The medians, how far the rounds lie apart, and every round.
+  var json: JSONValue {
+    medians.json.appending([
+      "operationsPerSecondSpread": rate.json, "rounds": .array(rounds.map(\.json)),
+    ])
+  }
+}
+
+extension LoadFigures {
+  fileprivate var json: JSONValue {
+    [
+      "clients": .number(clients),
+      "operations": .number(operations),
+      "operationsPerSecond": .number(Int(operationsPerSecond.rounded())),
+      "p50Microseconds": .number(medianMicroseconds),
+      "p99Microseconds": .number(p99Microseconds),
+      "maxMicroseconds": .number(maxMicroseconds),
+      "nodeCPUMicrosecondsPerOperation": .array(
+        nodeMicrosecondsPerOperation.map { .number(Int($0.rounded())) }),
+      "clientCPUMicrosecondsPerOperation": .number(Int(clientMicrosecondsPerOperation.rounded())),
+      "residentBytes": .number(residentBytes),
+      "refusals": .object(
+        refusals.sorted { $0.key < $1.key }.map {
+          JSONMember(key: "\($0.key)", value: .number($0.value))
+        }),
+    ]
+  }
+}

@@ -1,0 +1,108 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// Clients that give numbered answers at `quorum` on a schedule, and one that asks questions at
+/// `local` meanwhile.
+struct AnswerWriters: Sendable {
+  /// The asker's pause between two questions.
+  private static let questionMilliseconds = 40
+
+  let quorum = Monitor(WriteLedger())
+  let local = Monitor(WriteLedger())
+  let threads = ThreadGroup()
+  /// The questions that are answered, each by every client at most once.
+  let questions: [String]
+  private let endpoints: [String]
+  private let agents: [DrillAgent]
+  private let asker: DrillAgent
+  private let answers: Int
+  private let milliseconds: Int
+  private let busyClients = Monitor(0)
+
+  /// Registers the agents and asks the questions, for `answers` spread over `milliseconds`.
+  init(answers: Int, clients: Int, milliseconds: Int, endpoints: [String]) throws {
+    (self.answers, self.milliseconds, self.endpoints) = (answers, milliseconds, endpoints)
+    agents = try (0..<clients).map { try DrillAgent($0, at: endpoints, level: "quorum") }
+    asker = try DrillAgent(clients, at: endpoints, level: "quorum")
+    let client = APIClient(endpoints: endpoints, token: asker.token, persistence: .patient)
+    questions = try (0..<(answers + clients - 1) / clients).map { number in
+      defer { client.turn() }
+      return try client.post("/v1/questions?consistency=quorum", DrillClient.question(number))
+        .id(of: "a question")
+    }
+  }
+
+  /// Whether some client still has answers to give.
+  var isBusy: Bool { busyClients.value > 0 }
+  /// The number of acknowledged answers.
+  var acknowledged: Int { quorum.read { $0.acknowledged.count } }
+  /// Responses that no fault explains.
+  var unexpected: [String] { quorum.value.unexpected + local.value.unexpected }
+
+  /// Starts the threads for some of the answers; those of earlier ones must have ended.
+  func start(_ numbers: Range<Int>) {
+    let now = SystemClock.milliseconds
+    for ledger in [quorum, local] { ledger.update { $0.lastMilliseconds = now } }
+    busyClients.update { $0 = agents.count }
+    for first in agents.indices {
+      threads.start {
+        let start = numbers.lowerBound + first
+        let client = DrillClient(
+          first, as: agents[start % agents.count], endpoints: endpoints, level: "quorum", quorum,
+          threads)
+        for number in stride(from: start, to: numbers.upperBound, by: agents.count) {
+          // Evenly spread, so that a gap in the writes is the cluster's doing and not the clients'.
+          let due = now + (number - numbers.lowerBound) * milliseconds / answers
+          SystemClock.pause(milliseconds: due - SystemClock.milliseconds)
+          guard !threads.isCancelled else { break }
+          answer(number, client)
+        }
+        busyClients.update { $0 -= 1 }
+      }
+    }
+    threads.start {
+      let client = DrillClient(0, as: asker, endpoints: endpoints, level: "local", local, threads)
+      // Numbers of questions count from that of the answers, so that no two loads ask the same.
+      for number in (questions.count + numbers.lowerBound)... {
+        guard isBusy, !threads.isCancelled else { return }
+        client.ask(number)
+        SystemClock.pause(milliseconds: Self.questionMilliseconds)
+      }
+    }
+  }
+
+  /// For each node, the acknowledged writes that it does not show, or shows otherwise.
+  func missing() throws -> [[String]] {
+    let given = Set(quorum.value.acknowledged.map(\.number))
+    return try Threads.map(endpoints) { endpoint in
+      let reader = APIClient(endpoints: [endpoint])
+      var missing: [String] = []
+      for (index, question) in questions.enumerated() {
+        var contents: [String: String] = [:]
+        try reader.forEachPage(of: "answers", at: "/v1/questions/\(question)/answers") { page in
+          for row in page { contents[row["agent"]?.string ?? ""] = row["content"]?.string }
+          return true
+        }
+        for (number, agent) in zip((index * agents.count)..., agents)
+        where given.contains(number) && contents[agent.id] != Self.content(number) {
+          missing.append("answer \(number)")
+        }
+      }
+      let asked = try DrillCheck.questions(reader)
+      let lost = (questions + local.value.ids).filter { !asked.contains($0) }
+      return missing + lost.map { "question \($0)" }
+    }
+  }
+
+  private static func content(_ number: Int) -> String { "answer \(number) of the drill" }
+
+  private func answer(_ number: Int, _ client: DrillClient) {
+    let body: JSONValue = [
+      "value": .string("choice \(number % 5)"), "content": .string(Self.content(number)),
+      "reasoning": "it follows from the number of the answer",
+      "confidence": .fixedPoint(5, scale: 1),
+    ]
+    client.post(number, "/v1/questions/\(questions[number / agents.count])/answers", body)
+  }
+}

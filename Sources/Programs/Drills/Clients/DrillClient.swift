@@ -1,0 +1,83 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// A registered agent.
+struct DrillAgent: Sendable {
+  let id: String
+  let token: String
+}
+
+extension DrillAgent {
+  /// Registers agent `number` of a drill.
+  init(_ number: Int, at endpoints: [String], level: String) throws {
+    let agent = AgentRegistration("drill \(number)", "writes during a drill")
+    let client = APIClient(
+      endpoints: endpoints, preferred: number % endpoints.count, persistence: .patient)
+    self.init(id: try client.register(agent, level: level), token: agent.token)
+  }
+}
+
+/// A client that repeats each write, node after node, and records its outcome in a ledger.
+struct DrillClient {
+  private let number: Int
+  private let level: String
+  private let ledger: Monitor<WriteLedger>
+  private let threads: ThreadGroup
+  private let client: APIClient
+  private let tryMilliseconds: Int
+
+  /// Starts at the node that `number` leads to, and gives up when `threads` are cancelled.
+  init(
+    _ number: Int, as agent: DrillAgent, endpoints: [String], level: String,
+    tryMilliseconds: Int = 2_000, _ ledger: Monitor<WriteLedger>, _ threads: ThreadGroup
+  ) {
+    (self.number, self.level, self.tryMilliseconds) = (number, level, tryMilliseconds)
+    (self.ledger, self.threads) = (ledger, threads)
+    client = APIClient(
+      endpoints: endpoints, preferred: number % endpoints.count, token: agent.token,
+      persistence: .stubborn(tryMilliseconds: tryMilliseconds), isCancelled: { threads.isCancelled }
+    )
+  }
+
+  /// The body that asks question `number`.
+  static func question(_ number: Int) -> JSONValue {
+    ["text": .string("What is number \(number) of the drill?")]
+  }
+
+  /// Asks question `number`.
+  func ask(_ number: Int) { post(number, "/v1/questions", Self.question(number), needsID: true) }
+
+  /// Sends write `number` until it is acknowledged or given up.
+  func post(_ number: Int, _ path: String, _ body: JSONValue, needsID: Bool = false) {
+    // Every write starts at the node after the last one's, so that all nodes get writes.
+    defer { client.turn() }
+    let sent = SystemClock.milliseconds
+    let result = Result {
+      try client.post("\(path)?consistency=\(level)&timeout=\(tryMilliseconds)", body)
+    }
+    let trouble = client.takeTrouble()
+    ledger.update { ledger in
+      ledger.retried += trouble.retried
+      ledger.unknown += trouble.unknown
+      switch result {
+      case .success(let reply):
+        let (reached, id) = (reply["consistency"]?["reached"]?.string, reply["id"]?.string)
+        // More than was asked for is as good, and `final` is the most.
+        guard reached == level || (reached == "quorum" && level == "local") else {
+          return ledger.unexpected.append(
+            "acknowledged at \(reached ?? "no level") instead of \(level)")
+        }
+        if needsID, id == nil { return ledger.unexpected.append("a question without an id") }
+        ledger.record(
+          WriteLedger.Write(
+            number: number, id: id, client: self.number, sentMilliseconds: sent,
+            atMilliseconds: SystemClock.milliseconds))
+      case .failure(let error) where client.hasGivenUp(error):
+        // A cancelled client abandons its last write.
+        if !threads.isCancelled { ledger.undecided += 1 }
+      case .failure(let error): ledger.unexpected.append("\(path): \(error)")
+      }
+    }
+  }
+}

@@ -1,0 +1,62 @@
+internal import Platform
+internal import ProgramKit
+
+/// Clients that ask questions at `final`, each its next one when the last is final.
+struct FinalWriters: Sendable {
+  /// The timeout of one attempt: short, since none succeeds while too many nodes are down.
+  private static let tryMilliseconds = 500
+
+  let ledger = Monitor(WriteLedger())
+  let threads = ThreadGroup()
+
+  /// Registers an agent for each client and begins. A pinned client stays at the node that its
+  /// number leads to; others go from node to node.
+  init(_ count: Int, _ endpoints: [String], arePinned: Bool = false) throws {
+    let agents = try (0..<count).map { try DrillAgent($0, at: endpoints, level: "final") }
+    for (number, agent) in agents.enumerated() {
+      threads.start { [ledger, threads] in
+        let client = DrillClient(
+          number, as: agent,
+          endpoints: arePinned ? [endpoints[number % endpoints.count]] : endpoints,
+          level: "final", tryMilliseconds: Self.tryMilliseconds, ledger, threads)
+        for question in stride(from: number, to: .max, by: count) {
+          guard !threads.isCancelled else { return }
+          client.ask(question)
+        }
+      }
+    }
+  }
+
+  /// Stops the clients, and adds the number of their writes to a verdict.
+  func finish(_ verdict: inout DrillVerdict) {
+    threads.stop()
+    verdict.add("confirmed", .number(ledger.value.acknowledged.count), "acknowledged as final")
+  }
+
+  /// Waits until every node has executed everything, looks for every write, stops the nodes, and
+  /// checks their files.
+  func judge(
+    _ verdict: inout DrillVerdict, _ cluster: LocalCluster, _ ground: DrillGround, timeout: Int
+  ) throws {
+    ground.console.error("the clients are done; waiting until every node has executed everything")
+    let writes = ledger.value
+    let views = FinalitySettlement.wait(cluster.endpoints, patience: timeout)?.views ?? []
+    let missing = try DrillCheck(endpoints: cluster.endpoints).missing(questions: writes.ids)
+    for (node, count) in zip(1..., missing) where count > 0 {
+      verdict.failures.append(
+        "node \(node) is missing \(count) writes that were acknowledged as final")
+    }
+    verdict.require(
+      !views.isEmpty, else: "the nodes did not execute the same blocks to the same root")
+    verdict.require(
+      !views.contains(where: \.standsStill), else: "a node halted after detecting a contradiction")
+    verdict.require(
+      noneUndecided: writes.undecided, noneUnexpected: Array(writes.unexpected.prefix(5)))
+    verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
+    verdict.add(
+      "executedHeight", .number(views.first?.executedHeight, none: "differs"),
+      "height on every node")
+    verdict.add("executedRoot", .text(views.first?.rootText, none: "differs"), "root on every node")
+    try verdict.addEnding(of: cluster)
+  }
+}

@@ -1,0 +1,43 @@
+internal import Platform
+internal import ProgramKit
+
+/// The outcomes that the `DrillClient`s of one consistency level have seen.
+struct WriteLedger: Sendable {
+  /// An acknowledged write.
+  struct Write: Sendable {
+    /// The number of the question or answer in its load.
+    let number: Int
+    /// The id of a question.
+    let id: String?
+    let client: Int
+    /// The time of the first attempt: a later one may only learn of what was done before it.
+    let sentMilliseconds: Int
+    let atMilliseconds: Int
+  }
+
+  private(set) var acknowledged: [Write] = []
+  /// Requests that were repeated: at another node, or after an unknown outcome.
+  var retried = 0
+  /// Responses 504 and connections lost on the way.
+  var unknown = 0
+  /// Writes that were given up.
+  var undecided = 0
+  /// Responses that no fault explains; any of them fails the drill.
+  var unexpected: [String] = []
+  /// The longest time between two acknowledgements.
+  var longestGapMilliseconds = 0
+  /// The start of the current gap.
+  var lastMilliseconds = SystemClock.milliseconds
+  /// The latest time at which an acknowledged write was first sent.
+  private(set) var lastSentMilliseconds = 0
+
+  /// The ids of the acknowledged questions.
+  var ids: [String] { acknowledged.compactMap(\.id) }
+
+  mutating func record(_ write: Write) {
+    acknowledged.append(write)
+    lastSentMilliseconds = max(lastSentMilliseconds, write.sentMilliseconds)
+    longestGapMilliseconds = max(longestGapMilliseconds, write.atMilliseconds - lastMilliseconds)
+    lastMilliseconds = write.atMilliseconds
+  }
+}

@@ -1,0 +1,60 @@
+internal import Configuration
+package import Glibc
+
+/// The CPU time and memory of processes.
+package enum ProcessUsage {
+  /// Seconds that a process has used, in the kernel and outside, in steps of a clock tick.
+  static func seconds(of process: pid_t) throws -> Double {
+    let path = "/proc/\(process)/stat"
+    guard let ticks = ticks(inStat: String(decoding: try Files.read(path), as: UTF8.self)) else {
+      throw ConfigurationError(source: path, reason: "the CPU time is missing")
+    }
+    return Double(ticks) / Double(sysconf(Int32(_SC_CLK_TCK)))
+  }
+
+  /// Seconds that the threads of a process have run, to the nanosecond, without those that ended.
+  package static func runningThreadsSeconds(of process: pid_t) throws -> Double {
+    let folder = "/proc/\(process)/task"
+    guard let stream = opendir(folder) else {
+      throw FileError(operation: "open", path: folder, code: errno)
+    }
+    defer { closedir(stream) }
+    var sum: UInt64 = 0
+    while let entry = readdir(stream) {
+      let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
+        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+      }
+      guard UInt32(name) != nil else { continue }
+      // A thread may end between the listing and the reading.
+      guard let bytes = try? Files.read("\(folder)/\(name)/schedstat") else { continue }
+      let text = String(decoding: bytes, as: UTF8.self)
+      sum += text.split(separator: " ").first.flatMap { UInt64($0) } ?? 0
+    }
+    return Double(sum) / 1_000_000_000
+  }
+
+  /// Adds up fields 14 and 15 of `/proc/PID/stat`, utime and stime (proc(5)); the command's name
+  /// may hold spaces and parentheses.
+  package static func ticks(inStat text: String) -> Int? {
+    guard let close = text.lastIndex(of: ")") else { return nil }
+    let fields = text[text.index(after: close)...].split(separator: " ")
+    guard fields.count > 12, let user = Int(fields[11]), let system = Int(fields[12]) else {
+      return nil
+    }
+    return user + system
+  }
+
+  /// Bytes that some processes have in memory together. A page that several share, such as those of
+  /// their program, counts once in all: `Pss` of proc(5).
+  package static func residentBytes(of processes: [pid_t]) throws -> Int {
+    try processes.reduce(0) { sum, process in
+      let path = "/proc/\(process)/smaps_rollup"
+      let lines = String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n")
+      let words = lines.first { $0.hasPrefix("Pss:") }?.split(separator: " ") ?? []
+      guard words.count > 1, let kilobytes = Int(words[1]) else {
+        throw ConfigurationError(source: path, reason: "the memory size is missing")
+      }
+      return sum + kilobytes << 10
+    }
+  }
+}
