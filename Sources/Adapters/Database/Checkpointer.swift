@@ -75,7 +75,7 @@ package final class Checkpointer: Sendable {
       phase.update { if case .wanted = $0 { $0 = .wanted(pages: writer.walPages) } }
       return false
     case .moved:
-      _ = try writer.checkpointUnlessBusy()
+      try writer.checkpointUnlessBlocked()
       phase.update { $0 = .idle }
       return true
     case .failed(let error): throw error
@@ -131,7 +131,7 @@ package final class LogMover: Sendable {
       do throws(SQLiteError) {
         var moved = 0
         for _ in 0..<rounds {
-          guard let round = try connection.checkpointUnlessBusy() else { return .success(false) }
+          guard let round = try connection.checkpointUnlessBlocked() else { return .success(false) }
           if written() - round.movedPages <= few { break }
           if round.movedPages == moved { return .success(false) }
           moved = round.movedPages
@@ -146,11 +146,18 @@ package final class LogMover: Sendable {
 }
 
 extension SQLiteConnection {
-  /// Moves as much of the log as readers allow; `nil` when somebody else does so, or when the
-  /// database has no room to grow, which loses nothing either.
-  fileprivate func checkpointUnlessBusy() throws(SQLiteError) -> Checkpoint? {
+  /// Moves the log as far as readers allow, or with `truncating` all of it, and empties it.
+  ///
+  /// - Returns: `nil` when another connection is in the way or the database has no room to grow.
+  ///   The log then stays: longer, but no less sound.
+  /// - Throws: `SQLiteError` for any other failure.
+  @discardableResult package func checkpointUnlessBlocked(
+    truncating: Bool = false
+  ) throws(SQLiteError) -> Checkpoint? {
     do throws(SQLiteError) {
-      return try checkpointPassively()
+      guard truncating else { return try checkpointPassively() }
+      try checkpointAndTruncate()
+      return Checkpoint(logPages: 0, movedPages: 0)
     } catch {
       guard error.isBusy || error.isDiskFull else { throw error }
       return nil

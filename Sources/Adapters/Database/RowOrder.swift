@@ -5,6 +5,11 @@ package import Records
 /// Keys are mostly random, so rows as they come would each look for their place in another page of
 /// an index. In the order of the keys neighbours find it where the one before left it.
 package enum RowOrder {
+  /// The number of key columns of each table, by its number.
+  package static func keyColumnCounts(of tables: [TableSchema]) -> [UInt16: Int] {
+    Dictionary(uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
+  }
+
   /// The rows by table and the first bytes of their keys. Rows of one key keep their order, so that
   /// the last one stays; of those that become neighbours only the last is left.
   package static func sorted(_ rows: [Row], keyColumnCounts: [UInt16: Int]) -> [Row] {

@@ -24,9 +24,9 @@ struct LogCheck {
 
   /// The number of bundles that are held of a lane.
   func countBundles(_ lane: LogReader.Lane, _ report: inout VerificationReport) -> UInt64 {
-    var count: Int64?
-    Verification.check(.gap, lane: lane.head.lane, in: &report) { () throws(SQLiteError) in
-      count = try connection.integer(
+    let count = Verification.check(.gap, lane: lane.head.lane, in: &report) {
+      () throws(SQLiteError) in
+      try connection.integer(
         "SELECT count(*) FROM bundles WHERE lane_index = ?", [.integer(lane.index)])
     }
     return UInt64(max(0, count ?? 0))
@@ -35,9 +35,8 @@ struct LogCheck {
   /// Checks proofs, named values, what is withheld, and that nothing belongs to no lane.
   func checkTables(_ report: inout VerificationReport) {
     for table in ["bundles", "tiles"] {
-      var orphans: Int64?
-      Verification.check(.gap, in: &report) { () throws(SQLiteError) in
-        orphans = try connection.integer(
+      let orphans = Verification.check(.gap, in: &report) { () throws(SQLiteError) in
+        try connection.integer(
           "SELECT count(*) FROM \(table) WHERE lane_index NOT IN (SELECT lane_index FROM lanes)")
       }
       if let orphans, orphans > 0 {
@@ -54,9 +53,8 @@ struct LogCheck {
     } catch {
       report.add(error, .meta, "the withheld operations cannot be read")
     }
-    var finding: String?
-    Verification.check(.meta, in: &report) { () throws(SQLiteError) in
-      finding = try MetadataChecksum.metaFinding(connection)
+    let finding = Verification.check(.meta, in: &report) { () throws(SQLiteError) in
+      try MetadataChecksum.metaFinding(connection)
     }
     if let finding { report.add(.init(.meta, finding)) }
   }
@@ -85,9 +83,8 @@ struct LogCheck {
     if range != head.range {
       report.add(.init(.head, lane: head.lane, "has Merkle peaks that do not match the headers"))
     }
-    var bytes: [UInt8]?
-    Verification.check(.head, lane: head.lane, in: &report) { () throws(SQLiteError) in
-      bytes = try LogReader.header(ofRow: lane.index, number: head.number, connection)
+    let bytes = Verification.check(.head, lane: head.lane, in: &report) { () throws(SQLiteError) in
+      try LogReader.header(ofRow: lane.index, number: head.number, connection)
     }
     // A header that is missing or cannot be read is a finding of its bundle.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return }
@@ -132,21 +129,17 @@ struct LogCheck {
   ) -> (tiles: [(subtree: SubtreeReference, hash: Digest?)], base: UInt64) {
     var stored: [(subtree: SubtreeReference, hash: Digest?)] = []
     var base: UInt64 = 0
-    Verification.check(.tile, lane: lane.head.lane, in: &report) { () throws(SQLiteError) in
+    Verification.check(.tile, lane: lane.head.lane, in: &report) { () throws(SQLiteError) -> Void in
       if isGrowing { try connection.beginRead() }
       defer { if isGrowing { connection.endRead() } }
       base = UInt64(
         bitPattern: try connection.integer(
           "SELECT number FROM lane_bases WHERE lane_index = ?", [.integer(lane.index)]) ?? 0)
-      let statement = try connection.prepare(
-        """
-        SELECT level, position, hash FROM tiles
-        WHERE lane_index = \(lane.index) ORDER BY level, position
-        """)
-      while try statement.step() {
-        let subtree = SubtreeReference(
-          level: Int(statement.integer(0)), index: statement.unsigned(1))
-        stored.append((subtree, Digest(statement.bytes(2))))
+      stored = try connection.rows(
+        "SELECT level, position, hash FROM tiles WHERE lane_index = ? ORDER BY level, position",
+        [.integer(lane.index)]
+      ) {
+        (SubtreeReference(level: Int($0.integer(0)), index: $0.unsigned(1)), Digest($0.bytes(2)))
       }
     }
     return (stored, base)
@@ -166,9 +159,9 @@ struct LogCheck {
 
   /// Looks for bundles beyond the head or below the base.
   func checkSurplus(_ lane: LogReader.Lane, _ report: inout VerificationReport) {
-    var number: Int64?
-    Verification.check(.gap, lane: lane.head.lane, in: &report) { () throws(SQLiteError) in
-      number = try connection.integer(
+    let number = Verification.check(.gap, lane: lane.head.lane, in: &report) {
+      () throws(SQLiteError) in
+      try connection.integer(
         """
         SELECT min(number) FROM bundles
         WHERE lane_index = ? AND (number > ? OR number <= ?)

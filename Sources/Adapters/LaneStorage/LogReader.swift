@@ -71,59 +71,38 @@ enum LogReader {
 
   /// The bases of the lanes that have one. There are as many as lanes at most: few.
   private static func bases(_ connection: SQLiteConnection) throws(SQLiteError) -> [Base] {
-    let statement = try connection.prepare(
-      """
-      SELECT lane_index, number, last_sequence, last_time, digest, peaks
-      FROM lane_bases ORDER BY lane_index
-      """)
-    var bases: [Base] = []
-    while try statement.step() {
-      do throws(StoredValueError) {
-        bases.append(try base(statement))
-      } catch {
-        throw connection.corruption(error.description)
-      }
+    let stored = try connection.rows("\(selectBases) ORDER BY lane_index", decode: base)
+    return try stored.map { (base) throws(SQLiteError) in
+      try base.mapError { connection.corruption($0.description) }.get()
     }
-    return bases
   }
 
   /// The base of the lane with this row as it is now; `nil` when the lane is held from its
   /// beginning.
   static func base(ofRow row: Int64, _ connection: SQLiteConnection) throws -> Base? {
-    let stored = try connection.first(
-      """
-      SELECT lane_index, number, last_sequence, last_time, digest, peaks
-      FROM lane_bases WHERE lane_index = ?
-      """, [.integer(row)]
-    ) { statement in Result { try base(statement) } }
-    return try stored?.get()
+    try connection.first("\(selectBases) WHERE lane_index = ?", [.integer(row)], decode: base)?
+      .get()
   }
 
-  private static func base(_ statement: SQLiteStatement) throws(StoredValueError) -> Base {
+  private static let selectBases =
+    "SELECT lane_index, number, last_sequence, last_time, digest, peaks FROM lane_bases"
+
+  private static func base(_ statement: SQLiteStatement) -> Result<Base, StoredValueError> {
     let index = statement.integer(0)
     let number = statement.unsigned(1)
     guard (1...UInt64(Int64.max)).contains(number), let digest = Digest(statement.bytes(4)),
       let range = range(statement.bytes(5), count: number)
     else {
-      throw StoredValueError("the base of lane row \(index) is not valid for \(number) bundles")
+      return .failure(.init("the base of lane row \(index) is not valid for \(number) bundles"))
     }
-    return Base(
-      index: index, lastSequence: statement.unsigned(2),
-      lastTime: HybridTime(raw: statement.unsigned(3)), digest: digest, range: range)
+    let (sequence, time) = (statement.unsigned(2), HybridTime(raw: statement.unsigned(3)))
+    return .success(
+      Base(index: index, lastSequence: sequence, lastTime: time, digest: digest, range: range))
   }
 
-  /// The outlines of all lanes by lane row. Of each only the first bundle is looked for and those
-  /// are read that stay in its outline: the latest ones, which must have no gap, and a few of those
-  /// before.
-  static func outlines(
-    _ connection: SQLiteConnection, lanes: [Lane]
-  ) throws(SQLiteError) -> [Int64: LaneOutline] {
-    var outlines: [Int64: LaneOutline] = [:]
-    for lane in lanes { outlines[lane.index] = try outline(of: lane, connection) }
-    return outlines
-  }
-
-  private static func outline(
+  /// The outline of a lane. Only its first bundle is looked for and those are read that stay in the
+  /// outline: the latest ones, which must have no gap, and a few of those before.
+  static func outline(
     of lane: Lane, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> LaneOutline {
     let (name, end) = (lane.head.lane.digest.short, lane.head.number)

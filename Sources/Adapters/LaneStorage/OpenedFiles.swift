@@ -7,7 +7,8 @@ internal import Records
 struct OpenedLog {
   let connection: SQLiteConnection
   let lanes: [LogReader.Lane]
-  let outlines: [Int64: LaneOutline]
+  /// The lanes with their outlines.
+  let recovered: [RestoredLane]
   let proofs: [EquivocationProof]
   let withheld: [WithheldOperation]
   let wasClosed: Bool
@@ -18,21 +19,15 @@ struct OpenedLog {
     wasClosed = try LogSchema.meta(LogSchema.cleanKey, in: connection) != nil || connection.isNew
     try OpenedState.settle(connection)
     lanes = try LogReader.lanes(connection)
-    outlines = try LogReader.outlines(connection, lanes: lanes)
+    recovered = try lanes.map { [connection] (lane) throws(SQLiteError) in
+      RestoredLane(
+        head: lane.head, base: lane.base, outline: try LogReader.outline(of: lane, connection))
+    }
     try LogReader.checkHeads(connection, lanes: lanes)
     proofs = try LogReader.proofs(connection)
     withheld = try WithheldTable.all(connection)
     if let finding = try MetadataChecksum.metaFinding(connection) {
       throw connection.corruption(finding)
-    }
-  }
-
-  /// The lanes with their outlines.
-  var recovered: [RestoredLane] {
-    lanes.map { lane in
-      RestoredLane(
-        head: lane.head, base: lane.base,
-        outline: outlines[lane.index] ?? LaneOutline(base: lane.baseNumber))
     }
   }
 }

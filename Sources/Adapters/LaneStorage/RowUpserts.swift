@@ -13,8 +13,7 @@ struct RowUpserts {
       uniqueKeysWithValues: tables.map { ($0.number, StateSchema.upsert(into: $0)) })
     removals = Dictionary(
       uniqueKeysWithValues: tables.map { ($0.number, StateSchema.removal(from: $0)) })
-    keyColumnCounts = Dictionary(
-      uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
+    keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
   }
 
   /// Stores rows, of which a later one replaces an earlier one with its key, or takes it out.

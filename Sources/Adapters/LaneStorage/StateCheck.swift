@@ -39,14 +39,13 @@ struct StateCheck {
 
   /// The tables that the file has; an earlier program made it with fewer.
   private func content(_ report: inout VerificationReport) -> [TableSchema]? {
-    var content: StateSchema.Content?
-    var isRead = false
-    Verification.check(.rows, in: &report) { () throws(SQLiteError) in
-      content = try StateSchema.Content(connection, of: tables)
-      isRead = true
+    do throws(SQLiteError) {
+      if let content = try StateSchema.Content(connection, of: tables) { return content.tables }
+      report.add(.init(.rows, "the schema is not that of swarmoracle"))
+    } catch {
+      report.add(error, "rows unreadable")
     }
-    if isRead, content == nil { report.add(.init(.rows, "the schema is not that of swarmoracle")) }
-    return content?.tables
+    return nil
   }
 
   private func checkRows(of tables: [TableSchema], _ report: inout VerificationReport) {

@@ -27,20 +27,21 @@ extension SwarmStorage {
     let lock = try opening.lock()
     let (core, content) = try opening.files()
     let parts = try opening.connections(content)
-    let writer = Writer(
-      holder: WriterHolder(core), queue: Monitor(WriterQueue()),
-      checkpointers: parts.checkpointers,
-      onDurable: onDurable,
-      onFailure: { failure in
-        if let damage = failure.damage { onDamage(damage) }
-        onFailure(failure)
-      }, logger: logger)
     let scrubber = LaneScrubber(
       directory: directory, tables: tables, seconds: options.scrubSeconds,
       wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
     let storage = SwarmStorage(
-      directory: directory, options: options, lock: lock, writer: writer,
-      readers: parts.readers, scrubber: scrubber)
+      directory: directory, options: options, lock: lock,
+      files: Writer(holder: WriterHolder(core), checkpointers: parts.checkpointers),
+      readers: parts.readers, scrubber: scrubber, onDurable: onDurable
+    ) { failure in
+      let cause = failure.underlying?.description ?? "none"
+      logger.log(
+        .error, "storage failed; stopping",
+        [LogField("step", failure.description), LogField("cause", cause)])
+      if let damage = failure.damage { onDamage(damage) }
+      onFailure(failure)
+    }
     logger.log(
       .info, "opened storage",
       [

@@ -1,4 +1,5 @@
 internal import Database
+internal import Journal
 package import Platform
 package import Records
 internal import Synchronization
@@ -28,8 +29,8 @@ package final class SwarmStorage: Sendable {
   /// The limits.
   package let options: StorageOptions
   private let lock: DirectoryLock
-  private let writer: Writer
-  private let writerThread: WorkerThread
+  private let files: Writer
+  private let writer: GroupWriter<Writer>
   private let readers: Readers
   private let scrubber: LaneScrubber
   private let scrubberThread: WorkerThread
@@ -37,15 +38,18 @@ package final class SwarmStorage: Sendable {
 
   /// Starts the threads on opened files; `open` is the way to get here.
   init(
-    directory: String, options: StorageOptions, lock: DirectoryLock, writer: Writer,
-    readers: Readers, scrubber: LaneScrubber
+    directory: String, options: StorageOptions, lock: DirectoryLock, files: Writer,
+    readers: Readers, scrubber: LaneScrubber, onDurable: @escaping @Sendable (UInt64) -> Void,
+    onFailure: @escaping @Sendable (StorageFailure) -> Void
   ) {
     self.directory = directory
     self.options = options
     self.lock = lock
-    self.writer = writer
+    self.files = files
     self.readers = readers
-    writerThread = WorkerThread { writer.run() }
+    writer = GroupWriter(
+      files, shared: WriterShared(), stepsMax: options.queuedBatchesMax,
+      bytesMax: options.queuedBytesMax, onDurable: onDurable, onFailure: onFailure)
     self.scrubber = scrubber
     onDamage = scrubber.onDamage
     scrubberThread = WorkerThread { scrubber.run() }
@@ -53,7 +57,7 @@ package final class SwarmStorage: Sendable {
 
   /// Without `close`, whatever waits is dropped, as in a crash.
   deinit {
-    writer.queue.update { $0.phase = .stopped }
+    writer.abort()
     stopThreads()
   }
 
@@ -77,17 +81,7 @@ package final class SwarmStorage: Sendable {
   }
 
   private func enqueue(_ step: QueuedStep) -> Admission {
-    writer.queue.update { queue in
-      guard case .open = queue.phase else { return .stopped }
-      guard !isFull(queue) else { return .busy }
-      precondition(
-        step.batch.sequence > queue.lastSequence,
-        "step \(step.batch.sequence) follows \(queue.lastSequence)")
-      queue.lastSequence = step.batch.sequence
-      queue.byteCount += step.byteCount
-      queue.steps.append(step)
-      return .accepted
-    }
+    writer.submit(step, sequence: step.batch.sequence, byteCount: step.byteCount)
   }
 
   /// Lets go of bundles of lanes up to the positions given, all of them held and applied, or of a
@@ -102,27 +96,23 @@ package final class SwarmStorage: Sendable {
       // What is damaged was told.
       completion((try? outcome.get()) ?? [])
     }
-    return writer.queue.update { queue in
-      guard case .open = queue.phase else { return .stopped }
-      guard queue.pruning == nil else { return .busy }
-      queue.pruning = request
-      return .accepted
+    return writer.request { shared in
+      guard shared.requests.pruning == nil else { return false }
+      shared.requests.pruning = request
+      return true
     }
   }
 
-  private func isFull(_ queue: borrowing WriterQueue) -> Bool {
-    queue.steps.count >= options.queuedBatchesMax || queue.byteCount >= options.queuedBytesMax
-  }
-
   /// Whether the next step would be refused: the owner should take no more input until it has room.
-  package var isFull: Bool { writer.queue.read { isFull($0) } }
+  package var isFull: Bool { writer.isFull }
 
   /// What was done and what waits.
   package var statistics: StorageStatistics {
-    writer.queue.read { queue in
-      var statistics = queue.statistics
-      statistics.pendingBatches = queue.steps.count
-      statistics.pendingBytes = queue.byteCount
+    writer.read { shared, queue in
+      var statistics = shared.statistics
+      statistics.pendingBatches = queue.queuedSteps
+      statistics.pendingBytes = queue.queuedBytes
+      statistics.batches = queue.steps
       return statistics
     }
   }
@@ -136,24 +126,16 @@ package final class SwarmStorage: Sendable {
   }
 
   /// Why storage stopped, if it did.
-  package var failure: StorageFailure? { writer.queue.read { $0.failure } }
+  package var failure: StorageFailure? { writer.failure }
 
   /// Blocks until every step taken so far is durable.
-  package func flush() throws(StorageFailure) {
-    let failure: StorageFailure? = writer.queue.wait { queue -> StorageFailure?? in
-      if let failure = queue.failure { return .some(failure) }
-      if queue.durableSequence >= queue.lastSequence { return .some(nil) }
-      if case .stopped = queue.phase { return .some(StorageFailure(.closed)) }
-      return nil
-    }
-    if let failure { throw failure }
-  }
+  package func flush() throws(StorageFailure) { try writer.flush() }
 
   // MARK: Named values
 
   /// A named value, or `nil`. Waits for a commit under way.
   package func meta(_ key: String) throws(StorageFailure) -> [UInt8]? {
-    try withMeta(key) { (core) throws(StorageFailure) in
+    try withCore { (core) throws(StorageFailure) in
       do throws(SQLiteError) {
         return try LogSchema.meta(key, in: core.log.connection)
       } catch {
@@ -167,10 +149,7 @@ package final class SwarmStorage: Sendable {
   package func setMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
     checkMeta(key, value)
     do throws(StorageFailure) {
-      _ = try withMeta(key) { (core) throws(StorageFailure) -> [UInt8]? in
-        try core.storeMeta(key, value)
-        return nil
-      }
+      try withCore { (core) throws(StorageFailure) in try core.storeMeta(key, value) }
     } catch {
       if error.step != .closed { writer.fail(error) }
       throw error
@@ -183,11 +162,10 @@ package final class SwarmStorage: Sendable {
     _ key: String, _ value: [UInt8]?, completion: @escaping @Sendable () -> Void = {}
   ) -> Admission {
     checkMeta(key, value)
-    return writer.queue.update { queue in
-      guard case .open = queue.phase else { return .stopped }
-      guard queue.values.count < MetaRequest.waitingMax else { return .busy }
-      queue.values.append(MetaRequest(key: key, value: value, completion: completion))
-      return .accepted
+    return writer.request { shared in
+      guard shared.requests.values.count < MetaRequest.waitingMax else { return false }
+      shared.requests.values.append(MetaRequest(key: key, value: value, completion: completion))
+      return true
     }
   }
 
@@ -197,15 +175,11 @@ package final class SwarmStorage: Sendable {
     precondition(!key.hasPrefix(LogSchema.reservedPrefix), "the key \(key) is reserved")
   }
 
-  private func withMeta(
-    _ key: String, _ body: (WriterCore) throws(StorageFailure) -> [UInt8]?
-  ) throws(StorageFailure) -> [UInt8]? {
-    let refusal = writer.queue.read { queue -> StorageFailure? in
-      if case .stopped = queue.phase { return queue.failure ?? StorageFailure(.closed) }
-      return nil
-    }
-    if let refusal { throw refusal }
-    return try writer.holder.withCore { (core) throws(StorageFailure) in try body(core) }
+  private func withCore<Value: Sendable>(
+    _ body: (inout WriterCore) throws(StorageFailure) -> Value
+  ) throws(StorageFailure) -> Value {
+    guard !writer.isStopped else { throw writer.failure ?? StorageFailure(.closed) }
+    return try files.holder.withCore(body)
   }
 
   // MARK: Reading
@@ -249,23 +223,19 @@ package final class SwarmStorage: Sendable {
   /// closed and lets it go. After a failure it only ends the threads, lets the directory go and
   /// throws the failure. Not to be called from a completion or report.
   package func close() throws(StorageFailure) {
-    let wasOpen = writer.queue.update { queue in
-      guard case .open = queue.phase else { return false }
-      queue.phase = .draining
-      return true
-    }
+    scrubber.schedule.stop()
+    let wasOpen = writer.finish()
     stopThreads()
-    for (_, checkpointer) in writer.checkpointers {
+    for (_, checkpointer) in files.checkpointers {
       if let error = checkpointer.failure { writer.fail(StorageFailure(.checkpoint, error)) }
     }
     defer {
-      writer.holder.close()
+      files.holder.close()
       lock.release()
     }
     if let failure { throw failure }
     guard wasOpen else { throw StorageFailure(.closed) }
-    writer.queue.update { $0.phase = .stopped }
-    try writer.holder.withCore { (core) throws(StorageFailure) in
+    try files.holder.withCore { (core) throws(StorageFailure) in
       try core.close()
     }
   }
@@ -273,8 +243,7 @@ package final class SwarmStorage: Sendable {
   private func stopThreads() {
     scrubber.schedule.stop()
     scrubberThread.join()
-    writerThread.join()
-    for (_, checkpointer) in writer.checkpointers { checkpointer.stop() }
+    for (_, checkpointer) in files.checkpointers { checkpointer.stop() }
     readers.stop()
   }
 }

@@ -71,15 +71,16 @@ package enum Verification {
     return (report, stateReport)
   }
 
-  /// Runs `body`, which reads; a failure is a finding.
-  static func check(
-    _ kind: VerificationReport.Kind, lane: LaneID? = nil, table: String? = nil,
-    in report: inout VerificationReport, _ body: () throws(SQLiteError) -> Void
-  ) {
+  /// Returns what `body` reads; a failure is a finding, and gives `nil`.
+  @discardableResult static func check<Value>(
+    _ kind: VerificationReport.Kind, lane: LaneID? = nil, in report: inout VerificationReport,
+    _ body: () throws(SQLiteError) -> Value?
+  ) -> Value? {
     do throws(SQLiteError) {
-      try body()
+      return try body()
     } catch {
-      report.add(error, lane: lane, table: table, "\(kind.rawValue) unreadable")
+      report.add(error, lane: lane, "\(kind.rawValue) unreadable")
+      return nil
     }
   }
 
@@ -95,22 +96,12 @@ package enum Verification {
   ) {
     var rest = outcomes[...]
     for (lane, count) in zip(lanes, stretchCounts) {
-      checkTree(check, lane, rest.prefix(count), &report)
+      var tree = LaneGrowth(after: lane.base)
+      // A missing bundle is a finding already, and no tree can be grown over it.
+      if rest.prefix(count).allSatisfy({ tree.append($0) }) { check.checkTree(lane, tree, &report) }
       rest = rest.dropFirst(count)
       check.checkSurplus(lane, &report)
     }
-  }
-
-  private static func checkTree(
-    _ check: LogCheck, _ lane: LogReader.Lane, _ stretches: ArraySlice<LaneCheck.Outcome>,
-    _ report: inout VerificationReport
-  ) {
-    var tree = LaneGrowth(after: lane.base)
-    for stretch in stretches {
-      // A missing bundle is a finding already, and no tree can be grown over it.
-      guard tree.append(stretch) else { return }
-    }
-    check.checkTree(lane, tree, &report)
   }
 }
 

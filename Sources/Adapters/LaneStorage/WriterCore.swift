@@ -34,12 +34,8 @@ struct WriterCore {
 
   /// Makes one group durable.
   mutating func commit(_ group: [QueuedStep]) throws(StorageFailure) {
-    do throws(SQLiteError) {
-      let batches = group.map(\.batch)
-      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try log.commit(batches) }
-    } catch {
-      throw StorageFailure(.log, error)
-    }
+    let batches = group.map(\.batch)
+    try reserve.write(.log) { () throws(SQLiteError) in try log.commit(batches) }
     var applied: [LaneID: UInt64] = [:]
     for step in group {
       for head in step.batch.heads {
@@ -51,28 +47,19 @@ struct WriterCore {
         applied[entry.lane] = max(entry.number, applied[entry.lane] ?? 0)
       }
     }
-    do throws(SQLiteError) {
-      let batches = group.map(\.batch)
-      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
-        try state.commit(batches, applied: applied)
-      }
-    } catch {
-      throw StorageFailure(.state, error)
+    try reserve.write(.state) { () throws(SQLiteError) in
+      try state.commit(batches, applied: applied)
     }
   }
 
   /// Stores a named value, or removes it; it is synced when this returns.
   func storeMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
     let connection = log.connection
-    do throws(SQLiteError) {
-      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
-        try connection.transaction { () throws(SQLiteError) in
-          try LogSchema.setMeta(key, value, in: connection)
-          try MetadataChecksum.storeMeta(connection)
-        }
+    try reserve.write(.meta) { () throws(SQLiteError) in
+      try connection.transaction { () throws(SQLiteError) in
+        try LogSchema.setMeta(key, value, in: connection)
+        try MetadataChecksum.storeMeta(connection)
       }
-    } catch {
-      throw StorageFailure(.meta, error)
     }
   }
 
@@ -112,24 +99,23 @@ struct WriterCore {
   /// Leaves the files complete and marked as closed.
   func close() throws(StorageFailure) {
     do throws(SQLiteError) {
-      try truncate(.state)
+      try state.connection.checkpointUnlessBlocked(truncating: true)
       try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log.connection)
-      try truncate(.log)
+      try log.connection.checkpointUnlessBlocked(truncating: true)
     } catch  where error.isDiskFull {
       // Without the mark the next opening looks at more.
     } catch {
       throw StorageFailure(.checkpoint, error)
     }
   }
+}
 
-  private func truncate(_ file: DatabaseFile) throws(SQLiteError) {
-    do throws(SQLiteError) {
-      try connection(to: file).checkpointAndTruncate()
-    } catch {
-      // Somebody still reads, or there is no room. The write-ahead log stays beside the database:
-      // longer, not less sound.
-      guard error.isBusy || error.isDiskFull else { throw error }
-    }
+extension DiskReserve? {
+  /// Runs a write, waiting while the disk is full; any other error is a failure of `step`.
+  fileprivate func write(
+    _ step: StorageFailure.Step, _ body: () throws(SQLiteError) -> Void
+  ) throws(StorageFailure) {
+    do throws(SQLiteError) { try whenRoom(\.isDiskFull, body) } catch { throw .init(step, error) }
   }
 }
 

@@ -138,8 +138,8 @@ extension LedgerDatabase {
     }
     try checkTables(reads, directory)
     let isNew = try reads.value(LedgerMeta.tables) == nil
-    do throws(SQLiteError) {
-      let connection = reads.connection
+    let connection = reads.connection
+    try LedgerError.wrapping(in: directory) {
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.chain, chain, connection)
         if isNew {
@@ -148,8 +148,6 @@ extension LedgerDatabase {
         }
         try LedgerMeta.write(LedgerMeta.clean, nil, connection)
       }
-    } catch {
-      throw LedgerError(error, directory: directory)
     }
   }
 

@@ -104,14 +104,12 @@ package final class LedgerDatabase {
     guard !isStopped else { return }
     isStopped = true
     if let failure = checkpointer.failure { throw LedgerError(failure, directory: directory) }
-    do throws(SQLiteError) {
+    try LedgerError.wrapping(in: directory) {
       try connection.setDurability(.commit)
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.clean, [1], connection)
       }
       try connection.checkpointAndTruncate()
-    } catch {
-      throw LedgerError(error, directory: directory)
     }
   }
 }

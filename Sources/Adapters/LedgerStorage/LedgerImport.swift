@@ -21,8 +21,7 @@ package final class LedgerImport {
   package init(directory: String, tables: [TableSchema]) throws {
     self.directory = directory
     self.tables = tables
-    keyColumnCounts = Dictionary(
-      uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
+    keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
     try FileSystem.makeDirectory(directory)
     try LedgerSchema.database(in: directory).remove()
     connection = try LedgerSchema.database(in: directory).open(

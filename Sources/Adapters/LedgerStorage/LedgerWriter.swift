@@ -17,7 +17,7 @@ final class LedgerWriter {
     self.options = options
     connection = opened.connection
     chain = opened.reads.chain
-    keyColumnCounts = LedgerWriter.keyColumnCounts(of: opened.reads.tables)
+    keyColumnCounts = RowOrder.keyColumnCounts(of: opened.reads.tables)
     let last = try opened.reads.tip()
     tip =
       last?.block.header.reference
@@ -32,14 +32,10 @@ final class LedgerWriter {
     self.connection = connection
     self.chain = chain
     options = LedgerOptions()
-    keyColumnCounts = LedgerWriter.keyColumnCounts(of: tables)
+    keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
     tip = BlockReference(epoch: 0, view: 0, height: 0, hash: chain.digest)
     executedHeight = 0
     cut = [:]
-  }
-
-  private static func keyColumnCounts(of tables: [TableSchema]) -> [UInt16: Int] {
-    Dictionary(uniqueKeysWithValues: tables.map { ($0.number, $0.keyColumnCount) })
   }
 
   /// Refuses what breaks L1 to L3.

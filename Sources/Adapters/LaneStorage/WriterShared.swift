@@ -20,30 +20,17 @@ struct MetaRequest: Sendable {
   let completion: @Sendable () -> Void
 }
 
-/// What the owner and the writer share.
-struct WriterQueue: Sendable {
-  /// How far the writer's life has come.
-  enum Phase: Sendable {
-    /// Steps are taken.
-    case open
-    /// No more steps are taken; those that wait are written.
-    case draining
-    /// Nothing is written any more.
-    case stopped
-  }
-
-  var steps: [QueuedStep] = []
-  var byteCount = 0
-  /// Named values to be stored before the next group.
+/// The work without a sequence that waits for the next group.
+struct WriterRequests: Sendable {
+  /// Named values, stored before the group.
   var values: [MetaRequest] = []
-  /// What is to be let go of after the next group.
+  /// The bundles to prune after it.
   var pruning: PruneRequest?
-  var phase = Phase.open
-  /// The sequence of the last step that was taken.
-  var lastSequence: UInt64 = 0
-  /// Everything up to this sequence is durable.
-  var durableSequence: UInt64 = 0
-  var failure: StorageFailure?
+}
+
+/// The state that the owner and the writer share.
+struct WriterShared: Sendable {
+  var requests = WriterRequests()
   var statistics = StorageStatistics()
 }
 
@@ -54,20 +41,8 @@ package struct StorageStatistics: Hashable, Sendable {
   package internal(set) var groups: UInt64 = 0
   /// Steps committed.
   package internal(set) var batches: UInt64 = 0
-  /// Bundles committed.
-  package internal(set) var bundles: UInt64 = 0
-  /// Operations in those bundles.
-  package internal(set) var operations: UInt64 = 0
-  /// Time spent in commits, in nanoseconds.
-  package internal(set) var commitNanoseconds: UInt64 = 0
-  /// The longest commit, in nanoseconds.
-  package internal(set) var commitNanosecondsMax: UInt64 = 0
   /// Checkpoints finished.
   package internal(set) var checkpoints: UInt64 = 0
-  /// Pages in the write-ahead log of the lanes.
-  package internal(set) var logPages = 0
-  /// Pages in the write-ahead log of the rows.
-  package internal(set) var statePages = 0
 }
 
 extension StorageStatistics: Measured {
