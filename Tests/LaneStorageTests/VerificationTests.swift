@@ -174,13 +174,4 @@ struct VerificationTests {
       try Verification.run(directory: directory.path, tables: TestTables.all)
     }
   }
-
-  @Test func `the ingest benchmark writes what it counts and cleans up`() throws {
-    let directory = try TemporaryDirectory()
-    let benchmark = IngestBenchmark(operationCount: 100, operationBytes: 300, groupSize: 16)
-    let result = try benchmark.run(directory: directory.path)
-    #expect(result.operations == 100)
-    #expect(result.operationsPerSecond > 0)
-    #expect(TestFiles.names(in: directory.path).isEmpty)
-  }
 }

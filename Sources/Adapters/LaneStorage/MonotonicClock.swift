@@ -1,3 +1,0 @@
-internal import Platform
-
-typealias MonotonicClock = SystemClock  // SHIM
