@@ -1,3 +1,4 @@
+import Database
 import Configuration
 import Foundation
 import HTTPClient
@@ -37,7 +38,7 @@ struct MemoryDamageTests {
   /// The encrypted bytes of the only row of a table.
   private func sealed(_ table: String, in path: String) -> [UInt8]? {
     // The file is absent for a moment during a repair.
-    try? SQLiteConnection(path: path, mode: .readOnly).bytes("SELECT sealed FROM \(table)")
+    try? SQLiteFile(path: path).open(.reader).bytes("SELECT sealed FROM \(table)")
   }
 
   @Test(arguments: [("texts.db", "text"), ("keys.db", "secret")])

@@ -1,3 +1,4 @@
+import Database
 import AdminSocket
 import Configuration
 import Crypto
@@ -198,8 +199,9 @@ struct RepairTests {
     node.send(SIGTERM)
     #expect(node.waitForEnd() == 0)
     do {
-      let ledger = try SQLiteConnection(
-        path: "\(swarm.places[0].directory)/data/finality/ledger/ledger.db", mode: .create)
+      let ledger = try SQLiteFile(
+        path: "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
+      ).open(.writer)
       try ledger.execute("UPDATE epochs SET checksum = x'00'")
     }
     let again = try swarm.start(1)
@@ -217,7 +219,7 @@ struct RepairTests {
     let answerer = try swarm.register("answerer", level: "final")
     let path = "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
     do {
-      let ledger = try SQLiteConnection(path: path, mode: .create)
+      let ledger = try SQLiteFile(path: path).open(.writer)
       try ledger.execute("CREATE TEMP TABLE old AS SELECT rowid AS place, value, digest FROM rows")
       let answer = try swarm.send(
         "POST", "/v1/questions/\(question)/answers?consistency=final&timeout=30000",

@@ -59,11 +59,19 @@ package struct NodeMachine: ProtocolCore {
   package mutating func host(_ swarm: SwarmMachine, as index: SwarmIndex, at now: Moment) {
     var swarm = swarm
     let place = Int(index.value)
-    precondition(place > 0 && place <= swarms.count, "swarm \(place) of \(swarms.count)")
+    precondition(place <= swarms.count, "swarm \(place) of \(swarms.count)")
     precondition(swarm.node == configuration.node, "a swarm of another node")
+    if index == .main { swarm.hasMembersChanged = true }
     var effects = SwarmEffects()
     swarm.handle(.cluster(cluster), at: look(at: now), into: &effects)
     if place == swarms.count { swarms.append(swarm) } else { swarms[place] = swarm }
+  }
+
+  /// Closes a hosted swarm until it is hosted anew. Returns the outcomes of the writes that waited.
+  package mutating func close(_ index: SwarmIndex, at now: Moment) -> [SwarmNotice] {
+    var effects = SwarmEffects()
+    swarms[Int(index.value)].close(at: look(at: now), into: &effects)
+    return effects.notices
   }
 
   /// Lends a hosted swarm to `body` without copying it: what an array's subscript gives to a

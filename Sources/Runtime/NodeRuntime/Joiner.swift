@@ -1,3 +1,5 @@
+internal import SwarmRuntime
+internal import Platform
 internal import Configuration
 internal import Crypto
 internal import Primitives
@@ -33,7 +35,7 @@ final class Joiner: VisitingDelegate {
 
   /// Asks to be admitted and waits for the answer, for at most 30 seconds.
   static func join(_ configuration: NodeConfiguration, _ ticket: Ticket, _ logger: Logger) throws {
-    try ticket.checkEnd(atMilliseconds: WallClock.milliseconds())
+    try ticket.checkEnd(atMilliseconds: SystemClock.wallMilliseconds)
     let joiner = try Joiner(configuration, ticket, logger)
     try joiner.run()
     guard joiner.isAdmitted else {

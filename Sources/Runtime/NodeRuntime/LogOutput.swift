@@ -119,10 +119,10 @@ package final class LogOutput: Sendable {
   }
 
   private static func timestamp() -> String {
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME, &time)
+    let now = Int(SystemClock.wallMilliseconds)
+    var seconds = now / 1_000
     var parts = tm()
-    gmtime_r(&time.tv_sec, &parts)
+    gmtime_r(&seconds, &parts)
     func padded(_ number: Int, _ width: Int) -> String {
       let digits = String(number)
       return String(repeating: "0", count: max(0, width - digits.count)) + digits
@@ -134,7 +134,7 @@ package final class LogOutput: Sendable {
     let clock = [
       padded(Int(parts.tm_hour), 2), padded(Int(parts.tm_min), 2), padded(Int(parts.tm_sec), 2),
     ].joined(separator: ":")
-    return "\(date)T\(clock).\(padded(Int(time.tv_nsec) / 1_000_000, 3))Z"
+    return "\(date)T\(clock).\(padded(now % 1_000, 3))Z"
   }
 
   private static func name(_ level: LogLevel) -> String {

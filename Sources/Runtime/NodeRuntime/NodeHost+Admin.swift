@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AdminSocket
 internal import AgentService
 internal import Configuration
@@ -38,7 +39,7 @@ extension NodeHost {
       switch command {
       case .backup(let order): backUp(order, reply: reply)
       case .consent(let added, let removed):
-        main.consent(to: ValidatorChange(added: added, removed: removed), reply: reply)
+        consent(to: ValidatorChange(added: added, removed: removed), reply: reply)
       case .faults, .resumeVoting, .scrub, .status, .transfer: reply(try answer(command))
       }
     } catch {
@@ -68,10 +69,9 @@ extension NodeHost {
         writer.key("faults")
         writer.integer(links.faults.count)
       }
-    case .resumeVoting: return try main.resumeVoting()
+    case .resumeVoting: return try resumeVoting()
     case .scrub:
-      main.beginScrub()
-      memoryStore.beginScrub()
+      for swarm in swarms { swarm.beginScrub() }
       return NodeHost.object { writer in
         writer.key("scrubbing")
         writer.bool(true)
@@ -97,10 +97,7 @@ extension NodeHost {
   }
 
   private func backUp(_ order: BackupOrder, reply: @escaping (String) -> Void) {
-    guard let backup else {
-      return reply(NodeHost.refusal(AdminCommandError("the node is starting")))
-    }
-    backup.make(order) { result in
+    main.backUp(order) { result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))
       case .success(let outcome): reply(NodeHost.object { outcome.write(into: &$0) })
@@ -136,11 +133,11 @@ extension NodeHost {
       writer.string(status.coordination)
       writer.key("faults")
       writer.integer(links.faults.count)
-      let scrub = main.storage.scrubStatistics
+      let scrub = main.scrubStatistics
       writer.key("scrubRounds")
-      writer.unsigned(scrub.rounds)
+      writer.unsigned(scrub?.rounds ?? 0)
       writer.key("scrubFindings")
-      writer.unsigned(scrub.findings)
+      writer.unsigned(scrub?.findings ?? 0)
       writer.key("troubles")
       writer.write(troubles)
     }

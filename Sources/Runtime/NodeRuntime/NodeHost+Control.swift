@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import ControlCore
 internal import ControlStorage
@@ -26,9 +27,21 @@ extension NodeHost {
       loop.schedule(at: loop.now()) { completion(.overloaded) }
       return
     }
-    let wait = begin(.control, late: .unknown, completion: completion)
+    let wait = main.begin(.control, late: .unknown, completion: completion)
     step(.control(make(ControlRequestID(wait.number))))
   }
+
+  func answer(_ query: ControlQuery) -> ControlAnswer { ask { $0.control.state.answer(query) } }
+  var settings: ControlSettings { ask { $0.control.state.settings } }
+  func isSuspended(_ agent: AgentID) -> Bool { ask { $0.control.state.isSuspended(agent) } }
+  var controlRevision: UInt64 { ask { $0.control.state.revision } }
+  var rules: UInt16 { main.rules }
+
+  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
+    ask { $0.control.state.events(after: revision, matching: filter, limit: limit) }
+  }
+
+  func transferLeadership(to heir: NodeID?) { step(.control(.transferLeadership(heir))) }
 
   // MARK: What the machine asks for
 
@@ -98,7 +111,7 @@ extension NodeHost {
     // Who waits looks at the state at the end of the turn.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):
-      main.feedWatch?.membersChanged(members, at: revision)
+      for swarm in swarms { swarm.feedWatch?.membersChanged(members, at: revision) }
       // Readiness under the former members must not be reported once more.
       watch.lookedAt = nil
       links.followMembers()

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import ControlCore
 internal import CoordinatorCore

@@ -1,3 +1,5 @@
+internal import Platform
+internal import SwarmRuntime
 internal import AgentService
 internal import CoreKit
 internal import ExecutionCore
@@ -11,7 +13,7 @@ extension NodeHost {
     usage.look(at: moment.instant)
     let memory = ProcessUsage.memoryBytes
     text.family("process_cpu_seconds_total", .counter, "CPU time used by the node.")
-    text.sample(millionths: ProcessUsage.processorNanoseconds / 1_000)
+    text.sample(millionths: SystemClock.processCPUNanoseconds / 1_000)
     let gauges: [(name: String, help: String, value: UInt64)] = [
       ("process_resident_memory_bytes", "Resident memory of the node.", memory),
       ("aragora_memory_bytes", "Resident memory of the node.", memory),
@@ -25,7 +27,7 @@ extension NodeHost {
       ),
       (
         "aragora_db_connections", "Database reads that are running or queued.",
-        UInt64(main.storage.pendingReads)
+        UInt64(main.pendingReads)
       ),
       (
         "aragora_active_debates", "Questions in debate or about to reveal their answers.",

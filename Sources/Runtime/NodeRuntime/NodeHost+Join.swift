@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import Configuration
 internal import ControlCore
@@ -159,7 +160,7 @@ extension NodeHost {
       return holder == node
     }
     guests[guest]?.node = node
-    guard storeGuests() == .accepted else {
+    guard storeGuests() else {
       guests[guest]?.node = nil
       links.refuseRequest(id, "the node is overloaded")
       return false

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import CausalClocks
 internal import ControlCore
@@ -37,25 +38,7 @@ extension NodeHost: Measured {
     text.write(control.membership.counters)
     text.write(control.coordinator.counters)
     text.write(controlStorage.statistics)
-    text.write(main)
-    text.write(main.counters)
-    text.write(main.machine.gossip.counters)
-    text.write(main.storage.statistics)
-    text.write(main.storage.scrubStatistics)
-    if let plane = main.machine.finality { text.write(plane) }
-    text.family(
-      "swarmoracle_finality_delay_seconds", .histogram,
-      "Time from a block's proposal to its finalization on this node.")
-    text.histogram(main.finality.delays)
-    text.write(main.finality.journal.statistics)
-    text.write(main.finality.snapshots)
-    text.write(main.finality.join)
-    if let backup { text.write(backup) }
-    if let memories {
-      text.write(memories.counters)
-      text.write(memories.embeddingCounters)
-    }
-    text.write(memoryStore.statistics)
+    main.writeSwarmMetrics(into: &text)
     waits.writeMetrics(into: &text)
     text.family(
       "swarmoracle_clock_offset_seconds", .gauge,

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
@@ -29,8 +30,8 @@ extension NodeHost {
       isQuorumInReach: isQuorumInReach,
       troubles: troubles,
       pendingWrites: waits.count(.level),
-      pendingReads: main.storage.pendingReads,
-      pendingBundles: main.machine.gossip.parkedCount, storageBytes: main.storage.fileBytes)
+      pendingReads: main.pendingReads,
+      pendingBundles: main.machine.gossip.parkedCount, storageBytes: main.storageBytes)
     status.clockOffsetMilliseconds = core.time.hostOffset
     status.name = configuration.settings.name
     return status

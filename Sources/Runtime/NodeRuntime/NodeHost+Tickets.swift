@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import BFTCore
 internal import Configuration
@@ -28,9 +29,9 @@ extension NodeHost {
 
   /// Restores the tickets that are still out.
   func restoreGuests() throws {
-    if let bytes = try main.storage.meta(NodeHost.guestsKey) {
+    if let bytes = try main.storedValue(NodeHost.guestsKey) {
       try restoreGuests(bytes, hasRoles: true)
-    } else if let bytes = try main.storage.meta(NodeHost.formerGuestsKey) {
+    } else if let bytes = try main.storedValue(NodeHost.formerGuestsKey) {
       try restoreGuests(bytes, hasRoles: false)
     }
   }
@@ -56,9 +57,9 @@ extension NodeHost {
     }
   }
 
-  /// Has the tickets stored before whatever is written next; calls `completion` on the loop once
-  /// they are durable.
-  func storeGuests(completion: @escaping () -> Void = {}) -> SubmitResult {
+  /// Has the tickets stored before whatever is written next; calls `completion` on the loop with
+  /// whether they are durable. Returns false when that is refused.
+  func storeGuests(completion: @escaping (Bool) -> Void = { _ in }) -> Bool {
     var writer = WireWriter()
     writer.writeVariable(UInt64(guests.count))
     for (key, guest) in guests.entries {
@@ -67,11 +68,7 @@ extension NodeHost {
       writer.write(guest.node?.key ?? .zero)
       writer.write(guest.role.rawValue)
     }
-    let handle = loop.handle
-    let reply = Reply(completion)
-    return main.storage.submitMeta(NodeHost.guestsKey, writer.bytes) {
-      _ = handle.post { _ in reply.complete(()) }
-    }
+    return main.store(writer.bytes, as: NodeHost.guestsKey, completion: completion)
   }
 
   /// Whether a key was handed out with a ticket that has not ended.
@@ -111,12 +108,14 @@ extension NodeHost {
       signedWith: configuration.nodeKey.signingKey)
     guests[NodeID(key: ticket.guestKey.publicKey)] =
       earlier ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
-    let result = storeGuests {
+    let unstored = "the join token could not be stored: the node is overloaded or stopping"
+    let isAccepted = storeGuests { isDurable in
+      guard isDurable else { return completion(.failure(TicketFault(reason: unstored))) }
       completion(.success(Ticketing(text: ticket.text, expiresMilliseconds: expiry)))
     }
-    guard result != .accepted else { return }
+    guard !isAccepted else { return }
     guests[NodeID(key: ticket.guestKey.publicKey)] = earlier
-    refuse("the join token could not be stored: the node is overloaded or stopping")
+    refuse(unstored)
   }
 
   /// The secret of the ticket for a request with an idempotency key. It depends on the expiry, so

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
@@ -38,9 +39,12 @@ final class NodeHost {
   /// The connections to other nodes.
   private(set) lazy var links = PeerLinks(of: self)
   /// The hosted swarms by `SwarmIndex`.
-  private var swarms: [SwarmHost] = []
+  private(set) var swarms: [SwarmHost] = []
+  private lazy var deallocator = BackgroundDeallocator(weightMax: 4)
+  /// Called when a swarm was closed for repair, or opened again.
+  var onSwarmChange: (SwarmHost) -> Void = { _ in }
 
-  /// Requests of agents that wait, whatever for.
+  /// The requests that wait for the control plane or for `main`.
   let waits = PendingRequests()
   private(set) lazy var history = NodeHistory(at: moment.instant)
 
@@ -69,12 +73,6 @@ final class NodeHost {
   var memory: HeapTrimmer?
   /// Who has started the node as a service.
   var service: ServiceManager?
-  /// Who has archives made.
-  var backup: BackupScheduler?
-  /// Who keeps what agents remember.
-  var memories: MemoryReplicator?
-  /// Who acts on damage of the memory databases.
-  private(set) lazy var memoryStore = MemoryStoreWatch(of: self)
   /// What keeps the node from serving as it should.
   var watch = TroubleWatch()
   /// What the process takes of its host.
@@ -109,7 +107,10 @@ final class NodeHost {
 
   /// Starts timers and hooks; the transport's own hook must come after, to flush what is sent here.
   func start() {
-    timer = loop.makeTimer { [unowned self] in step(.deadline) }
+    timer = loop.makeTimer { [unowned self] in
+      step(.deadline)
+      for swarm in swarms.dropFirst() { swarm.step(.deadline) }
+    }
     watchTimer = loop.makeTimer { [unowned self] in controlWatch?.timeReached() }
     watchTroubles()
     loop.onTurnEnd { [unowned self] in endTurn() }
@@ -145,17 +146,6 @@ final class NodeHost {
     loop.requestTurnEnd()
   }
 
-  /// How long anything may take that ends by itself: longer than a client may wish to wait for it.
-  private static let patience = TimeSpan.seconds(35)
-
-  /// Begins a wait for what ends by itself; `late` stands in for what never does.
-  func begin<Value>(
-    _ reason: WaitReason, late: Value, completion: @escaping (Value) -> Void
-  ) -> WaitID<Value> {
-    waits.begin(
-      reason, until: moment.instant + NodeHost.patience, late: late, completion: completion)
-  }
-
   private func endTurn() {
     var rounds = 0
     // Most turns of an idle node are acknowledgements of packets, which the machine never sees.
@@ -163,19 +153,27 @@ final class NodeHost {
     while hasStepped, rounds < 8, fatal == nil {
       hasStepped = false
       core.handle(.turnEnded, at: moment, into: &effects)
+      for swarm in swarms.dropFirst() {
+        core.handle(.swarm(swarm.index, .turnEnded), at: moment, into: &effects)
+      }
       if carryOut() { hasStepped = true }
       rounds += 1
     }
     guard fatal == nil else { return }
     if hasStepped { loop.requestTurnEnd() }
-    for swarm in swarms { swarm.endTurn() }
+    links.pauseBundles(links.swarm.isBacklogged)
     links.askNames()
-    // First what came: a turn may bring it when the time for it is just over.
-    waits.look()
-    waits.pass(to: moment.instant)
-    if let deadline = [core.nextDeadline, waits.due].compactMap(\.self).min(), let timer {
-      loop.arm(timer, at: deadline.nanoseconds)
+    var deadline = core.nextDeadline?.nanoseconds ?? .max
+    for swarm in swarms {
+      // First what came: a turn may bring it when the time for it is just over.
+      swarm.waits.look()
+      swarm.waits.pass(to: moment.instant)
+      deadline = min(deadline, swarm.waits.due?.nanoseconds ?? .max)
+      if swarm.index != .main {
+        deadline = min(deadline, swarm.ask { $0.nextDeadline }?.nanoseconds ?? .max)
+      }
     }
+    if deadline != .max, let timer { loop.arm(timer, at: deadline) }
     onTurnEnd?()
   }
 
@@ -207,19 +205,52 @@ final class NodeHost {
   }
 }
 
-/// A part of a running node, which goes by the node's loop.
-protocol NodePart: AnyObject {
-  /// The node, which outlives it.
-  var node: NodeHost { get }
-}
+extension NodeHost: SwarmNode {
+  var network: any PeerNetwork { links }
+  var catchUp: CatchUpWatch { watch.catchUp }
+  var version: String { NodeProgram.version }
 
-extension NodePart {
-  var configuration: NodeConfiguration { node.configuration }
-  var loop: EventLoop { node.loop }
-  var logger: Logger { node.logger }
-  var moment: Moment { node.moment }
-  /// Why the node must stop.
-  var fatal: String? { node.fatal }
+  func close(_ swarm: SwarmIndex) -> [SwarmNotice] { core.close(swarm, at: moment) }
 
-  func fail(_ reason: String) { node.fail(reason) }
+  func host(_ machine: consuming SwarmMachine, as swarm: SwarmIndex) {
+    // Freeing the earlier core takes as long as its tables are large.
+    var earlier = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
+    if swarm == .main { links.disconnectAll() }
+    core.host(machine, as: swarm, at: moment)
+    deallocator.take(&earlier, weight: 1)
+    hasStepped = true
+    loop.requestTurnEnd()
+    guard swarm == .main else { return }
+    // A core learns the peers in the order of their indexes.
+    for (place, peer) in links.peers.enumerated() {
+      step(.swarm(swarm, .connected(PeerIndex(UInt16(place)), peer.node)))
+      step(.swarm(swarm, .disconnected(PeerIndex(UInt16(place)))))
+    }
+    // The disk may have lost what it held.
+    watch.catchUp = CatchUpWatch()
+  }
+
+  func swarm(_ swarm: SwarmHost, did change: SwarmChange) {
+    guard swarm.index == .main else {
+      guard case .fail(let reason) = change else { return onSwarmChange(swarm) }
+      return logger.log(
+        .error, "a swarm has stopped",
+        [LogField("swarm", swarm.setup.name), LogField("reason", reason)])
+    }
+    switch change {
+    case .changeMembers: return links.followMembers()
+    case .fail(let reason): return fail(reason)
+    case .findTrouble: break
+    case .close:
+      links.cancelAnswers()
+      onSwarmChange(swarm)
+    case .reopen:
+      onSwarmChange(swarm)
+      links.followMembers()
+      announceSelf()
+      // A snapshot replaces the database that holds them. If this is refused, a restart loses them.
+      if !guests.isEmpty { _ = storeGuests() }
+    }
+    lookForTroubles(atOnce: true)
+  }
 }

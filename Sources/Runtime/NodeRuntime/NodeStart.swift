@@ -1,3 +1,5 @@
+internal import SwarmRuntime
+internal import SnapshotCore
 internal import AgentService
 internal import BFTCore
 internal import Configuration
@@ -22,35 +24,6 @@ internal import WebSockets
 
 /// Brings a node from its files to a machine that is ready to run.
 enum NodeStart {
-  static let clusterKey = "node.cluster"
-  private static let epochKey = NodeConfiguration.epochKey
-  /// Bundles whose rows are written as one step while the log is replayed.
-  private static let replayStep = 256
-
-  /// What storage tells, on threads of its own.
-  struct Reports: Sendable {
-    /// Every step of lanes and rows up to this one is durable.
-    let onDurable: @Sendable (UInt64) -> Void
-    /// Every step of the control plane up to this one is durable.
-    let onControlDurable: @Sendable (UInt64) -> Void
-    /// Every step of votes up to this one is durable.
-    let onVotesDurable: @Sendable (UInt64) -> Void
-    /// Storage has stopped, and why.
-    let onFailure: @Sendable (String) -> Void
-    /// A database is damaged.
-    let onDamage: @Sendable (StorageDamage) -> Void
-    /// Where writes wait when the disk is full.
-    let reserve: DiskReserve
-  }
-
-  /// What a node's files lead to.
-  struct Opened {
-    let storage: SwarmStorage
-    let controlStorage: ControlStorage
-    let finality: FinalityStart.Opened
-    let core: NodeMachine
-  }
-
   /// Keeps some room of the disk back, for when it is full.
   static func makeReserve(
     _ configuration: NodeConfiguration, _ logger: Logger
@@ -66,67 +39,24 @@ enum NodeStart {
     }
   }
 
-  /// Opens storage, restores and replays the tables, and makes the machine. Takes from `joined`
-  /// what the databases hold, when they were just made.
-  static func open(
-    _ configuration: NodeConfiguration, _ logger: Logger, _ joined: inout SnapshotState,
-    reports: Reports, on loop: EventLoop
-  ) throws -> Opened {
-    // Refused now, and not when the first archive is due.
-    _ = try BackupRun.recipients(configuration)
-    let directory = "\(configuration.dataDirectory)/\(NodeProgram.swarmName)"
-    var options = NodeRepair.storageOptions(configuration)
-    options.reserve = reports.reserve
-    let (storage, recovery) = try SwarmStorage.open(
-      directory: directory, tables: LiveTables.storedSchemas,
-      options: options, logger: logger,
-      onDurable: reports.onDurable,
-      onFailure: { reports.onFailure("storage failed: \($0)") }, onDamage: reports.onDamage)
-    try checkCluster(configuration, storage)
-    let epoch = try epoch(configuration, recovery, storage)
-    var restored = SwarmRecovery()
-    restored.lanes = recovery.content.lanes
-    restored.proofs = recovery.content.proofs
-    restored.withheld = recovery.content.withheld
-    let ledger = try FinalityStart.beginOpening(
-      configuration, logger, joined.ledger.take(), reports.reserve)
-    try restore(&restored.tables, from: recovery, joined.tables.take(), logger)
-    let control = try openControl(configuration, logger, reports)
-    let finality = try FinalityStart.open(
-      configuration, logger, ledger, lanes: storage, reports: reports)
-    restored.finality = finality.recovery
-    // Otherwise what came with later rules would wait, and be missing for a while.
-    restored.tables.follow(finality.recovery.rules)
-    restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
-    var swarm = swarmConfiguration(configuration, epoch)
-    swarm.finality = finality.configuration
-    // What was stored may have taken long to read.
-    loop.refreshClock()
-    let now = Moment(of: loop)
-    let core = try NodeMachine(
-      controlConfiguration(configuration), recovery: control.recovery,
-      main: SwarmMachine(swarm, recovery: restored, at: now), at: now)
-    return Opened(
-      storage: storage, controlStorage: control.storage, finality: finality, core: core)
-  }
-
   /// Opens the control log. A founder begins in life 0, once: a mark beside its key says that it
   /// did, so that one whose data is gone comes back as somebody who has promised nothing. Where the
   /// cluster goes on with the state of another one, the log was begun with the rest of the data.
-  private static func openControl(
-    _ configuration: NodeConfiguration, _ logger: Logger, _ reports: Reports
+  static func openControl(
+    _ configuration: NodeConfiguration, _ logger: Logger, _ reserve: DiskReserve,
+    onDurable: @escaping @Sendable (UInt64) -> Void, onFailure: @escaping @Sendable (String) -> Void
   ) throws -> ControlStorage.Opened {
     let mark = Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory)
     let isFounder = configuration.genesis.voter(configuration.node) != nil
     let isFirst = isFounder && !Files.exists(mark) && configuration.genesis.base == nil
     var options = ControlStorageOptions()
-    options.reserve = reports.reserve
+    options.reserve = reserve
     let opened = try ControlStorage.open(
       directory: "\(configuration.dataDirectory)/control",
       newLife: isFirst ? 0 : max(1, Entropy.digest().words.0), options: options,
       logger: logger,
-      onDurable: reports.onControlDurable,
-      onFailure: { reports.onFailure("Raft storage failed: \($0)") })
+      onDurable: onDurable,
+      onFailure: { onFailure("Raft storage failed: \($0)") })
     if opened.isNew && isFounder && !isFirst {
       logger.log(
         .warning,
@@ -136,29 +66,13 @@ enum NodeStart {
     return opened
   }
 
-  private static func controlConfiguration(
+  static func controlConfiguration(
     _ configuration: NodeConfiguration
   ) -> ControlPlaneConfiguration {
     ControlPlaneConfiguration(
       node: configuration.node, cluster: configuration.cluster,
       founders: configuration.genesis.voters.map(\.node), attributes: attributes(configuration),
       seed: Entropy.digest().words.0)
-  }
-
-  private static func swarmConfiguration(
-    _ configuration: NodeConfiguration, _ epoch: Identifier<LaneEpoch>
-  ) -> SwarmConfiguration {
-    var swarm = SwarmConfiguration(
-      key: configuration.nodeKey.signingKey, epoch: epoch, cluster: configuration.cluster,
-      swarm: SwarmID(named: NodeProgram.swarmName, in: configuration.cluster),
-      seed: Entropy.digest().words.0)
-    swarm.gossipLimits.parkedBytesMax = configuration.settings.limits.parkedBytes
-    swarm.pruning = SwarmHost.pruning(configuration.settings)
-    // Where members may not be away for long, who lacks something has to find out soon.
-    swarm.reachPeriod = .seconds(
-      UInt64(min(max(configuration.settings.absenceSeconds / 10, 1), 10)))
-    swarm.waitersMax = configuration.settings.limits.pendingWrites
-    return swarm
   }
 
   /// What the node says of itself to other members.
@@ -185,92 +99,10 @@ enum NodeStart {
     return min(max(rules, ProtocolVersion.released), ProtocolVersion.known)
   }
 
-  /// A data directory belongs to one cluster for ever.
-  private static func checkCluster(
-    _ configuration: NodeConfiguration, _ storage: SwarmStorage
-  ) throws {
-    let own = configuration.cluster.digest.bytes
-    if let stored = try storage.meta(clusterKey) {
-      guard stored == own else {
-        throw StartError(
-          "the data directory \(configuration.dataDirectory) belongs to cluster "
-            + "\(Hexadecimal.text(stored).prefix(8)), not to \(configuration.cluster.digest.short)")
-      }
-    } else {
-      try storage.setMeta(clusterKey, own)
-    }
-  }
-
-  /// The life of this database: made with it, so that a node that lost it gets a new lane.
-  private static func epoch(
-    _ configuration: NodeConfiguration, _ recovery: Recovery, _ storage: SwarmStorage
-  ) throws -> Identifier<LaneEpoch> {
-    if let bytes = try storage.meta(epochKey) {
-      guard let epoch = Identifier<LaneEpoch>(bytes) else {
-        throw StartError("the stored epoch has \(bytes.count) bytes; restore the data directory")
-      }
-      return epoch
-    }
-    let epoch = Entropy.identifier(LaneEpoch.self)
-    try storage.setMeta(epochKey, epoch.bytes)
-    return epoch
-  }
-
-  /// Reads the rows, unless the tables that they lead to are at hand.
-  static func restore(
-    _ tables: inout LiveTables, from recovery: Recovery, _ known: consuming LiveTables? = nil,
-    _ logger: Logger = .silent
-  ) throws {
-    if let known, known.rowSet.bytes == recovery.content.rowSet {
-      tables = known
-      return
-    }
-    tables = try NodeRepair.findingDamagedRows {
-      try LiveTables(
-        restoring: ReportedRows(reader: recovery.reader, logger: logger),
-        rowSet: recovery.content.rowSet)
-    }
-  }
-
-  /// Applies the bundles that the rows do not reflect yet; returns the number of the next batch.
-  private static func replay(
-    _ tables: inout LiveTables, from recovery: Recovery, into storage: SwarmStorage,
-    _ logger: Logger
-  ) throws -> UInt64 {
-    var applied = recovery.content.applied
-    var batch = StorageBatch(sequence: 1)
-    // Rows that have no sums beside them yet get them now, so that the next start is a short one.
-    var pending = tables.hasUnwrittenSums ? 1 : 0
-    var total = 0
-    func write(_ tables: inout LiveTables) throws {
-      guard pending > 0 else { return }
-      tables.complete(&batch)
-      while storage.submitReplay(batch, applied: applied) == .busy { try storage.flush() }
-      logger.report(.advanced)
-      batch = StorageBatch(sequence: batch.sequence + 1)
-      pending = 0
-    }
-    try recovery.forEachUnappliedBundle { bundle in
-      try NodeRepair.findingDamagedRows {
-        try tables.apply(bundle, into: &batch.rows, reading: recovery.reader)
-      }
-      applied.advance(bundle.header.lane, to: bundle.header.number)
-      pending += 1
-      total += 1
-      if pending == replayStep { try write(&tables) }
-    }
-    try write(&tables)
-    try storage.flush()
-    if total > 0 {
-      logger.log(.info, "replayed bundles into the tables", [LogField("bundles", "\(total)")])
-    }
-    return batch.sequence
-  }
-
   // MARK: Doors
 
   static func transportConfiguration(
-    _ configuration: NodeConfiguration, seed: UInt64, responseBytesMax: Int? = nil
+    _ configuration: NodeConfiguration, seed: UInt64
   ) throws -> QUICConfiguration {
     let addresses = try configuration.settings.transportListen.map { address in
       guard let socketAddress = SocketAddress(address.description) else {
@@ -281,8 +113,8 @@ enum NodeStart {
     var quic = QUICConfiguration(
       identitySeed: configuration.nodeKey.signingKey.seed.bytes, bindAddresses: addresses,
       jitterSeed: seed)
-    // What the largest pull may bring: an honest answer stops there, or after one bundle.
-    quic.responseBytesMax = responseBytesMax ?? GossipLimits().pullBytesMax + BundleLimits.bytesMax
+    // The largest response is the manifest of a snapshot; a swarm bounds its pulls itself.
+    quic.responseBytesMax = SnapshotAnswer.encodedBytesMax + 4_096
     quic.frameBytesMax = max(quic.frameBytesMax, FinalityMessage.bytesMax + 1)
     quic.packetBytes = configuration.settings.transportPacketBytes ?? quic.packetBytes
     quic.connectionsMax = configuration.settings.limits.peerConnections
@@ -328,6 +160,7 @@ enum NodeStart {
     of swarm: SwarmHost, _ settings: NodeSettings, _ logger: Logger
   ) -> AgentService {
     let service = AgentService(backend: swarm, finality: swarm)
+    service.memories = swarm.memoryBackend
     service.isReadOnly = settings.isReadOnly
     if settings.access.closesRegistration { service.accessFloor.insert(.registration) }
     if settings.access.closesReads { service.accessFloor.insert(.reads) }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 internal import Primitives
@@ -36,18 +37,11 @@ struct ProcessUsage {
     return min(host, limit)
   }()
 
-  /// How long processors have worked for this process.
-  static var processorNanoseconds: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
-    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-  }
-
   /// Looks at the load since the last time, unless that was just now.
   mutating func look(at now: Instant) {
     let elapsed = now.since(lookedAt).nanoseconds
     guard elapsed >= ProcessUsage.window.nanoseconds else { return }
-    let used = ProcessUsage.processorNanoseconds
+    let used = SystemClock.processCPUNanoseconds
     // Before the first look the time counts from the start of the host, which says nothing.
     if lookedAt != .origin { processorPercent = (used - processorNanoseconds) * 100 / elapsed }
     (lookedAt, processorNanoseconds) = (now, used)

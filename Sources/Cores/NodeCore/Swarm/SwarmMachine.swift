@@ -68,6 +68,8 @@ package struct SwarmMachine: ProtocolCore {
   package private(set) var nextDeadline: Instant?
   /// Whether it has had an event since its last turn ended.
   var hasNews = true
+  /// Whether its storage is closed: it ignores events, and its state stays readable.
+  var isClosed = false
   /// Whether the tables lacked something at the end of the last turn; kept for the same reason.
   package private(set) var isLoaded = false
 
@@ -165,6 +167,7 @@ package struct SwarmMachine: ProtocolCore {
   package mutating func handle(
     _ event: consuming SwarmEvent, at now: Moment, into effects: inout SwarmEffects
   ) {
+    guard !isClosed else { return }
     switch event {
     case .cluster(let view): follow(view, into: &effects)
     case .connected(let peer, let node):
@@ -214,7 +217,14 @@ package struct SwarmMachine: ProtocolCore {
   /// Whether a turn or a deadline is anything to it: there was an event, or something is due. The
   /// node goes on for its control plane alone much more often than for a swarm.
   func isDue(at now: Moment) -> Bool {
-    hasNews || nextDeadline.map { $0 <= now.instant } ?? true
+    !isClosed && (hasNews || nextDeadline.map { $0 <= now.instant } ?? true)
+  }
+
+  /// Ends every write that waits, and ignores events from now on.
+  mutating func close(at now: Moment, into effects: inout SwarmEffects) {
+    let end = Moment(instant: Instant(nanoseconds: .max), wallMilliseconds: now.wallMilliseconds)
+    expireWrites(at: end, into: &effects)
+    (isClosed, nextDeadline) = (true, nil)
   }
 
   /// Takes what the event led to.

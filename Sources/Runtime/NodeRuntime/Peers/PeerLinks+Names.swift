@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import Configuration
 internal import NodeCore
 internal import Primitives

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import Archives
 internal import Configuration
 internal import CoreKit
@@ -7,28 +8,6 @@ internal import QUICTransport
 internal import Records
 internal import Telemetry
 internal import Wire
-
-/// The first byte of a request: what is asked.
-enum RequestKind: UInt8 {
-  /// A range of bundles: answered by bundles, one frame each.
-  case pull = 1
-  /// Admission of a new node: answered by one frame of `JoinAnswer`.
-  case join = 2
-  /// A snapshot or a part of it: answered by `SnapshotAnswer`, in as many frames as it takes.
-  case snapshot = 3
-  /// Texts and keys of memories, to be kept: answered by one frame when they are on the disk.
-  case keep = 4
-  /// Texts and keys that the asker lacks: answered by one frame of `ReplicaBatch`.
-  case fetch = 5
-  /// A question about memories: answered by one frame of `SpaceAnswer`.
-  case recall = 6
-  /// Whether the member has handed over its memories: answered by one byte, 1 if it has.
-  case handover = 7
-  /// Encrypted texts and keys for a backup: answered by one frame of `BackupShare`.
-  case backup = 11
-  /// The node's configured name: answered by one frame of it in UTF-8.
-  case name = 12
-}
 
 /// Questions to peers and their questions, and the answers to both.
 extension PeerLinks {
@@ -46,13 +25,13 @@ extension PeerLinks {
   }
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
-    if takeName(frame, id) || node.memories?.take(frame, id) == true { return }
-    node.main.takeResponse(frame, id)
+    if takeName(frame, id) { return }
+    for swarm in node.swarms { swarm.receiveResponse(frame, id) }
   }
 
   func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
-    if nameRequests.removeValue(forKey: id) != nil || node.memories?.end(id, how) == true { return }
-    node.main.endPull(id, how)
+    if nameRequests.removeValue(forKey: id) != nil { return }
+    for swarm in node.swarms { swarm.endResponse(id, how) }
   }
 
   func transport(_ transport: QUICTransport, receivedRequest frame: [UInt8], id: RequestID) {
@@ -60,37 +39,22 @@ extension PeerLinks {
       refuseRequest(id, "its kind is unknown")
       return
     }
-    guard kind == .join || peer(of: id.connection) != nil else {
+    let member = peer(of: id.connection).map { peers[Int($0.value)].node }
+    guard kind == .join || member != nil else {
       refuseRequest(id, "a non-member may only request to join")
       return
     }
     let body = Array(frame.dropFirst())
+    if kind == .name { return answer(id, Array(configuration.settings.name.utf8)) }
+    guard kind != .join, let member else { return node.admit(body, id) }
     do throws(WireError) {
-      switch kind {
-      case .pull:
-        guard body.count <= PullRequest.encodedBytesMax else { throw .overLimit }
-        node.main.serve(try PullRequest(decoding: body), id)
-      case .join: node.admit(body, id)
-      case .snapshot: node.main.serveSnapshot(body, id)
-      case .backup:
-        guard let backup = node.backup else { return refuseRequest(id, "this node is starting") }
-        backup.serve(try BackupRequest(decoding: body), id)
-      case .name: answer(id, Array(configuration.settings.name.utf8))
-      case .keep, .fetch, .recall, .handover: serveMemories(kind, body, id)
-      }
+      try swarm.serve(kind, body, id, of: member)
     } catch {
       refuseRequest(id, "\(error)")
     }
   }
 
-  private func serveMemories(_ kind: RequestKind, _ body: [UInt8], _ id: RequestID) {
-    guard let memories = node.memories, let peer = peer(of: id.connection) else {
-      return refuseRequest(id, "this node does not store memories")
-    }
-    if kind == .recall { return memories.serveQuestion(body, id) }
-    if kind == .handover { return answer(id, [memories.isHandedOver ? 1 : 0]) }
-    memories.serve(kind == .keep ? .keep : .fetch, body, id, of: peers[Int(peer.value)].node)
-  }
+  func cancel(_ id: RequestID) { transport.cancel(id) }
 
   func refuseRequest(_ id: RequestID, _ reason: String) {
     counters.requestsRefused += 1

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
@@ -15,7 +16,7 @@ internal import Telemetry
 ///
 /// A peer has one index for as long as the node runs, whichever connection it comes by. What comes
 /// on a channel is handed to whoever reads it; each of them is the door for its own kind.
-final class PeerLinks: NodePart {
+final class PeerLinks: PeerNetwork {
   /// Nodes that one run of this node may meet; a core numbers them with sixteen bits.
   private static let peersMax = 4_096
 
@@ -61,6 +62,30 @@ final class PeerLinks: NodePart {
   }
 
   var isUp: Bool { transportOrNone != nil }
+  var configuration: NodeConfiguration { node.configuration }
+  var loop: EventLoop { node.loop }
+  var logger: Logger { node.logger }
+  var moment: Moment { node.moment }
+
+  /// The swarm that frames are routed to. A frame that names none is for `main`, and none does yet.
+  var swarm: SwarmHost { node.swarms[Int(SwarmIndex.main.value)] }
+
+  var connectedPeers: [(index: PeerIndex, node: NodeID)] {
+    peers.indices.filter { peers[$0].connection != nil }.map {
+      (PeerIndex(UInt16($0)), peers[$0].node)
+    }
+  }
+
+  /// Ends all connections, which are dialled again at once: peers exchange frontiers and forget
+  /// what this node has acknowledged only when a connection begins.
+  func disconnectAll() {
+    for connection in peers.compactMap(\.connection) { transport.abandon(connection) }
+  }
+
+  /// Cancels the responses that a closed swarm will not complete.
+  func cancelAnswers() {
+    for (id, frames) in answers where frames.isEmpty { cancelAnswer(id) }
+  }
 
   /// Takes the transport that this is the delegate of, and dials.
   func attach(_ transport: QUICTransport) {
@@ -300,6 +325,7 @@ extension PeerLinks: QUICTransportDelegate {
     if role == .dialler { transport.connect(to: address, expecting: key) }
     changedAt = moment.instant
     node.step(.connected(index, member))
+    swarm.peerChanged(index, isConnected: true)
     seekMembers()
   }
 
@@ -316,6 +342,7 @@ extension PeerLinks: QUICTransportDelegate {
       [LogField("peer", member.key.short), LogField("reason", reason.description)])
     changedAt = moment.instant
     node.step(.disconnected(index))
+    swarm.peerChanged(index, isConnected: false)
     if case .keyInUse(let place) = reason { noteTwin(at: place, seenBy: member) }
     if isShutOut(member) { followMembers() }
     seekMembers()
@@ -326,7 +353,7 @@ extension PeerLinks: QUICTransportDelegate {
   private func noteTwin(at place: String, seenBy member: NodeID) {
     keyWitnesses.insert(member)
     guard keyWitnesses.count > dialled.count / 3 else { return }
-    fail(
+    node.fail(
       "another process is using this node's key, at \(place): stop one of them; to add a "
         + "node, run swarmoracle node init --join")
   }
@@ -347,11 +374,11 @@ extension PeerLinks: QUICTransportDelegate {
   ) {
     guard let peer = peer(of: id) else { return refuseGuest(id) }
     switch channel {
-    case .bundles: node.main.takeBundle(frame, from: peer)
-    case .control: node.main.takeMessage(frame, from: peer)
+    case .bundles: swarm.receiveBundle(frame, from: peer)
+    case .control: swarm.receiveMessage(frame, from: peer)
     case .consensus:
-      if frame.first == FinalityVerifierWorker.frameTag {
-        node.main.receiveFinality(Array(frame.dropFirst()), from: peer)
+      if frame.first == SwarmHost.finalityTag {
+        swarm.receiveFinality(Array(frame.dropFirst()), from: peer)
       } else {
         node.receiveControl(frame, from: peer, isDatagram: false)
       }
@@ -371,11 +398,11 @@ extension PeerLinks: QUICTransportDelegate {
     switch channel {
     case .bundles:
       peers[place].isBlocked = false
-      node.main.step(.pushReady(peer))
+      swarm.step(.pushReady(peer))
     case .consensus:
       guard peers[place].isDeaf else { return }
       peers[place].isDeaf = false
-      node.main.step(.finality(.pathFree(peer, peers[place].node)))
+      swarm.step(.finality(.pathFree(peer, peers[place].node)))
     case .control: break
     }
   }

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import CoreKit
 internal import MemoryCore
@@ -23,7 +24,7 @@ extension NodeHost {
     }
     var found: [Finding] = []
     if let lag, !isExplained { found.append((.catchingUp, NodeHost.reason(for: lag))) }
-    return found + memoryTroubles
+    return found + main.memoryTroubles
   }
 
   private static func reason(for lag: CatchUpWatch.Lag) -> String {
@@ -37,40 +38,4 @@ extension NodeHost {
     }
   }
 
-  private var memoryTroubles: [Finding] {
-    guard let memories else { return [] }
-    let status = memories.status
-    var found: [Finding] = []
-    if let failure = memories.driver.failure {
-      found.append((.memoriesBehind, "the memories of this node cannot be checked: \(failure)"))
-    } else if !watch.catchUp.isCaughtUp {
-      // Until then it is not known what the node should have, and `catching-up` says so.
-    } else if !status.isChecked {
-      found.append(
-        (
-          .memoriesBehind,
-          "this node is checking and fetching its memories; \(status.missingCount) are known "
-            + "to be missing"
-        ))
-    } else if !memories.isCataloged {
-      found.append((.memoriesBehind, "this node is indexing its memories"))
-    } else if status.isLeaving, status.surplusCount > 0 {
-      found.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
-    }
-    if status.isChecked, status.unavailableCount > 0 {
-      let names = status.absent.map(\.key.short).joined(separator: ", ")
-      found.append(
-        (
-          .memoriesUnavailable,
-          "\(status.unavailableCount) memory contents or keys have no reachable replica"
-            + (names.isEmpty ? "" : "; no response from \(names)")
-        ))
-    }
-    if status.lostCount > 0 {
-      found.append(
-        (.memoriesLost, "no node has the content or key of \(status.lostCount) memories"))
-    }
-    if let reason = memories.embeddingTrouble { found.append((.embeddingsBehind, reason)) }
-    return found
-  }
 }

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 package import AgentService
 internal import CausalClocks
 internal import CoreKit
@@ -30,7 +31,7 @@ extension NodeHost {
         || now > startedMilliseconds + NodeHost.startMillisecondsMax,
       status: ServiceStatus.text(
         troubles, isLeader: ask { $0.control.raft.isLeader },
-        isWritingSnapshot: main.finality.snapshots.isWriting))
+        isWritingSnapshot: main.isWritingSnapshot))
   }
 }
 

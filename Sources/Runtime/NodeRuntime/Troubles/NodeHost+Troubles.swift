@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import AgentService
 internal import BFTCore
 internal import CausalClocks
@@ -14,11 +15,10 @@ internal import Telemetry
 
 /// Finding out in which states of the table of troubles the node is.
 extension NodeHost {
-  /// A trouble that the node has now, and why where there is more to say than its meaning.
-  typealias Finding = (trouble: Trouble, reason: String?)
+  typealias Finding = TroubleFinding
 
   /// Those that are told where they begin.
-  private static let toldElsewhere: [Trouble] = [.diskFull, .stopping]
+  private static let toldElsewhere: [Trouble] = [.diskFull, .stopping, .repairing]
 
   var troubles: [TroubleReport] {
     lookForTroubles()
@@ -58,10 +58,10 @@ extension NodeHost {
     lookAtDisk(at: now)
     // Whoever was removed reaches nobody: that needs no remedies of its own.
     let isRemoved = core.control.isRemoved(configuration.node)
-    var found = ownTroubles + loadTroubles
+    var found = ownTroubles + main.troubles(isMember: !isRemoved)
     if !isRemoved {
-      found += clusterTroubles + finalityTroubles(at: now)
-      found += readinessTroubles(besides: found)
+      found += clusterTroubles
+      if main.isOpen { found += readinessTroubles(besides: found) }
     }
     for news in watch.book.note(found, at: now, milliseconds: wallMilliseconds) {
       switch news {
@@ -106,52 +106,8 @@ extension NodeHost {
     if let count = watch.connectionsMax {
       found.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
-    if main.rescue != nil { found.append((.rescueAwaited, nil)) }
-    if let reason = memoryStore.lookAtDamage() { found.append((.memoriesDamaged, reason)) }
-    if let reason = backup?.lateness { found.append((.backupLate, reason)) }
-    if let reason = backup?.incompleteness { found.append((.backupIncomplete, reason)) }
     if let reason = watch.adminFault { found.append((.noAdminSocket, reason)) }
     return found
-  }
-
-  private var loadTroubles: [Finding] {
-    var found: [Finding] = []
-    if main.ask({ $0.isAwaitingClock }) { found.append((.clockAwaited, nil)) }
-    if areWritesFull {
-      found.append(
-        (.writesFull, "\(waits.count(.level)) writes are waiting for their consistency level"))
-    }
-    if main.isStorageLoaded || links.arePaused, !isDiskFull {
-      found.append(
-        (
-          .overloaded,
-          "\(main.verifier.pendingBytes >> 10) KiB of bundles from peers are queued for "
-            + "verification, and \(main.storage.statistics.pendingBytes >> 10) KiB for the disk"
-        ))
-    }
-    return found
-  }
-
-  private var areWritesFull: Bool {
-    waits.count(.level) >= configuration.settings.limits.pendingWrites
-  }
-
-  /// Why a write was not taken, and when the next one may be.
-  var writeRefusal: WriteResult {
-    let (trouble, reason): (Trouble, String) =
-      if fatal != nil {
-        (.stopping, "the node is stopping")
-      } else if main.ask({ $0.isAwaitingClock }) {
-        (.clockAwaited, "new writes are waiting for the clock to catch up")
-      } else if areWritesFull {
-        (.writesFull, "too many writes are waiting for their consistency level")
-      } else {
-        (.overloaded, "too many writes are pending")
-      }
-    let present = watch.book.present.first { $0.trouble == trouble }
-    return .overloaded(
-      retryAfterSeconds: present?.pauseSeconds(atMilliseconds: wallMilliseconds)
-        ?? trouble.pauseSeconds.lowerBound, reason: reason)
   }
 
   // MARK: The cluster
@@ -180,20 +136,6 @@ extension NodeHost {
         ))
     }
     if let reason = olderMembers { found.append((.oldMembers, reason)) }
-    let missing = watch.lanes.look(at: moment.instant) {
-      main.ask { $0.gossip.frontierAhead }
-    } lack: { goal in
-      goal.entries.reduce(0) { sum, entry in
-        let held = main.ask { $0.gossip.head(of: entry.lane) }?.number ?? 0
-        let lacking = entry.number - min(entry.number, held)
-        // Peers may claim any number.
-        return sum > .max - lacking ? .max : sum + lacking
-      }
-    }
-    if missing > 0 {
-      found.append((.behind, "this node is lagging by \(missing) bundles"))
-    }
-    if let reason = forkedLanes { found.append((.laneForked, reason)) }
     return found
   }
 
@@ -223,41 +165,4 @@ extension NodeHost {
 
   private static func list(_ names: [String]) -> String { names.joined(separator: ", ") }
 
-  /// Lanes that forked and whose nodes have not gone on in others.
-  private var forkedLanes: String? {
-    let forks = main.machine.gossip.forkProofs
-    guard !forks.isEmpty else { return nil }
-    let heads = main.machine.gossip.heads
-    let stopped = forks.filter { fork in
-      let end = heads.first { $0.lane == fork.lane }?.lastTime ?? .zero
-      let node = fork.first.header.node
-      return !heads.contains { $0.node == node && $0.lane != fork.lane && $0.lastTime > end }
-    }
-    guard !stopped.isEmpty else { return nil }
-    let names = stopped.map { "\($0.first.header.node.key.short)" }
-    return "new bundles are rejected from the forked lanes of \(NodeHost.list(names))"
-  }
-
-  // MARK: Finality
-
-  private func finalityTroubles(at now: Instant) -> [Finding] {
-    guard let plane = main.machine.finality else { return [] }
-    var found: [Finding] = []
-    if let hindrance = main.finalityHindrance { found.append(hindrance) }
-    if let abstention = main.abstention { found.append(abstention) }
-    let executed = main.finality.executed.height
-    let missing = watch.ledger.look(at: now) {
-      plane.engine.finalized.height
-    } lack: { goal in
-      goal - min(goal, executed)
-    }
-    if missing > 0 {
-      found.append(
-        (.ledgerBehind, "execution is lagging by \(missing) final blocks"))
-    }
-    if let reason = main.finality.snapshots.statistics.lastFailure {
-      found.append((.snapshotFailed, "the last snapshot failed: \(reason)"))
-    }
-    return found
-  }
 }

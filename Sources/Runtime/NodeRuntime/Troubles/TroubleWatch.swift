@@ -23,8 +23,7 @@ struct TroubleWatch {
   var lookedAt: Instant?
   var timer: TimerToken?
   var catchUp = CatchUpWatch()
-  var lanes = LagWatch<Frontier>()
-  var ledger = LagWatch<UInt64>()
+
   /// How many agents can connect, when that is fewer than usual.
   var connectionsMax: Int?
   /// Why there is no admin socket.
@@ -54,33 +53,5 @@ struct TroubleWatch {
     diskThread?.join()
     diskThread = nil
     self.diskBytes = diskBytes
-  }
-}
-
-extension Logger {
-  /// Says that a node has a trouble: in the words of the table, with its name, the reason where
-  /// that says more, further details, and the remedy. Who waits for a start hears what it does.
-  func tell(
-    _ trouble: Trouble, _ reason: String? = nil, _ details: [LogField] = [],
-    at level: LogLevel? = nil
-  ) {
-    let usual: LogLevel =
-      switch trouble.readiness {
-      case .lost: .error
-      case .kept, .withoutQuorum: .warning
-      // What many a start takes some time for.
-      case .unanswered: .info
-      }
-    report(.began("\(trouble.meaning)"))
-    var fields = [LogField("trouble", trouble.rawValue)]
-    if let reason, reason != "\(trouble.meaning)" { fields.append(LogField("reason", reason)) }
-    log(level ?? usual, trouble.meaning, fields + details + [LogField("remedy", trouble.remedy)])
-  }
-
-  /// Says that a trouble is over.
-  func tellEnd(of trouble: Trouble) {
-    log(
-      .info, "a health condition cleared",
-      [LogField("trouble", trouble.rawValue), LogField("was", "\(trouble.meaning)")])
   }
 }

@@ -28,10 +28,18 @@ final class WebhookSender: WebhookBackend {
     self.node = node
     self.service = service
     service.webhookHosts = WebhookSender.rules(node.configuration.settings)
-    service.webhooks = WebhookDispatcher(for: service, at: self)
+
     ends = node.loop.makeMailbox(limit: WebhookSender.endsMax) { [weak self] ends in
       for end in ends { self?.take(end) }
     }
+    resume()
+  }
+
+  /// Begins delivering, also after `leave`.
+  func resume() {
+    // They belong to the previous dispatcher, and are sent again.
+    underWay = [:]
+    service.webhooks = WebhookDispatcher(for: service, at: self)
     timer = node.loop.makeTimer { [weak self] in self?.look() }
     look()
   }
@@ -54,7 +62,7 @@ final class WebhookSender: WebhookBackend {
     node.loop.arm(timer, at: node.loop.now() + WebhookSender.lookNanoseconds)
   }
 
-  /// Leaves the webhooks to others, because the node is about to stop.
+  /// Leaves the webhooks to others, because the node is about to stop or its swarm is closed.
   func leave() {
     guard let timer else { return }
     node.loop.cancel(timer)

@@ -1,0 +1,131 @@
+internal import SwarmRuntime
+internal import AgentService
+internal import BFTCore
+internal import Configuration
+internal import CoreKit
+internal import ExecutionCore
+internal import JSONText
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import Telemetry
+
+/// What this node's operator says on who validates blocks.
+extension NodeHost {
+  /// Gives this node's consent to a change of validators that would lead to what it says; `reply`
+  /// gets the line that answers.
+  func consent(to change: ValidatorChange, reply: @escaping (String) -> Void) {
+    main.validatorStatuses { [unowned self] result in
+      do throws(AdminCommandError) {
+        guard case .success(let statuses) = result else {
+          throw AdminCommandError("the ledger cannot be read right now: retry")
+        }
+        try consent(to: change, statuses, reply: reply)
+      } catch {
+        reply(NodeHost.refusal(error))
+      }
+    }
+  }
+
+  private func consent(
+    to change: ValidatorChange, _ statuses: [(node: NodeID, status: ValidatorStatus)],
+    reply: @escaping (String) -> Void
+  ) throws(AdminCommandError) {
+    guard let engine = main.machine.finality?.engine else {
+      preconditionFailure("a node runs without finality")
+    }
+    if let reason = engine.consentHindrance { throw AdminCommandError(reason) }
+    let turn: ValidatorTurn
+    do throws(ValidatorChange.Fault) {
+      turn = try change.turn(after: engine.validators, statuses)
+    } catch {
+      throw AdminCommandError(error.description)
+    }
+    for node in change.added { try checkPresence(of: node) }
+    main.step(.finality(.proposeChange(added: change.added, removed: change.removed)))
+    logger.log(
+      .info, "consented to a validator change",
+      [
+        LogField("added", NodeHost.keys(change.added)),
+        LogField("removed", NodeHost.keys(change.removed)),
+      ])
+    let deadline = moment.instant + .seconds(5)
+    main.wait(for: .level, until: deadline) { [unowned self] in
+      consents(to: change, in: engine.epoch)
+    } completion: { count in
+      guard let count else {
+        return reply(
+          NodeHost.refusal(
+            AdminCommandError("the disk is slow, and the write may still complete: retry")))
+      }
+      reply(NodeHost.consented(count, to: turn, engine))
+    }
+  }
+
+  /// The line that says how far a change is.
+  private static func consented(_ count: Int, to turn: ValidatorTurn, _ engine: BFT) -> String {
+    NodeHost.object { writer in
+      writer.key("epoch")
+      writer.unsigned(engine.epoch)
+      writer.key("consents")
+      writer.integer(count)
+      writer.key("quorum")
+      writer.integer(engine.validators.quorum)
+      writer.key("validators")
+      writer.beginArray()
+      for node in turn.members.sorted() { writer.string(node.key.hexadecimal) }
+      writer.endArray()
+    }
+  }
+
+  /// How many validators consent to a change, this node among them; `nil` until its own consent is
+  /// on the disk, which is when it counts.
+  private func consents(to change: ValidatorChange, in epoch: UInt64) -> Int? {
+    guard let engine = main.machine.finality?.engine else { return nil }
+    // The change is final by now.
+    if engine.epoch != epoch || engine.isEnding { return engine.validators.quorum }
+    let consenting = engine.proposedChanges.first {
+      $0.added == change.added && $0.removed == change.removed
+    }?.consenting
+    return consenting.flatMap { $0.contains(configuration.node) ? $0.count : nil }
+  }
+
+  /// Checks that a node that is to vote is there to do it.
+  private func checkPresence(of node: NodeID) throws(AdminCommandError) {
+    let id = node.key.hexadecimal
+    guard let member = members.first(where: { $0.node == node }), member.role != nil else {
+      throw AdminCommandError(
+        "\(id) is not a member of the cluster: join it with a join token first")
+    }
+    guard member.isReachable else {
+      throw AdminCommandError(
+        "\(id) is unreachable from this node, and an offline validator reduces fault "
+          + "tolerance: start it first"
+      )
+    }
+  }
+
+  /// Has this node nullify its doubtful views; returns the line that answers the operator.
+  func resumeVoting() throws(AdminCommandError) -> String {
+    guard let engine = main.machine.finality?.engine else {
+      preconditionFailure("a node runs without finality")
+    }
+    guard main.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+    let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
+    if isAbstaining {
+      if let reason = engine.resumeHindrance { throw AdminCommandError(reason) }
+      main.step(.finality(.resumeVoting))
+      logger.log(
+        .warning, "nullifying views in which this node may have voted, at the operator's request",
+        [LogField("epoch", "\(engine.epoch)"), LogField("from", "\(engine.view)")])
+    }
+    return NodeHost.object { writer in
+      writer.key("resumed")
+      writer.bool(isAbstaining)
+    }
+  }
+
+  private static func keys(_ nodes: [NodeID]) -> String {
+    nodes.map(\.key.hexadecimal).joined(separator: ",")
+  }
+}

@@ -1,0 +1,157 @@
+internal import SwarmRuntime
+internal import AgentService
+internal import Configuration
+internal import CoreKit
+internal import ExecutionCore
+internal import FinalityStorage
+internal import Primitives
+internal import QUICTransport
+internal import Reactor
+internal import Records
+internal import SnapshotCore
+internal import Telemetry
+internal import Wire
+
+/// Fetches a snapshot before a fresh node starts, from the founders and the `KnownPeers`.
+///
+/// It runs a transport and a loop of its own, with the node's key. When nobody has a snapshot the
+/// node starts with nothing, and everything comes by replay.
+final class SnapshotClient: VisitingDelegate {
+  private let configuration: NodeConfiguration
+  private let logger: Logger
+  private let download: SnapshotDownload
+  private let loop: EventLoop
+  private var timer: TimerToken?
+  private var transport: QUICTransport?
+  private var connections: [(key: PeerKey, id: PeerConnectionID?)] = []
+  private var requests = SnapshotRequests()
+  private var failure: (any Error)?
+
+  init(_ download: SnapshotDownload, _ configuration: NodeConfiguration, _ logger: Logger) throws {
+    self.download = download
+    self.configuration = configuration
+    self.logger = logger
+    loop = try EventLoop()
+  }
+
+  private var isOver: Bool { download.isOver || failure != nil }
+
+  /// Runs the download until it is over; throws `SnapshotDownload.Stopped` after a signal.
+  func run() throws {
+    var quic = try NodeStart.transportConfiguration(configuration, seed: loop.now())
+    // The node's own addresses are for the node: nobody is to find this side there.
+    quic.bindAddresses = configuration.settings.transportListen.compactMap {
+      SocketAddress($0.isIPv6 ? "[::]:0" : "0.0.0.0:0")
+    }
+    let transport = try QUICTransport(
+      configuration: quic, loop: loop, delegate: self, log: TransportLog.sink(logger))
+    self.transport = transport
+    timer = loop.makeTimer { [unowned self] in give(.deadline) }
+    give(.deadline)
+    let signals = try TerminationSignals.watch(on: loop) { [unowned self] signal in
+      logger.log(.info, "shutting down", [LogField("signal", "\(signal)")])
+      failure = SnapshotDownload.Stopped()
+      loop.stop()
+    }
+    defer { loop.deregister(signals) }
+    dial(transport)
+    let seeds = SeedLookup(configuration.settings.transportSeeds, loop) { addresses in
+      for address in addresses { transport.knock(at: address) }
+    }
+    seek(seeds, after: SeedSearch.patience)
+    try loop.run()
+    transport.shutdown { [loop] in loop.stop() }
+    try loop.run()
+    if let failure { throw failure }
+  }
+
+  /// Looks for members at the seeds as long as none is in reach.
+  private func seek(_ seeds: SeedLookup, after delay: TimeSpan) {
+    loop.schedule(at: loop.now() + delay.nanoseconds) { [weak self] in
+      guard let self, !isOver else { return }
+      if connections.allSatisfy({ $0.id == nil }) { seeds.begin() }
+      seek(seeds, after: SeedSearch.longestAlone)
+    }
+  }
+
+  private func dial(_ transport: QUICTransport) {
+    var targets = configuration.genesis.voters.filter { $0.node != configuration.node }
+      .map { ($0.node.key.bytes, $0.transport.description) }
+    targets += KnownPeers.read(configuration).entries.map { ($0.key.key.bytes, $0.value) }
+    for (bytes, address) in targets where address != NetworkAddress.nowhere.description {
+      guard let key = PeerKey(bytes), let target = SocketAddress(address),
+        !connections.contains(where: { $0.key == key })
+      else { continue }
+      connections.append((key, nil))
+      transport.connect(to: target, expecting: key)
+    }
+  }
+
+  private func give(_ event: SnapshotFetch.Event) {
+    guard !isOver else { return }
+    do {
+      try download.handle(event, at: Instant(nanoseconds: loop.refreshClock())) { carryOut($0) }
+    } catch {
+      failure = error
+    }
+    if let deadline = download.nextDeadline, let timer { loop.arm(timer, at: deadline.nanoseconds) }
+    if isOver { loop.stop() }
+  }
+
+  private func carryOut(_ effects: SnapshotFetch.Effects) {
+    for request in requests.remove(effects.cancelled) { transport?.cancel(request) }
+    for ask in effects.asks {
+      if let id = connections[Int(ask.peer.value)].id,
+        case .sent(let request) = transport?.request(ask.frame, to: id)
+      {
+        requests.add(request, for: ask.identifier)
+      } else {
+        // Not at once: the step that asked is not over.
+        loop.schedule(at: loop.now()) { [weak self] in self?.give(.failed(ask.identifier)) }
+      }
+    }
+    for ban in effects.banned {
+      let peer = connections[Int(ban.peer.value)]
+      logger.log(
+        .warning, "a peer sent an invalid snapshot",
+        [LogField("peer", peer.key.description), LogField("how", "\(ban.lie)")])
+      if let id = peer.id { transport?.disconnect(id) }
+    }
+  }
+
+  // MARK: The transport
+
+  private func index(of key: PeerKey) -> Int? { connections.firstIndex { $0.key == key } }
+
+  func transport(
+    _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
+  ) -> Bool {
+    role == .dialler && index(of: key) != nil
+  }
+
+  func transport(
+    _ transport: QUICTransport, connected id: PeerConnectionID, key: PeerKey,
+    address: SocketAddress, role: ConnectionRole
+  ) {
+    guard let index = index(of: key) else { return }
+    connections[index].id = id
+    give(.connected(PeerIndex(UInt16(index))))
+  }
+
+  func transport(
+    _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
+    reason: DisconnectReason
+  ) {
+    guard let index = index(of: key), connections[index].id == id else { return }
+    connections[index].id = nil
+    give(.disconnected(PeerIndex(UInt16(index))))
+  }
+
+  func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
+    requests.receive(frame, id)
+  }
+
+  func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
+    if let event = requests.end(id, how) { give(event) }
+  }
+}

@@ -1,0 +1,103 @@
+internal import Archives
+internal import Configuration
+internal import ControlCore
+internal import LaneStorage
+internal import Memories
+internal import MemoryStorage
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import Telemetry
+
+/// The memories of a cluster as one node's data directory and its peers have them.
+///
+/// It reads with connections of its own, so it works beside a running node without queuing behind
+/// agents' requests, and for a stopped node.
+final class StoredMemories: MemorySource {
+  /// The rows that are read at once; short reads let the node truncate its write-ahead log.
+  private static let pageRows = 4_096
+
+  let keyRecipients: [ArchiveRecipient]
+  private let configuration: NodeConfiguration
+  private let cluster: BackupCluster
+  private let logger: Logger
+  private let isGivenUp: () -> Bool
+  private let reader: Reader
+  private let facts: FactReader
+  private var store: MemoryStore?
+
+  init(
+    of configuration: NodeConfiguration, in cluster: BackupCluster,
+    keyRecipients: [ArchiveRecipient], _ logger: Logger, unless isGivenUp: @escaping () -> Bool
+  ) throws {
+    self.configuration = configuration
+    self.cluster = cluster
+    self.keyRecipients = keyRecipients
+    self.logger = logger
+    self.isGivenUp = isGivenUp
+    let reader = try Reader(reading: SwarmSetup(configuration).paths.swarm.own)
+    self.reader = reader
+    facts = FactReader { try reader.rows($0, parameters: $1, limit: $2) }
+  }
+
+  func members() throws -> [(node: NodeID, isReplica: Bool)] {
+    var others = Set(configuration.genesis.voters.map(\.node))
+    for row in try reader.rows("SELECT node FROM \(LiveTables.memberSchema.name)", limit: .max) {
+      guard case .bytes(let bytes) = row[0], let key = Digest(bytes) else { continue }
+      others.insert(NodeID(key: key))
+    }
+    others.subtract(cluster.roles.filter { $0.role == nil }.map(\.node) + [configuration.node])
+    let edges = Set(cluster.roles.filter { $0.role == .edge }.map(\.node))
+    return ([configuration.node] + others.sorted()).map { ($0, !edges.contains($0)) }
+  }
+
+  func forEachSpaceFact(_ body: (MemoryFact) throws -> Void) throws {
+    try forEachFact(of: LiveTables.spaceFactSchema, in: nil, body)
+  }
+
+  func forEachFact(in space: SpaceID, _ body: (MemoryFact) throws -> Void) throws {
+    try forEachFact(of: LiveTables.memoryFactSchema, in: space, body)
+  }
+
+  func facts(about memory: MemoryID) throws -> [MemoryFact] {
+    try facts.lifecycle(of: memory).compactMap { MemoryFact($0.fact) }
+  }
+
+  func ask(_ member: NodeID, for request: BackupRequest) throws -> BackupShare? {
+    var request = request
+    request.revision = cluster.revision
+    let share = member == configuration.node ? ownShare(request) : cluster.ask(member, request)
+    if isGivenUp() { throw ArchiveMaker.GivenUp() }
+    return share
+  }
+
+  /// What this node has; `nil` when its store cannot be read, so that other replicas are asked.
+  private func ownShare(_ request: BackupRequest) -> BackupShare? {
+    do {
+      let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
+      let store = try store ?? MemoryStore(reading: files.directory, secret: files.secret)
+      self.store = store
+      return try BackupShare(for: request, from: store, to: keyRecipients)
+    } catch {
+      logger.log(
+        .warning, "cannot read this node's memories for a backup",
+        [LogField("reason", "\(error)")])
+      return nil
+    }
+  }
+
+  private func forEachFact(
+    of table: TableSchema, in space: SpaceID?, _ body: (MemoryFact) throws -> Void
+  ) throws {
+    var last: FactReader.Found?
+    while true {
+      let limit = StoredMemories.pageRows
+      let page =
+        try space.map { try facts.facts(of: $0, afterRow: last?.row, limit: limit) }
+        ?? facts.facts(in: table, after: last?.row ?? 0, limit: limit)
+      for found in page { try MemoryFact(found.fact).map(body) }
+      guard page.count == limit else { return }
+      last = page.last
+    }
+  }
+}

@@ -1,0 +1,216 @@
+internal import BFTCore
+internal import Configuration
+internal import Crypto
+internal import ExecutionCore
+internal import FinalityStorage
+internal import LaneStorage
+internal import NodeCore
+internal import OperationCore
+internal import Platform
+internal import Primitives
+internal import Records
+internal import Telemetry
+
+/// Brings what is final from its files to where agreement goes on.
+enum FinalityStart {
+  /// Heights of an epoch: part of the protocol, every node of a chain must have the same.
+  static let epochLength: UInt64 = 10_000
+
+  /// What a node's files lead to.
+  struct Opened {
+    let configuration: FinalityPlaneConfiguration
+    let recovery: FinalityRecovery
+    let journal: VoteJournal
+    let gate: FinalityVerifierWorker
+    /// The last executed height and its root.
+    let executed: (height: UInt64, root: Digest)
+    /// What answers readers beside the thread that executes.
+    let reader: LedgerReader
+    let snapshots: SnapshotService
+    let scrubber: LedgerScrubber
+
+    let worker: ExecutionWorker
+  }
+
+  /// Opens the vote journal and the ledger, and makes the threads' parts ready to run.
+  static func open(
+    _ setup: SwarmSetup, _ opening: sending LedgerOpening,
+    lanes storage: SwarmStorage, inbox: SwarmInbox
+  ) throws -> Opened {
+    let chain = setup.chain
+    let founders = try setup.founders()
+    let (paths, logger) = (setup.paths, setup.logger)
+    let (journal, votes) = try openVotes(setup, inbox)
+    let snapshots = SnapshotService(
+      paths, ledgerDirectory: paths.ledger.own, chain: chain,
+      interval: UInt64(setup.configuration.settings.limits.snapshotBlocks),
+      isFirstWanted: try setup.base != nil || storage.makeReader().hasBases, logger)
+    // A failed attempt must leave no thread that writes: the next one follows in this process.
+    var isOpen = false
+    defer { if !isOpen { snapshots.stop() } }
+    var state = try execution(
+      chain, founders, opening, base: setup.base, lanes: storage.makeReader(),
+      snapshots: snapshots)
+
+    var engine = BFTConfiguration(
+      chain: chain, genesis: founders, key: setup.configuration.nodeKey.signingKey)
+    engine.epochLength = epochLength
+    let gate = FinalityVerifierWorker(chain: chain)
+    let recovery: FinalityRecovery
+    do {
+      try state.resume()
+      try snapshots.findCuts(in: state.database.reads)
+      recovery = try self.recovery(state, votes)
+      gate.learn(founders, epoch: 1)
+      for epoch in try state.database.reads.epochs() {
+        gate.learn(epoch.validators, epoch: epoch.epoch)
+      }
+    } catch {
+      // The first error says what is wrong.
+      try? state.close()
+      throw error
+    }
+    if let end = recovery.engine.unconfirmed { gate.lack(end.validators, epoch: end.epoch) }
+    let reader = try LedgerReader(directory: paths.ledger.own, chain: chain, tables: Ledger.schemas)
+    isOpen = true
+    return Opened(
+      configuration: FinalityPlaneConfiguration(engine: engine), recovery: recovery,
+      journal: journal, gate: gate, executed: (state.ledger.height, state.ledger.root),
+      reader: reader, snapshots: snapshots,
+      scrubber: LedgerScrubber(
+        directory: paths.ledger.own, chain: chain, tree: state.committedTree,
+        isUnchecked: state.database.isUnchecked,
+        roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
+        logger: logger),
+      worker: ExecutionWorker(state, onDamage: inbox.report))
+  }
+
+  private static func openVotes(_ setup: SwarmSetup, _ inbox: SwarmInbox) throws -> (
+    VoteJournal, VoteRecovery
+  ) {
+    var options = VoteJournalOptions()
+    options.reserve = setup.reserve
+    let (journal, votes) = try VoteJournal.open(
+      directory: setup.paths.votes,
+      marker: setup.signingMarker,
+      key: setup.configuration.node, chain: setup.chain, options: options, logger: setup.logger,
+      onDurable: { inbox.post(.votesDurable($0)) },
+      onFailure: { inbox.post(.failed("the vote journal failed: \($0)")) })
+    if votes.isAmnesiac {
+      setup.logger.log(
+        .warning,
+        "the vote journal is missing; voting resumes once other validators report their views")
+    }
+    return (journal, votes)
+  }
+
+  // MARK: The ledger
+
+  /// Begins opening the ledger of a node; `known` is what was executed, when that is at hand.
+  static func beginOpening(_ setup: SwarmSetup, _ known: Ledger?) throws -> LedgerOpening {
+    try Files.makeDirectory(setup.paths.finality)
+    return try LedgerOpening(
+      setup.chain, setup.paths.ledger.own, repair: LedgerRepair(setup), known: known,
+      reserve: setup.reserve)
+  }
+
+  /// Begins a ledger, or goes on with a restored one; a chain with a `base` never begins here.
+  static func execution(
+    _ chain: ChainID, _ founders: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
+    lanes: Reader, snapshots: SnapshotService? = nil
+  ) throws -> ExecutionState {
+    let (database, ledger) = try opening.finish()
+    if let base, let start = try database.reads.executed(at: 0), start.root != base.root {
+      try database.close()
+      throw StartError(
+        "this node's data does not start from the state in \(Genesis.fileName); copy the "
+          + "data that was created with that file, or start without data")
+    }
+    guard let ledger else {
+      if try base != nil || lanes.hasBases {
+        try database.close()
+        throw RejoinNeeded(
+          description: "the ledger is missing, and the start of the lanes has been pruned",
+          scope: .ledger)
+      }
+      return try executing(
+        from: begun(chain, founders, in: database), database, lanes, snapshots)
+    }
+    return try executing(from: ledger, database, lanes, snapshots)
+  }
+
+  private static func executing(
+    from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader, _ snapshots: SnapshotService?
+  ) throws -> ExecutionState {
+    var state = try ExecutionState(
+      ledger: ledger, database: database, lanes: lanes, snapshots: snapshots)
+    do {
+      try state.executeStored(through: database.reads.tip()?.height ?? 0)
+    } catch {
+      // The first error says what is wrong.
+      try? state.close()
+      throw error
+    }
+    return state
+  }
+
+  /// The ledger with which a chain begins that has no base, once it is stored.
+  static func begun(
+    _ chain: ChainID, _ founders: ValidatorSet, in database: LedgerDatabase
+  ) throws -> Ledger {
+    var changes = LedgerChanges()
+    // What genesis mints is a function of its validators alone; every block is later than it.
+    let ledger = Ledger(
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, into: &changes)
+    var transaction = LedgerTransaction()
+    transaction.rows = changes.rows
+    transaction.epochs = [LedgerEpoch(first: founders, of: chain)]
+    try database.commit(transaction, durable: true)
+    return ledger
+  }
+
+  // MARK: Agreement
+
+  private static func recovery(
+    _ state: ExecutionState, _ votes: VoteRecovery
+  ) throws -> FinalityRecovery {
+    let reads = state.database.reads
+    let height = state.ledger.height
+    var chain = StoredChain()
+    chain.epochs = try reads.epochs().map {
+      StoredChain.Epoch(
+        number: $0.epoch, parent: $0.parent, validators: $0.validators, handover: $0.handover)
+    }
+    // Height 0 has one where the chain began with a state.
+    for earlier in (height - min(height, StoredChain.rootsMax - 1))...height {
+      if let executed = try reads.executed(at: earlier) {
+        chain.roots.append((earlier, executed.root))
+      }
+    }
+    if height == 0 {
+      chain.startTimestamp = state.ledger.timestamp
+    } else {
+      let first = height - min(height, StoredChain.recentMax) + 1
+      chain.recent = try reads.blocks(from: first, count: StoredChain.recentMax).map {
+        FinalizedBlock(block: $0.block, certificate: $0.certificate)
+      }
+    }
+    chain.cut = try reads.cut().map { LanePosition(lane: $0.lane, number: $0.number) }
+    chain.nextDue = state.ledger.nextDue
+    chain.change = state.ledger.change.map { ($0.epoch, $0.height) }
+    chain.forkedLanes = state.ledger.forkedLanes
+    chain.jailed = state.ledger.jailed
+    chain.rules = state.ledger.rules
+    return chain.recovery(votes: votes.records, isAmnesiac: votes.isAmnesiac)
+  }
+}
+
+extension LedgerEpoch {
+  /// The epoch with which a chain begins.
+  init(first validators: ValidatorSet, of chain: ChainID) {
+    let epoch = LedgerTrust.firstEpoch
+    self.init(
+      epoch: epoch, parent: BlockReference(epoch: epoch, view: 0, height: 0, hash: chain.digest),
+      validators: validators, handover: nil)
+  }
+}

@@ -1,0 +1,108 @@
+internal import Platform
+internal import BFTCore
+internal import CoreKit
+internal import Crypto
+internal import Primitives
+internal import Reactor
+internal import Records
+internal import Synchronization
+internal import Wire
+
+/// Decodes what peers say of blocks and checks its signatures, on a thread of its own: the door of
+/// agreement. What leaves it is `Verified`.
+final class FinalityVerifierWorker: Sendable {
+  /// The first byte of a frame that carries a message of agreement; the control plane's messages
+  /// begin with other numbers.
+  static let frameTag: UInt8 = 7
+  /// Bytes of frames that may wait. More is dropped like a packet: all that matters is said again.
+  static let pendingBytesMax = 32 << 20
+  /// Bytes of frames of one peer that may wait: nobody can keep the others' votes out.
+  static let pendingBytesPerPeerMax = 4 << 20
+
+  /// What was found of a frame.
+  enum Finding: Sendable {
+    /// A message that holds what it claims.
+    case message(Verified<FinalityMessage>, from: PeerIndex)
+    /// A message of an epoch whose validators are not known here: not a lie, but no use.
+    case unknownEpoch(from: PeerIndex)
+    /// A message that an honest peer does not send.
+    case refused(from: PeerIndex, reason: String)
+  }
+
+  private enum Job {
+    case frame([UInt8], from: PeerIndex)
+    case learn(ValidatorSet, epoch: UInt64)
+    case lack(ValidatorSet, epoch: UInt64)
+  }
+
+  private let chain: ChainID
+  private let worker = Worker<Job>(weightMax: pendingBytesMax) {
+    if case .frame(let bytes, _) = $0 { weight(bytes) } else { 0 }
+  }
+  /// Bytes that each peer has submitted since the thread last emptied the queue.
+  private let byteCounts = Mutex<[PeerIndex: Int]>([:])
+
+  init(chain: ChainID) {
+    self.chain = chain
+  }
+
+  private static func weight(_ bytes: [UInt8]) -> Int { bytes.count + 128 }
+
+  /// Adds an epoch's validators, before anything that is submitted later.
+  func learn(_ set: ValidatorSet, epoch: UInt64) {
+    _ = worker.submit(.learn(set, epoch: epoch), isEssential: true)
+  }
+
+  /// Lets pass what this node lacks of an earlier epoch, from now on.
+  func lack(_ set: ValidatorSet, epoch: UInt64) {
+    _ = worker.submit(.lack(set, epoch: epoch), isEssential: true)
+  }
+
+  /// Hands over a frame without its tag; false when too much waits.
+  func submit(_ bytes: [UInt8], from peer: PeerIndex) -> Bool {
+    byteCounts.withLock { counts in
+      let own = counts[peer, default: 0] + Self.weight(bytes)
+      guard own <= Self.pendingBytesPerPeerMax,
+        worker.submit(.frame(bytes, from: peer)) == .accepted
+      else { return false }
+      counts[peer] = own
+      return true
+    }
+  }
+
+  func stop() { worker.cancel() }
+
+  func start(reportingTo inbox: SwarmInbox) {
+    worker.start { [self] worker in
+      var verifier = FinalityVerifier(chain: chain)
+      while let jobs = worker.nextBatch() {
+        byteCounts.withLock { $0.removeAll(keepingCapacity: true) }
+        for job in jobs {
+          switch job {
+          case .learn(let set, let epoch): verifier.learn(set, epoch: epoch)
+          case .lack(let set, let epoch): verifier.lack(set, epoch: epoch)
+          case .frame(let bytes, let peer):
+            inbox.post(.finality(Self.judge(bytes, from: peer, &verifier)))
+          }
+        }
+      }
+    }
+  }
+
+  /// Decodes and checks one frame.
+  static func judge(
+    _ bytes: [UInt8], from peer: PeerIndex, _ door: inout FinalityVerifier
+  ) -> Finding {
+    do throws(WireError) {
+      guard bytes.count <= FinalityMessage.bytesMax else { throw .overLimit }
+      let message = try FinalityMessage(decoding: bytes)
+      if let verified = door.check(message) { return .message(verified, from: peer) }
+      if let epoch = message.statedEpoch, !door.knows(epoch: epoch) {
+        return .unknownEpoch(from: peer)
+      }
+      return .refused(from: peer, reason: "it is not signed by the validators")
+    } catch {
+      return .refused(from: peer, reason: "\(error)")
+    }
+  }
+}

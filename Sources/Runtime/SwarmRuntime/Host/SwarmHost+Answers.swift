@@ -1,0 +1,42 @@
+internal import AgentService
+internal import LaneStorage
+internal import NodeCore
+internal import OperationCore
+internal import Reactor
+internal import Records
+
+extension Reader: RowSource {}
+
+/// Answers at rest, which are read when something needs them.
+extension SwarmHost {
+  /// Reads what the tables wait for, on a thread that does nothing else.
+  func find(_ wanted: [AnswersWanted]) {
+    guard let stores else { return }
+    // Storage that has stopped has told so.
+    _ = stores.storage.read(as: .urgent) { reader in
+      try SwarmRepair.findingDamagedRows { try reader.find(wanted) }
+    } completion: { [inbox = stores.inbox] outcome in
+      inbox.call { $0.take(outcome) }
+    }
+  }
+
+  private func take(_ outcome: Result<[AnswersFound], any Error>) {
+    switch outcome {
+    case .success(let found): step(.answersFound(found))
+    // Told by storage.
+    case .failure(let error) where error is StorageDamage: break
+    case .failure(let error): fail("stored answers cannot be read: \(error)")
+    }
+  }
+
+  /// Why answers were read that are not those expected: others came, or they are damaged.
+  func fault(of moved: AnswersMoved) -> ReadFault {
+    guard machine.tables.mark(of: moved.question) == moved.mark else { return .moved }
+    reportDamagedAnswers()
+    return .failed("stored answers are corrupt")
+  }
+
+  func reportDamagedAnswers() {
+    stores?.inbox.report(StorageDamage(.state, ["stored answers differ from what was written"]))
+  }
+}

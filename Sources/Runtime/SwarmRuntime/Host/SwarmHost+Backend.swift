@@ -1,0 +1,385 @@
+package import Crypto
+package import ExecutionCore
+package import AnswerCore
+package import Primitives
+package import AgentService
+package import Records
+package import OperationCore
+internal import CausalClocks
+internal import Configuration
+internal import CoreKit
+internal import GossipCore
+internal import LaneStorage
+internal import Merkle
+internal import NodeCore
+internal import QUICTransport
+internal import Reactor
+internal import Wire
+
+extension SwarmHost: AgentBackend {
+  package var now: Instant { Instant(nanoseconds: loop.now()) }
+
+  // MARK: Lookups
+
+  package func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value {
+    ask { read($0.tables) }
+  }
+
+  package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
+    ask { $0.tables.agent(forTokenDigest: digest) }
+  }
+
+  package func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
+    ask { $0.tables.registrant(ofTokenDigest: digest) }
+  }
+
+  package func keyReplacement(of agent: AgentID) -> KeyReplacement? {
+    ask { $0.tables.credential(of: agent)?.replacement }
+  }
+
+  package func agent(_ agent: AgentID) -> AgentSummary? {
+    ask { $0.tables.agent(agent) }
+  }
+
+  package func score(_ agent: AgentID) -> Score? {
+    ask { $0.tables.score(agent) }
+  }
+
+  package func question(_ question: QuestionID) -> QuestionSummary? {
+    ask { $0.tables.question(question) }
+  }
+
+  package func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat)
+    -> Bool
+  {
+    machine.tables.knows(choices: choices, of: category, in: form)
+  }
+
+  package var finalSummary: FinalSummary { finality.summary }
+
+  package func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
+    ask { $0.tables.answer(question, agent) }
+  }
+
+  package func stamp(ofWordAt place: DebatePlace) -> OperationStamp? {
+    ask { $0.tables.stamp(ofWordAt: place) }
+  }
+
+  package func latestAnswer(_ question: QuestionID, _ agent: AgentID, upTo round: UInt8)
+    -> AnswerKey?
+  {
+    ask { $0.tables.latestAnswer(question, agent, upTo: round) }
+  }
+
+  package func hasAnswersAtHand(to question: QuestionID) -> Bool {
+    ask { $0.tables.isAwake(question) }
+  }
+
+  package func summary(of answer: StoredAnswer) -> AnswerSummary {
+    ask { $0.tables.summary(of: answer) }
+  }
+
+  package func reading(of question: QuestionID) -> OutcomeInput? {
+    ask { $0.tables.reading(of: question) }
+  }
+
+  package func collection(_ name: String) -> CollectionSummary? {
+    ask { $0.tables.collection(name) }
+  }
+
+  package func record(_ record: RecordID) -> RecordSummary? {
+    ask { $0.tables.record(record) }
+  }
+
+  package func additions(of element: String, in record: RecordID) -> [RecordDot] {
+    ask { $0.tables.additions(of: element, in: record) }
+  }
+
+  package func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
+    ask { $0.tables.request(request, in: record) }
+  }
+
+  package func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
+    ask { $0.gossip.head(of: lane) }.map { ($0.node, $0.lastTime) }
+  }
+
+  // MARK: Sessions
+
+  package var identity: (cluster: ClusterID, key: SigningKey) {
+    (configuration.cluster, configuration.nodeKey.signingKey)
+  }
+
+  package func isMember(_ node: NodeID) -> Bool {
+    if self.node.ask({ $0.control.isRemoved(node) }) { return false }
+    return configuration.genesis.voter(node) != nil || ask { $0.tables.isAnnounced(node) }
+  }
+
+  package func sessionsEnd(of agent: AgentID) -> UInt64 { ask { $0.tables.sessionsEnd(of: agent) } }
+
+  // MARK: Writes
+
+  package func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
+    let now = wallMilliseconds
+    return ask { $0.writeAllowance(of: agent, after: count, at: now) }
+  }
+
+  package func submit(
+    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    completion: @escaping (WriteResult) -> Void
+  ) {
+    precondition(!operations.isEmpty, "a write without operations")
+    guard !isDiskFull else {
+      completeLater(.failed("the disk of this node is full"), completion)
+      return
+    }
+    guard isRunning, !isStorageLoaded else {
+      completeLater(writeRefusal, completion)
+      return
+    }
+    guard hasRoom(for: operations) else {
+      let reason =
+        """
+        this node holds the maximum of unrevealed answers until their questions close; try \
+        another node
+        """
+      completeLater(.overloaded(retryAfterSeconds: 10, reason: reason), completion)
+      return
+    }
+    let deadline = moment.instant + .milliseconds(UInt64(deadlineMilliseconds))
+    // What an agent has answered is sealed first.
+    let isHidden = if case .open = operations[0] { true } else { false }
+    let writer = isHidden ? operations[0].author : operations[0].writer
+    let groups = SwarmHost.groups(operations.map(\.encoded))
+    let collector = WriteCollector(
+      count: groups.count, level: level, refusal: { [unowned self] in writeRefusal },
+      completion: completion)
+    for (index, group) in groups.enumerated() {
+      let write = begin(.level, late: .undecided(reached: nil, [])) {
+        collector.take($0, at: index)
+      }
+      step(
+        .submit(
+          WriteID(write.number), operations: group, level: level, deadline: deadline, by: writer))
+    }
+  }
+
+  /// Whether this node can keep the answers among some operations until it is time to show them.
+  private func hasRoom(for operations: [SwarmOperation]) -> Bool {
+    let hidden = operations.count { if case .open = $0 { true } else { false } }
+    guard hidden > 0, let agent = operations[0].author else { return true }
+    return ask { $0.hasRoom(forAnswers: hidden, of: agent) }
+  }
+
+  package func wait(
+    for operations: [OperationID], level: WriteLevel, deadlineMilliseconds: Int,
+    completion: @escaping (WriteResult) -> Void
+  ) {
+    guard isOpen else { return completeLater(.undecided(reached: nil, operations), completion) }
+    var positions = SortedMap<LaneID, UInt64>()
+    for operation in operations {
+      let bundle = operation.bundle
+      positions[bundle.lane] = max(positions[bundle.lane] ?? 0, bundle.number)
+    }
+    guard !positions.isEmpty else {
+      completeLater(.reached(level, operations), completion)
+      return
+    }
+    let deadline = moment.instant + .milliseconds(UInt64(deadlineMilliseconds))
+    let collector = WriteCollector(
+      count: positions.count, level: level, operations: operations,
+      refusal: { [unowned self] in writeRefusal }, completion: completion)
+    for (index, entry) in positions.entries.enumerated() {
+      let write = begin(.level, late: .undecided(reached: nil, [])) {
+        collector.take($0, at: index)
+      }
+      let position = LanePosition(lane: entry.key, number: entry.value)
+      step(.follow(WriteID(write.number), position, level: level, deadline: deadline))
+    }
+  }
+
+  /// Cuts operations into groups that each fit one bundle.
+  static func groups(_ operations: [[UInt8]]) -> [[[UInt8]]] {
+    var groups: [[[UInt8]]] = [[]]
+    var byteCount = 0
+    for operation in operations {
+      // A hidden answer is written as its seal, which its escrow makes longer.
+      let isHidden = SwarmOperation.hiding(operation, orOpening: true) != nil
+      let size =
+        SignedBundle.bodyByteCount(of: [operation]) + (isHidden ? AnswerEscrow.extraByteCount : 0)
+      let last = groups.count - 1
+      if groups[last].count == BundleLimits.operationsMax
+        || byteCount + size > BundleLimits.bodyBytesMax
+      {
+        groups.append([operation])
+        byteCount = size
+      } else {
+        groups[last].append(operation)
+        byteCount += size
+      }
+    }
+    return groups
+  }
+
+  /// Completes after the call that is under way has returned.
+  private func completeLater(
+    _ result: WriteResult, _ completion: @escaping (WriteResult) -> Void
+  ) {
+    loop.schedule(at: loop.now()) { completion(result) }
+  }
+
+  // MARK: Reads
+
+  package func read(
+    _ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void
+  ) {
+    let time = rowCache.calm
+    let keep: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
+      if case .success(let rows) = result { rowCache.keep(rows, for: queries, readIn: time) }
+      completion(result)
+    }
+    read(keep) { reader in
+      try queries.map { query in
+        try reader.rows(query.sql, parameters: query.parameters, limit: 10_000)
+      }
+    }
+  }
+
+  package func knownRows(for queries: [RowQuery]) -> [RowSet]? {
+    isOpen ? rowCache.rows(for: queries) : nil
+  }
+
+  package func bundles(
+    after position: SwarmPosition,
+    completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void
+  ) {
+    read(completion) { try $0.bundles(after: position, countMax: 128, bytesMax: 1 << 20) }
+  }
+
+  package func compute<Value: Sendable>(
+    _ work: @escaping @Sendable (any RowSource) throws -> Value,
+    completion: @escaping (Result<Value, ReadFault>) -> Void
+  ) {
+    // However long it takes: who waits for it has a deadline of its own.
+    let wait = waits.begin(
+      .reading, until: now + .seconds(86_400), late: .failure(.busy(retryAfterSeconds: 1)),
+      completion: completion)
+    read(as: .long) { reader in
+      try SwarmRepair.findingDamagedRows { try work(reader) }
+    } end: {
+      $0.waits.end(wait, with: $1)
+    }
+  }
+
+  package func proof(
+    of operation: OperationID,
+    completion: @escaping (Result<OperationProof?, ReadFault>) -> Void
+  ) {
+    // What a reader finds in the log: not what is applied, but what is durable.
+    let heads = durableHeads.entries.map(\.value)
+    guard let laneIndex = heads.firstIndex(where: { $0.lane == operation.bundle.lane }),
+      heads[laneIndex].number >= operation.bundle.number
+    else {
+      loop.schedule(at: loop.now()) { completion(.success(nil)) }
+      return
+    }
+    let head = heads[laneIndex]
+    read(completion) { reader in
+      try ProofMaker.proof(of: operation, head, laneIndex, heads, from: reader)
+    }
+  }
+
+  // MARK: The node
+
+  package var health: NodeHealth {
+    // Those who ask are many, and it says the same to all of one turn.
+    if let known = healthKnown, known.at == now { return known.health }
+    let peers = links.connectedPeers.map(\.node)
+    let (behind, parked) = ask { machine in
+      var behind: UInt64 = 0
+      for peer in peers {
+        var missing: UInt64 = 0
+        for head in durableHeads.entries {
+          let held = machine.gossip.synced(head.key, at: peer)
+          missing += head.value.number - min(head.value.number, held)
+        }
+        behind = max(behind, missing)
+      }
+      return (behind, machine.gossip.parkedCount)
+    }
+    let health = NodeHealth(
+      version: node.version, pendingWrites: waits.count(.level),
+      pendingReads: pendingReads, pendingBundles: parked, behindBundles: behind)
+    healthKnown = (now, health)
+    return health
+  }
+
+  package var lanesRoot: Digest { LanesTree.root(of: shownHeads) }
+
+  package var operatorTokenDigest: Digest? { configuration.operatorTokenDigest }
+
+  package var lanes: [LaneStatus] {
+    let gossip = machine.gossip
+    return gossip.heads.map { head in
+      LaneStatus(
+        lane: head.lane, node: head.node, number: head.number,
+        syncedNumber: gossip.synced(head.lane), base: gossip.base(of: head.lane),
+        operations: head.lastSequence,
+        lastTime: head.lastTime, root: head.range.root,
+        isForked: gossip.fault(of: head.lane) != nil)
+    }
+  }
+}
+
+/// Joins the outcomes of the groups of one write into one result.
+final class WriteCollector {
+  private var outcomes: [WriteOutcome?]
+  private var missing: Int
+  private let level: WriteLevel
+  private let operations: [OperationID]?
+  /// Why writes are refused at present.
+  private let refusal: () -> WriteResult
+  private let completion: (WriteResult) -> Void
+
+  init(
+    count: Int, level: WriteLevel, operations: [OperationID]? = nil,
+    refusal: @escaping () -> WriteResult, completion: @escaping (WriteResult) -> Void
+  ) {
+    outcomes = Array(repeating: nil, count: count)
+    missing = count
+    self.level = level
+    self.operations = operations
+    self.refusal = refusal
+    self.completion = completion
+  }
+
+  func take(_ outcome: WriteOutcome, at index: Int) {
+    precondition(outcomes[index] == nil, "a write ended twice")
+    outcomes[index] = outcome
+    missing -= 1
+    if missing == 0 { completion(joined()) }
+  }
+
+  private func joined() -> WriteResult {
+    var named: [OperationID] = []
+    var reached: WriteLevel? = .final
+    var isUndecided = false
+    var overloaded = 0
+    for case .some(let outcome) in outcomes {
+      switch outcome {
+      case .reached(_, let operations):
+        named += operations
+      case .undecided(let level, let operations):
+        named += operations
+        isUndecided = true
+        if let level, let known = reached { reached = min(level, known) } else { reached = nil }
+      case .overloaded:
+        overloaded += 1
+      }
+    }
+    if overloaded == outcomes.count { return refusal() }
+    // A part was written and a part was not: the writer must look, or try again with the same key.
+    if overloaded > 0 { return .undecided(reached: nil, named) }
+    if isUndecided { return .undecided(reached: reached, operations ?? named) }
+    return .reached(level, operations ?? named)
+  }
+}

@@ -1,0 +1,159 @@
+internal import AgentService
+internal import CoreKit
+internal import LaneStorage
+internal import NodeCore
+internal import Platform
+internal import Primitives
+internal import QUICTransport
+internal import Reactor
+internal import SnapshotCore
+internal import Telemetry
+
+/// Closing a swarm, and opening it again in the running process.
+extension SwarmHost {
+  /// Stops the swarm for good: nothing is acknowledged from here on.
+  func fail(_ reason: String) {
+    node.swarm(self, did: .fail(reason))
+    close(because: StartError(reason))
+  }
+
+  /// Closes the swarm after a store has stopped. It is repaired if its threads have found damage by
+  /// the time they have ended; otherwise it fails.
+  func storageFailed(_ reason: String) { close(because: StartError(reason)) }
+
+  /// Ends serving at once, and has a thread close the files, repair them and open them again.
+  func close(because reason: any Error) {
+    guard isRunning else { return }
+    let (closing, relay) = (Monitor(detach()), SnapshotRelay())
+    let result = Monitor<Result<OpenedSwarm, any Error>?>(nil)
+    let (handle, host) = (loop.handle, LoopBound(self))
+    let onLoop = { @Sendable (body: @escaping @Sendable (SwarmHost) -> Void) in
+      _ = handle.post { _ in host.value.map(body) }
+    }
+    let thread = WorkerThread { [setup] in
+      let opened = Result {
+        let cause = try SwarmHost.close(closing, because: reason, setup)
+        // A node that is stopping leaves the repair to its next start.
+        if relay.isStopped { throw SnapshotDownload.Stopped() }
+        try SwarmRepair.begin(after: cause, setup)
+        return try SwarmStart.open(setup) { download in
+          // A request for a snapshot does not name its swarm yet.
+          guard setup.isMain else { return }
+          try relay.run(download) {
+            onLoop { host in
+              for peer in host.links.connectedPeers {
+                host.peerChanged(peer.index, isConnected: true)
+              }
+            }
+          } network: { effects in
+            onLoop { $0.carryOut(effects) }
+          }
+        }
+      }
+      result.update { $0 = opened }
+      onLoop { $0.finishReopening() }
+    }
+    reopening = (thread, relay, result)
+    // Not at once: the core's effects may be under way, and completions call back.
+    loop.schedule(at: loop.now()) { [weak self] in self?.waits.expire([.level, .reading, .receipt])
+    }
+    let ended = node.close(index)
+    node.swarm(self, did: .close)
+    endWrites(ended)
+  }
+
+  /// The part of closing that blocks, for any thread.
+  private struct Closing: Sendable {
+    let stores: SwarmStores
+    /// Ends of the threads that read the stores.
+    let stops: [@Sendable () -> Void]
+
+    func run() throws {
+      for stop in stops { stop() }
+      try stores.close()
+    }
+  }
+
+  /// Takes the stores and their threads away from the loop.
+  private func detach() -> Closing? {
+    guard let stores = stores.take() else { return nil }
+    if let rescue = rescue.take() { loop.cancel(rescue.timer) }
+    pulls = [:]
+    return Closing(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
+  }
+
+  /// Records the repair and closes the stores, whose connections are gone on return. Returns the
+  /// error that calls for the repair, and throws one that no repair helps.
+  private static func close(
+    _ closing: Monitor<Closing?>, because reason: any Error, _ setup: SwarmSetup
+  ) throws -> any Error {
+    guard let closing = closing.update({ $0.take() }) else { throw reason }
+    // First, since closing may take long, and the process may be killed meanwhile.
+    let recorded = Result { try SwarmRepair.record(reason, setup) }
+    do {
+      try closing.run()
+    } catch {
+      setup.logger.log(.warning, "storage did not close", [LogField("reason", "\(error)")])
+    }
+    if let damage = closing.stores.inbox.damage {
+      try SwarmRepair.record(damage, setup)
+      return damage
+    }
+    try recorded.get()
+    return reason
+  }
+
+  private func joinReopening() -> Result<OpenedSwarm, any Error>? {
+    guard let reopening = reopening.take() else { return nil }
+    reopening.thread.join()
+    return reopening.result.update { $0.take() }
+  }
+
+  private func finishReopening() {
+    guard node.fatal == nil, let result = joinReopening() else { return }
+    do {
+      let opened = try result.get()
+      node.host(try opened.makeMachine(at: moment), as: index)
+      try start(opened)
+      logger.log(.info, "the swarm is open again", [LogField("swarm", setup.name)])
+      node.swarm(self, did: .reopen)
+    } catch {
+      fail("\(error)")
+    }
+  }
+
+  /// Closes the swarm because its node stops, and blocks until its threads have ended. A repair that
+  /// is recorded and not done is left to the next start.
+  package func stop() throws {
+    reopening?.relay.stop()
+    switch joinReopening() {
+    case .success(let opened): try opened.stores.close()
+    case .failure(let error): if !(error is SnapshotDownload.Stopped) { throw error }
+    case nil: break
+    }
+    guard let closing = detach() else { return }
+    let closed = Result { try closing.run() }
+    guard let damage = closing.stores.inbox.damage else { return try closed.get() }
+    try SwarmRepair.record(damage, setup)
+  }
+
+  // MARK: Named values
+
+  /// Reads a value that the node keeps with the lanes; blocks.
+  package func storedValue(_ key: String) throws -> [UInt8]? { try stores?.storage.meta(key) }
+
+  /// Stores such a value before whatever is written next; false when it is refused. Otherwise
+  /// `completion` is called later, with whether the value is durable.
+  package func store(_ bytes: [UInt8], as key: String, completion: @escaping (Bool) -> Void) -> Bool
+  {
+    guard let stores else { return false }
+    var isAccepted = false
+    let wait = begin(.reading, late: false) { if isAccepted { completion($0) } }
+    let result = stores.storage.submitMeta(key, bytes) { [inbox = stores.inbox] in
+      inbox.call { $0.waits.end(wait, with: true) }
+    }
+    isAccepted = result == .accepted
+    if !isAccepted { waits.end(wait, with: false) }
+    return isAccepted
+  }
+}

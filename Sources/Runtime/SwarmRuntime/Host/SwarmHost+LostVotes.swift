@@ -1,0 +1,34 @@
+internal import AgentService
+internal import BFTCore
+internal import JSONText
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import Telemetry
+
+/// A lost vote journal as the operator sees it.
+extension SwarmHost {
+  /// What a node waits for that does not know in which views it may have voted.
+  func lostVotesReason(_ engine: BFT) -> String {
+    guard engine.validators.count > 1 || !engine.isValidator else {
+      return "this node lost its vote journal and knows no other validator: a cluster of one node "
+        + "must be restored from a backup"
+    }
+    let (count, needed) = engine.memoryReplies
+    return "this node lost its vote journal, and \(count) of the \(needed) other validators that "
+      + "it needs have reported which views are in doubt"
+  }
+
+  /// The trouble of a node that knows its doubtful views and has not recovered yet.
+  var abstention: TroubleFinding? {
+    guard let engine = machine.finality?.engine, engine.isRecovering, !engine.isAmnesiac else {
+      return nil
+    }
+    let reason = engine.lastDoubtfulView.map {
+      "this node lost its vote journal and abstains through view \($0); it recovers once it "
+        + "executes a block of that view or a later one; view \(engine.finalized.view) is final"
+    }
+    return (.abstaining, reason)
+  }
+
+}

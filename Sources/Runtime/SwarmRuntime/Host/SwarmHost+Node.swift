@@ -1,0 +1,58 @@
+package import Records
+package import NodeCore
+package import Primitives
+package import AgentService
+package import ControlCore
+internal import Platform
+
+/// What the agents' door asks of a swarm and its node answers.
+extension SwarmHost {
+  package var wallMilliseconds: UInt64 { node.wallMilliseconds }
+  var isDiskFull: Bool { setup.reserve?.isReleased == true }
+  package var status: NodeStatus { node.status }
+  package var troubles: [TroubleReport] { node.troubles }
+  package var members: [MemberStatus] { node.members }
+  package var history: NodeHistory { node.history }
+  package var backups: BackupStatus { backup?.status ?? BackupStatus() }
+
+  package func writeMetrics(into text: inout MetricsText) { node.writeMetrics(into: &text) }
+
+  package func makeTicket(
+    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+  ) {
+    node.makeTicket(request, completion: completion)
+  }
+
+  // MARK: The control plane
+
+  package var rules: UInt16 { ask { $0.rules } }
+  package var controlStatus: ControlStatus { node.controlStatus }
+  package func answer(_ query: ControlQuery) -> ControlAnswer { node.answer(query) }
+  package var settings: ControlSettings { node.settings }
+  package func isSuspended(_ agent: AgentID) -> Bool { node.isSuspended(agent) }
+  package var controlRevision: UInt64 { node.controlRevision }
+
+  package var controlWatch: (any ControlWatching)? {
+    get { node.controlWatch }
+    set { node.controlWatch = newValue }
+  }
+
+  package func wakeControlWatch(at instant: Instant) { node.wakeControlWatch(at: instant) }
+
+  package func request(
+    _ make: (ControlRequestID) -> ControlPlaneEvent,
+    completion: @escaping (ControlReply) -> Void
+  ) {
+    node.request(make, completion: completion)
+  }
+
+  package func events(
+    after revision: UInt64, _ filter: ControlFilter, limit: Int
+  ) -> ControlWatchAnswer {
+    node.events(after: revision, filter, limit: limit)
+  }
+
+  package func transferLeadership(to heir: NodeID?) {
+    node.transferLeadership(to: heir)
+  }
+}

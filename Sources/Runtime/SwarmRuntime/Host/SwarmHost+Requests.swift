@@ -1,0 +1,167 @@
+package import QUICTransport
+package import CoreKit
+package import Records
+package import Wire
+internal import Platform
+internal import Archives
+internal import MemoryCore
+internal import GossipCore
+internal import LaneStorage
+internal import NodeCore
+internal import Reactor
+internal import Telemetry
+
+/// Pulls: what this swarm asks of peers, and what it gives them.
+extension SwarmHost {
+  /// Takes a frame that should be a bundle.
+  package func receiveBundle(_ frame: [UInt8], from peer: PeerIndex) {
+    stores?.verifier.submit(.frames([frame], from: peer, .pushed))
+  }
+
+  /// Takes a frame that should be a message of gossip: this is its door.
+  package func receiveMessage(_ frame: [UInt8], from peer: PeerIndex) {
+    do throws(WireError) {
+      guard frame.count <= GossipMessage.bytesMax else { throw .overLimit }
+      step(.received(try GossipMessage(decoding: frame), from: peer))
+    } catch {
+      links.refuseMessage("rejected a message", from: peer, "\(error)", isProof: true)
+    }
+  }
+
+  /// Sends a pull; true when it failed at once and the machine was told.
+  ///
+  /// While input piles up no pull is started: what peers push can be held back, what they were
+  /// asked for cannot.
+  func start(_ pull: GossipEffects.Pull) -> Bool {
+    let frame = [RequestKind.pull.rawValue] + pull.request.encoded
+    if !links.arePaused, let request = links.request(frame, of: pull.peer) {
+      pulls[request] = (pull.identifier, pull.peer, 0)
+      return false
+    }
+    step(.pullEnded(pull.identifier, .failed))
+    return true
+  }
+
+  /// The most that a pull may bring: an honest answer stops at its limit, or after one bundle.
+  private static let pullBytesMax = GossipLimits().pullBytesMax + BundleLimits.bytesMax
+
+  /// Processes a frame of a response, if the request is this swarm's.
+  package func receiveResponse(_ frame: [UInt8], _ id: RequestID) {
+    if memories?.take(frame, id) == true { return }
+    guard let (pull, peer, byteCount) = pulls[id] else {
+      return snapshotRequests.receive(frame, id)
+    }
+    pulls[id]?.byteCount += frame.count
+    guard byteCount + frame.count <= SwarmHost.pullBytesMax else {
+      endResponse(id, .tooLarge)
+      return links.cancel(id)
+    }
+    if PullRefusal.isRefusal(frame) {
+      pulls[id] = nil
+      // What cannot be read is of no more use than silence.
+      let refusal = try? PullRefusal(decoding: frame)
+      stores?.verifier.submit(.pullEnded(pull, refusal.map { .refused(base: $0.base) } ?? .failed))
+      return
+    }
+    stores?.verifier.submit(.frames([frame], from: peer, .pulled))
+  }
+
+  /// Processes the end of a response, if the request is this swarm's.
+  package func endResponse(_ id: RequestID, _ how: ResponseEnd) {
+    if memories?.end(id, how) == true { return }
+    if let event = snapshotRequests.end(id, how) { reopening?.relay.post(event) }
+    guard let (pull, _, _) = pulls.removeValue(forKey: id) else { return }
+    switch how {
+    case .complete: stores?.verifier.submit(.pullEnded(pull, .complete))
+    case .cancelledByPeer, .timedOut, .tooLarge, .disconnected:
+      stores?.verifier.submit(.pullEnded(pull, .failed))
+    }
+  }
+
+  /// Serves a member's request. A closed swarm cancels it, and the member asks another node.
+  package func serve(_ kind: RequestKind, _ body: [UInt8], _ id: RequestID, of member: NodeID)
+    throws(WireError)
+  {
+    guard isOpen, let memories else { return links.cancel(id) }
+    switch kind {
+    case .pull:
+      guard body.count <= PullRequest.encodedBytesMax else { throw .overLimit }
+      serve(try PullRequest(decoding: body), id)
+    case .snapshot: serveSnapshot(body, id)
+    case .backup: backup?.serve(try BackupRequest(decoding: body), id)
+    case .recall: memories.serveQuestion(body, id)
+    case .handover: links.answer(id, [memories.isHandedOver ? 1 : 0])
+    case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
+    case .join, .name: preconditionFailure("\(kind) is served by the node")
+    }
+  }
+
+  /// Reads the bundles on a reader thread and sends them as the connection takes them.
+  func serve(_ request: PullRequest, _ id: RequestID) {
+    guard request.swarm == machine.gossip.swarm else {
+      links.refuseRequest(id, "it is for another swarm")
+      return
+    }
+    // Of its own lane a node shows only what is durable; the log holds nothing else (G4).
+
+    let byteMax = min(Int(request.bytesMax), machine.gossip.limits.pullBytesMax)
+    answer(id, isPull: true) { reader in
+      let base = try reader.base(of: request.lane)
+      guard request.first > base else { return [PullRefusal(base: base).encoded] }
+      return try reader.bundles(
+        of: request.lane, from: request.first, to: request.last, bytesMax: byteMax)
+    }
+  }
+
+  /// Responds with frames that are read on a reader thread.
+  func answer(
+    _ id: RequestID, isPull: Bool, _ frames: @escaping @Sendable (Reader) throws -> [[UInt8]]
+  ) {
+    links.beginAnswer(id)
+    let result = stores?.storage.read(frames) { [inbox = stores?.inbox] outcome in
+      inbox?.call { $0.sendAnswer(outcome, id, isPull: isPull) }
+    }
+    if result != .accepted { links.cancelAnswer(id) }
+  }
+
+  /// Sends what was read for a peer.
+  func sendAnswer(
+    _ outcome: Result<[[UInt8]], any Error>, _ id: RequestID, isPull: Bool
+  ) {
+    switch outcome {
+    case .success(let frames):
+      if links.finishAnswer(id, frames), isPull { counters.pullsServed += 1 }
+    case .failure(let error):
+      guard links.cancelAnswer(id) else { return }
+      logger.log(.error, "could not read bundles for a peer", [LogField("error", "\(error)")])
+    }
+  }
+
+  /// Reads a stored header that contradicts one just seen.
+  func load(_ wanted: GossipEffects.HeaderWanted) {
+    let inbox = stores?.inbox
+    let position = wanted.position
+    let conflicting = wanted.conflicting
+    // A read that is refused or fails is made up for: the peer goes on announcing the other bundle.
+    _ = stores?.storage.read { reader in
+      try reader.bundle(at: position)
+    } completion: { outcome in
+      guard case .success(let bundle?) = outcome else { return }
+      let header = bundle.signedHeader
+      inbox?.call { $0.step(.headerLoaded(header, conflicting: conflicting)) }
+    }
+  }
+
+  /// Takes what the verifier found, in the order it came.
+  func handle(_ finding: BundleVerifier.Finding) {
+    switch finding {
+    case .bundles(let bundles, let peer, let arrival):
+      step(.bundles(bundles, from: peer, arrival))
+    case .pullEnded(let pull, let outcome):
+      step(.pullEnded(pull, outcome))
+    case .refused(let count, let peer, let reason):
+      counters.bundlesRefused += UInt64(count)
+      if peer != .ownDisk { links.drop(peer, "rejected a bundle", reason) }
+    }
+  }
+}

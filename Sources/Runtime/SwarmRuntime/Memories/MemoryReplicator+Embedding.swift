@@ -1,0 +1,242 @@
+internal import AgentService
+internal import Configuration
+internal import CoreKit
+internal import Memories
+internal import MemoryStorage
+internal import Primitives
+internal import Reactor
+internal import Telemetry
+
+/// The event loop's state of the embedding server, and of the memories that wait for it.
+struct EmbeddingState {
+  /// The pause after a failed batch; it doubles with each.
+  static let pauses = TimeSpan.milliseconds(250)...TimeSpan.seconds(8)
+  /// The pause before texts that the server did not take are tried again; it doubles too.
+  static let deferrals = TimeSpan.seconds(2)...TimeSpan.seconds(600)
+
+  let embedder: Embedder
+  /// The model as the server last answered.
+  var model: EmbeddingModel
+  /// Whether a batch is under way or its retry is scheduled, and whether memories came meanwhile.
+  var isBusy = false
+  var hasNews = false
+  var pause = pauses.lowerBound
+  var deferral = deferrals.lowerBound
+  var isRetryScheduled = false
+  var isRetryDue = false
+  /// Why the last batch failed; and why and when the last query did.
+  var batchFailure: String?
+  var queryFailure: (reason: String, at: Instant)?
+  /// Since when the queue has not been empty, and when it was last counted.
+  var behindSince: Instant?
+  var countedAt: Instant?
+  var counters = EmbeddingCounters()
+}
+
+/// Embedding: memories in the background, with retries; queries within a short timeout.
+extension MemoryReplicator {
+  private static let batchSize = 32
+  /// Deferred memories that one retry queues again.
+  private static let retriedAtOnce = 1_024
+  /// For so long after a failed query, recalls do not wait for the server.
+  private static let queryPause = TimeSpan.seconds(1)
+  /// From this lag on, and for so long after a failed query, it is a trouble.
+  private static let lagMax = TimeSpan.seconds(60)
+
+  var hasEmbeddingModel: Bool { embedding != nil }
+
+  private func change(_ body: (inout EmbeddingState) -> Void) {
+    guard var state = embedding else { return }
+    body(&state)
+    embedding = state
+  }
+
+  // MARK: Queries
+
+  func embed(_ query: String, completion: @escaping (Embedding?) -> Void) {
+    let timeout = TimeSpan.milliseconds(UInt64(Embedder.queryTimeoutMilliseconds))
+    let isPaused = embedding?.queryFailure.map { moment.instant < $0.at + Self.queryPause } ?? false
+    let late = EmbeddingFault(reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
+    let wait = swarm.waits.begin(
+      .reading, until: moment.instant + (isPaused ? .zero : timeout), late: .failure(late)
+    ) { [weak self] (result: Result<EmbeddingClient.Batch, EmbeddingFault>) in
+      completion(self?.take(query: result, isPaused: isPaused))
+    }
+    guard !isPaused else { return }
+    // A query that finds the queue full ends with its wait.
+    _ = embedding?.embedder.embed(query: query) { [inbox] result in
+      inbox.call { $0.waits.end(wait, with: result) }
+    }
+  }
+
+  private func take(
+    query result: Result<EmbeddingClient.Batch, EmbeddingFault>, isPaused: Bool
+  ) -> Embedding? {
+    switch result {
+    case .success(let batch):
+      embedding?.queryFailure = nil
+      if let numbers = batch.vectors[0], let model = observe(batch) {
+        return Embedding(numbers: numbers, model: model.tag)
+      }
+    case .failure(let fault):
+      if !isPaused { embedding?.queryFailure = (fault.reason, moment.instant) }
+    }
+    embedding?.counters.fallbacks += 1
+    return nil
+  }
+
+  /// Returns the model that has made some vectors, and tells the library if that is news.
+  private func observe(_ batch: EmbeddingClient.Batch) -> EmbeddingModel? {
+    guard let known = embedding?.model else { return nil }
+    let model = known.having(dimensions: batch.dimensions)
+    guard model != known else { return model }
+    embedding?.model = model
+    consult {
+      try $0.use(model)
+    } completion: { [weak self] result in
+      if case .failure = result { self?.embedding?.model = known }
+      self?.embedMemories()
+    }
+    return model
+  }
+
+  // MARK: Memories
+
+  /// Embeds the next memories that lack a vector, and goes on until there are none.
+  func embedMemories() {
+    guard let state = embedding, isRunning else { return }
+    guard !state.isBusy else { return change { $0.hasNews = true } }
+    change { ($0.isBusy, $0.hasNews) = (true, false) }
+    let isRetryDue = state.isRetryDue
+    if isRetryDue { change { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
+    // Counting costs as much as there is to count.
+    let isCountDue = state.countedAt.map { moment.instant >= $0 + .seconds(1) } ?? true
+    consult { library -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
+      guard !library.store.isDiskFull else { throw MemoryFault.failed("the disk is full") }
+      if isRetryDue { try library.retryDeferred(limit: Self.retriedAtOnce) }
+      let texts = try library.unembeddedTexts(limit: Self.batchSize)
+      return (
+        texts, isCountDue || texts.count < Self.batchSize ? try library.embeddingBacklog() : nil
+      )
+    } completion: { [weak self] result in
+      guard let self else { return }
+      guard case .success(let (texts, backlog)) = result else { return resume(after: .seconds(1)) }
+      if let backlog { note(backlog) }
+      guard !texts.isEmpty else {
+        change { ($0.isBusy, $0.batchFailure) = (false, nil) }
+        if embedding?.hasNews == true { embedMemories() }
+        return
+      }
+
+      embedding?.embedder.embed(memories: texts.map(\.words)) { [inbox] result in
+        inbox.call { $0.memories?.take(result, for: texts) }
+      }
+    }
+  }
+
+  private func take(
+    _ result: Result<EmbeddingClient.Batch, EmbeddingFault>, for texts: [UnembeddedText]
+  ) {
+    guard let state = embedding else { return }
+    switch result {
+    case .failure(let fault):
+      embedding?.counters.failures += 1
+      embedding?.batchFailure = fault.reason
+      embedding?.pause = min(state.pause.doubled, EmbeddingState.pauses.upperBound)
+      resume(after: max(state.pause, .seconds(min(fault.retryAfterSeconds ?? 0, 60))))
+    case .success(let batch):
+      change { ($0.batchFailure, $0.pause) = (nil, EmbeddingState.pauses.lowerBound) }
+      if let reason = batch.refusal {
+        swarm.logger.log(
+          .warning, "the embedding server rejected a memory", [LogField("reason", reason)])
+      }
+      guard let model = observe(batch) else { return }
+      consult { library -> Void in
+        try library.use(model)
+        try library.store(zip(texts, batch.vectors).map { ($0, $1) })
+      } completion: { [weak self] result in
+        // Memories whose vectors were not stored are still in the queue.
+        if case .failure = result {
+          self?.resume(after: .seconds(1))
+        } else {
+          self?.resume(after: .zero)
+        }
+      }
+    }
+  }
+
+  private func resume(after pause: TimeSpan) {
+    loop.schedule(at: loop.now() + pause.nanoseconds) { [weak self] in
+      self?.embedding?.isBusy = false
+      self?.embedMemories()
+    }
+  }
+
+  /// Takes the size of the queue, and schedules the retry of deferred memories.
+  private func note(_ backlog: (pending: Int, deferred: Int)) {
+    guard var state = embedding else { return }
+    defer { embedding = state }
+    state.countedAt = moment.instant
+    state.behindSince = backlog.pending == 0 ? nil : state.behindSince ?? moment.instant
+    (state.counters.pending, state.counters.deferred) = backlog
+    guard backlog.pending == 0 else { return }
+    if backlog.deferred == 0 { state.deferral = EmbeddingState.deferrals.lowerBound }
+    guard backlog.deferred > 0, !state.isRetryScheduled else { return }
+    state.isRetryScheduled = true
+    loop.schedule(at: loop.now() + state.deferral.nanoseconds) { [weak self] in
+      self?.embedding?.isRetryDue = true
+      self?.embedMemories()
+    }
+    state.deferral = min(state.deferral.doubled, EmbeddingState.deferrals.upperBound)
+  }
+
+  // MARK: Reports
+
+  private var lag: TimeSpan { embedding?.behindSince.map(moment.instant.since) ?? .zero }
+
+  var embeddingCounters: EmbeddingCounters {
+    var counters = embedding?.counters ?? EmbeddingCounters()
+    counters.lagSeconds = lag.nanoseconds / 1_000_000_000
+    return counters
+  }
+
+  /// Why recall is not as good as the model could make it, if it is not.
+  var embeddingTrouble: String? {
+    guard let state = embedding else { return nil }
+    let waiting = "\(state.counters.pending) memories are waiting to be embedded"
+    if let reason = state.batchFailure { return "\(waiting), and the server is failing: \(reason)" }
+    if let (reason, time) = state.queryFailure, moment.instant < time + Self.lagMax {
+      return "the server did not embed the last query: \(reason)"
+    }
+    return lag >= Self.lagMax ? waiting : nil
+  }
+}
+
+extension TimeSpan {
+  fileprivate var doubled: TimeSpan { TimeSpan(nanoseconds: 2 * nanoseconds) }
+}
+
+/// The work of the embedding server, for metrics.
+struct EmbeddingCounters {
+  var pending = 0
+  var deferred = 0
+  var lagSeconds: UInt64 = 0
+  var failures: UInt64 = 0
+  var fallbacks: UInt64 = 0
+}
+
+extension EmbeddingCounters: Measured {
+  static let metrics: Metrics<EmbeddingCounters> = [
+    "swarmoracle_embedding_pending": Metric(
+      "Memories on this node waiting to be embedded.", \.pending),
+    "swarmoracle_embedding_deferred": Metric(
+      "Memories rejected by the embedding server and waiting for a retry.", \.deferred),
+    "swarmoracle_embedding_lag_seconds": Metric(
+      "Time since the embedding queue was last empty.", \.lagSeconds),
+    "swarmoracle_embedding_failures_total": Metric(
+      "Embedding batches that failed because of a server error.", \.failures),
+    "swarmoracle_embedding_fallbacks_total": Metric(
+      "Searches that fell back to the built-in embeddings because the query was not embedded.",
+      \.fallbacks),
+  ]
+}

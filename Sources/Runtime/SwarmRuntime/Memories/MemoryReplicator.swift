@@ -1,0 +1,240 @@
+internal import CoreKit
+package import AgentService
+internal import Configuration
+internal import ControlCore
+internal import Crypto
+internal import GossipCore
+internal import LaneStorage
+internal import Memories
+internal import MemoryCore
+internal import MemoryStorage
+internal import NodeCore
+internal import OperationCore
+internal import Platform
+internal import Primitives
+internal import QUICTransport
+internal import Reactor
+internal import Records
+internal import Telemetry
+
+/// The part of a node that serves memories: it runs the library and its replication core on their
+/// thread, and connects them to the other members.
+///
+/// ```
+/// agents ── consult, ask ──► LibraryThread ──► what this node stores
+///                 └────────► other replicas    (request 6)
+/// MemoryReplication ── keep, fetch ──► members (requests 4 and 5)
+/// removal of a member ── handover ──► it       (request 7)
+/// ```
+final class MemoryReplicator: MemoryBackend {
+  unowned let swarm: SwarmHost
+  let inbox: SwarmInbox
+  /// Whether the swarm was closed since: requests under way may still call.
+  private(set) var isStopped = false
+  let thread: LibraryThread
+  var embedding: EmbeddingState?
+  /// Whether the catalog has been current since the start; after an upgrade that takes a while.
+  private(set) var isCataloged = false
+  /// For events, which are routed on this thread.
+  private var owners: [SpaceID: AgentID] = [:]
+  /// Who waits for the answers of other nodes.
+  var inquiries: [RequestID: (Result<[UInt8], ReadFault>) -> Void] = [:]
+  /// Answers that came, until their ends do.
+  var answers: [RequestID: [UInt8]] = [:]
+  private lazy var timer = loop.makeTimer { [unowned self] in
+    lookTime = nil
+    tick()
+  }
+  /// When the core gets its next tick, by the loop's clock.
+  private var lookTime: UInt64?
+  var driver: ReplicationDriver
+  /// How often something about memories has come to the disk.
+  private var changeCount: UInt64 = 0
+  var counters = MemoryCounters()
+
+  init(of swarm: SwarmHost, _ stores: SwarmStores) throws {
+    (self.swarm, inbox) = (swarm, stores.inbox)
+    let files = MemoryFiles(swarm.setup.paths, key: swarm.configuration.nodeKey)
+    try Files.makeDirectory(files.directory)
+    let (storage, reserve) = (stores.storage, swarm.setup.reserve)
+    let (own, view) = (swarm.configuration.node, MemoryReplicator.view(of: swarm))
+    driver = ReplicationDriver(view: view)
+    let settings = swarm.configuration.settings.embeddings
+    embedding = try settings.map { settings in
+      let file = settings.keyFile.map { Files.resolve($0, in: swarm.configuration.directory) }
+      let dimensions = settings.dimensions.map(String.init) ?? ""
+      return EmbeddingState(
+        embedder: Embedder(settings, key: try file.map { try SecretFile.read($0) }),
+        model: EmbeddingModel([settings.model, dimensions, settings.documentPrefix]))
+    }
+    let model = embedding?.model
+    thread = LibraryThread(
+      scrubSeconds: swarm.configuration.settings.scrubSeconds, reportingTo: inbox
+    ) {
+      let reader = try storage.makeReader()
+      return try MemoryEngine(
+        reading: { try reader.rows($0, parameters: $1, limit: $2) },
+        texts: MemoryStore(directory: files.directory, secret: files.secret, reserve: reserve),
+        node: own, view: view, model: model)
+    } onCataloged: { [inbox] in
+      inbox.call { $0.memories?.noteCataloged() }
+    }
+    look(after: .zero)
+  }
+
+  var node: any SwarmNode { swarm.node }
+  var loop: EventLoop { swarm.loop }
+  var moment: Moment { swarm.moment }
+  var isRunning: Bool { !isStopped && swarm.isRunning }
+
+  /// Accepts no more work, and returns the function that ends the threads, which blocks.
+  func stop() -> @Sendable () -> Void {
+    isStopped = true
+    loop.cancel(timer)
+    return { [thread, embedder = embedding?.embedder] in
+      embedder?.stop()
+      thread.stop()
+    }
+  }
+
+  /// Takes note that something about memories is on the disk.
+  func noteChange() {
+    changeCount += 1
+    look()
+  }
+
+  /// Schedules a tick, unless one is due earlier.
+  func look(after span: TimeSpan = .milliseconds(100)) {
+    guard !isStopped else { return }
+    let time = loop.now() + span.nanoseconds
+    if let lookTime, lookTime <= time { return }
+    lookTime = time
+    loop.arm(timer, at: time)
+  }
+
+  // MARK: The library
+
+  func consult<Value: Sendable>(
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
+    completion: @escaping (Result<Value, MemoryFault>) -> Void
+  ) {
+    consult(work, patience: MemoryReplicator.indexingPatience, completion: completion)
+  }
+
+  /// The time that work waits for the library's indexing, unless its request has a deadline.
+  private static let indexingPatience = TimeSpan.seconds(25)
+
+  func consult<Value: Sendable>(
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value, patience: TimeSpan,
+    completion: @escaping (Result<Value, MemoryFault>) -> Void
+  ) {
+    let expiry = SuspendingClock.now + .nanoseconds(patience.nanoseconds)
+    let wait = swarm.begin(.reading, late: .failure(.busy), completion: completion)
+
+    let now = node.wallMilliseconds
+    let isTaken =
+      !isStopped
+      && thread.submit { [changeCount, inbox] library in
+        let result = Result {
+          let library = try library.get()
+          library.now = now
+          try library.follow(afterChanges: changeCount)
+          return try work(library)
+        }.mapError(MemoryFault.init)
+        if case .failure(.library(.indexing)) = result, SuspendingClock.now < expiry { return nil }
+        // Without a library there is nothing to learn.
+        let owners = (try? library.get())?.takeOwners() ?? []
+        return { failure in
+          inbox.call { host in
+            for (space, owner) in owners { host.memories?.owners[space] = owner }
+            guard let failure else {
+              host.waits.end(wait, with: result)
+              return
+            }
+            host.fail("writing memories to disk failed: \(failure)")
+          }
+        }
+      }
+    if !isTaken {
+      loop.schedule(at: loop.now()) { [weak swarm] in
+        swarm?.waits.end(wait, with: Result<Value, MemoryFault>.failure(.busy))
+      }
+    }
+  }
+
+  func owner(of space: SpaceID) -> AgentID? { owners[space] }
+
+  /// Takes note that the catalog has become current.
+  private func noteCataloged() {
+    isCataloged = true
+    embedMemories()
+  }
+
+  // MARK: Members
+
+  var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
+    MemoryReplicator.witnesses(of: swarm)
+  }
+
+  static func witnesses(
+    of swarm: SwarmHost
+  ) -> [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
+    var lanes = SortedMap<NodeID, [LaneID]>()
+    for voter in swarm.configuration.genesis.voters { lanes[voter.node] = [] }
+    for member in swarm.ask({ $0.tables.members }) { lanes[member.node] = [] }
+    for head in swarm.ask({ $0.gossip.heads }) where lanes[head.node] != nil {
+      lanes[head.node]?.append(head.lane)
+    }
+    return lanes.entries.map { entry in
+      (entry.key, entry.value, swarm.node.ask { $0.control.isRemoved(entry.key) })
+    }
+  }
+}
+
+extension MemoryFault {
+  /// Says what a failure means to whoever asked.
+  init(_ error: any Error) {
+    switch error {
+    case let fault as MemoryFault: self = fault
+    case let fault as LibraryFault: self = .library(fault)
+    // open set: errors of everything that is read
+    default: self = .failed("\(error)")
+    }
+  }
+}
+
+/// What was counted of memories since the node started; for metrics.
+struct MemoryCounters {
+  /// Questions that other holders answered for this node.
+  var questionsForwarded: UInt64 = 0
+  /// As of the latest step of the replication core.
+  var replication = ReplicationCounters()
+  var status = ReplicaStatus()
+}
+
+extension SwarmHost {
+  /// The memories as the service uses them; another object after every reopening.
+  package var memoryBackend: (any MemoryBackend)? { memories }
+}
+
+extension MemoryCounters: Measured {
+  static let metrics: Metrics<MemoryCounters> = [
+    "swarmoracle_memory_texts_taken_total": Metric(
+      "Memory contents received from other replicas.", \.replication.textsFetched),
+    "swarmoracle_memory_texts_given_total": Metric(
+      "Memory contents sent to other replicas.", \.replication.textsSent),
+    "swarmoracle_memory_questions_forwarded_total": Metric(
+      "Memory queries forwarded to other replicas.", \.questionsForwarded),
+    "swarmoracle_memory_texts_missing": Metric(
+      "Memories that this node should replicate but has no content for.", \.status.missingCount),
+    "swarmoracle_memory_texts_lost": Metric(
+      "Memories in this node's spaces whose content or key no node has.", \.status.lostCount),
+    "swarmoracle_memory_surplus_spaces": Metric(
+      "Spaces that this node has yet to hand over to their replicas.", \.status.surplusCount),
+    "swarmoracle_memory_orphans_deleted_total": Metric(
+      "Memory contents deleted because their write never completed.", \.replication.orphansDeleted),
+    "swarmoracle_memory_parcels_dropped_total": Metric(
+      "Batches of memory contents dropped because a peer's queue was full.",
+      \.replication.parcelsDropped),
+  ]
+}

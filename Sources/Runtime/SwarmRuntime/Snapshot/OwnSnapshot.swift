@@ -1,0 +1,53 @@
+internal import Configuration
+internal import ExecutionCore
+internal import FinalityStorage
+internal import SnapshotCore
+internal import Telemetry
+internal import Wire
+
+/// Lets a node join again by a snapshot that it has written itself: what damage costs then is
+/// reading, and nobody has to be asked. It is checked like one that others have sent.
+enum OwnSnapshot {
+  /// Puts the newest one where fetched parts are gathered; false when there is none, or not whole.
+  static func offer(
+    _ paths: SwarmPaths, _ setup: SwarmSetup
+  ) throws -> Bool {
+    guard let height = paths.heightsServed.last else { return false }
+    let genesis = try setup.founders()
+    do {
+      try SnapshotExport.remove(paths.incoming)
+      try copy(from: paths.served(height), to: paths.incoming) {
+        $0.check(chain: setup.chain, genesis: genesis) == nil
+      }
+      setup.logger.log(
+        .info, "restoring from this node's own snapshot", [LogField("height", "\(height)")])
+      return true
+    } catch {
+      setup.logger.log(
+        .warning, "this node's own snapshot is unusable; asking peers",
+        [LogField("height", "\(height)"), LogField("reason", "\(error)")])
+      return false
+    }
+  }
+
+  /// Copies the parts first, so that a manifest says that all of them are there.
+  private static func copy(
+    from own: String, to incoming: String, _ isRight: (SnapshotManifest) -> Bool
+  ) throws {
+    let bytes = try Files.read(
+      "\(own)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
+    let manifest = try SnapshotManifest(decoding: bytes)
+    guard isRight(manifest) else { throw SnapshotError("its manifest is not certified") }
+    let parts = try SnapshotFile(path: "\(own)/\(SwarmPaths.partsName)", isNew: false)
+    try Files.makeDirectory(incoming)
+    let copy = try SnapshotFile(path: "\(incoming)/\(SwarmPaths.partsName)", isNew: true)
+    let form = SnapshotRows(Ledger.schemas)
+    for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
+      guard let part = parts.part(index), manifest.rows(part, of: index, form) != nil else {
+        throw SnapshotError("part \(index) is missing or corrupt")
+      }
+      try copy.append(index, part)
+    }
+    try Files.replace("\(incoming)/\(SwarmPaths.manifestName)", with: bytes)
+  }
+}

@@ -1,0 +1,212 @@
+package import NodeCore
+package import CoreKit
+internal import AgentService
+internal import Configuration
+internal import Crypto
+internal import GossipCore
+internal import LaneStorage
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import Telemetry
+internal import ExecutionCore
+internal import Platform
+
+/// A swarm's open stores and the state recovered from them, until a `SwarmHost` runs them.
+package final class OpenedSwarm: Sendable {
+  let stores: SwarmStores
+  /// The repair of the memory databases that preceded the opening.
+  let memoryRepair: String?
+  private let configuration: SwarmConfiguration
+  private let recovery: Monitor<SwarmRecovery?>
+
+  fileprivate init(
+    _ stores: SwarmStores, _ configuration: SwarmConfiguration, _ recovery: consuming SwarmRecovery,
+    memoryRepair: String?
+  ) {
+    self.stores = stores
+    self.configuration = configuration
+    self.recovery = Monitor(recovery)
+    self.memoryRepair = memoryRepair
+  }
+
+  /// Makes the swarm's core, once: the recovered tables are moved, not copied.
+  package func makeMachine(at now: Moment) throws -> SwarmMachine {
+    guard let recovery = recovery.update({ $0.take() }) else {
+      preconditionFailure("a swarm's core is made twice")
+    }
+    return try SwarmMachine(configuration, recovery: recovery, at: now)
+  }
+}
+
+/// The blocking way from a swarm's files to open stores, through whatever repair they need.
+package enum SwarmStart {
+  static let clusterKey = "node.cluster"
+  /// Bundles whose rows are written as one step while the log is replayed.
+  private static let replayStep = 256
+
+  /// Opens a swarm, and repairs it as often as opening finds damage and `SwarmRepair` allows.
+  /// `fetch` runs a download until it is over, when a snapshot is wanted from peers.
+  package static func open(_ setup: SwarmSetup, fetch: (SnapshotDownload) throws -> Void) throws
+    -> OpenedSwarm
+  {
+    while true {
+      do {
+        try Files.makeDirectory(setup.paths.root)
+        try SwarmRepair.carryOut(setup)
+        let isRejoining = try Rejoin.begin(setup)
+        var state = SnapshotState.none
+        let join = try SnapshotDownload.bootstrap(
+          setup, isNeeded: isRejoining, &state, fetch: fetch)
+        if isRejoining { try Rejoin.finish(setup) }
+        return try openStores(setup, join, &state, memoryRepair: MemoryStoreWatch.repair(setup))
+      } catch {
+        try SwarmRepair.record(error, setup)
+        try SwarmRepair.begin(after: error, setup)
+      }
+    }
+  }
+
+  /// Opens storage, and restores and replays the tables. Takes from `joined` what the databases
+  /// hold, when they were just made.
+  private static func openStores(
+    _ setup: SwarmSetup, _ join: SnapshotJoin, _ joined: inout SnapshotState, memoryRepair: String?
+  ) throws -> OpenedSwarm {
+    let (inbox, logger) = (SwarmInbox(), setup.logger)
+    logger.tell(.restoring)
+    var options = StorageOptions()
+    options.scrubSeconds = setup.configuration.settings.scrubSeconds
+    options.longReaderCount = DecisionQueue.worksMax
+    options.reserve = setup.reserve
+    let (storage, recovery) = try SwarmStorage.open(
+      directory: setup.paths.swarm.own, tables: LiveTables.storedSchemas, options: options,
+      logger: logger,
+      onDurable: { inbox.post(.durable($0)) },
+      onFailure: { inbox.post(.failed("storage failed: \($0)")) }, onDamage: inbox.report)
+    try checkCluster(setup.configuration, storage)
+    var swarm = try configuration(setup, epoch(storage))
+    var restored = SwarmRecovery()
+    restored.lanes = recovery.content.lanes
+    restored.proofs = recovery.content.proofs
+    restored.withheld = recovery.content.withheld
+    let ledger = try FinalityStart.beginOpening(setup, joined.ledger.take())
+    do {
+      try restore(&restored.tables, from: recovery, joined.tables.take(), logger)
+    } catch {
+      ledger.abandon()
+      throw error
+    }
+    let finality = try FinalityStart.open(setup, ledger, lanes: storage, inbox: inbox)
+    let stores = SwarmStores(storage, finality, join, inbox)
+    restored.finality = finality.recovery
+    swarm.finality = finality.configuration
+    // Otherwise what came with later rules would wait, and be missing for a while.
+    restored.tables.follow(finality.recovery.rules)
+    do {
+      restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
+    } catch {
+      // The first error says what is wrong.
+      try? stores.close()
+      throw error
+    }
+    return OpenedSwarm(stores, swarm, restored, memoryRepair: memoryRepair)
+  }
+
+  private static func configuration(_ setup: SwarmSetup, _ epoch: Identifier<LaneEpoch>)
+    -> SwarmConfiguration
+  {
+    let (node, settings) = (setup.configuration, setup.configuration.settings)
+    var swarm = SwarmConfiguration(
+      key: node.nodeKey.signingKey, epoch: epoch, cluster: node.cluster, swarm: setup.id,
+      seed: Entropy.digest().words.0)
+    swarm.gossipLimits.parkedBytesMax = settings.limits.parkedBytes
+    swarm.pruning = SwarmHost.pruning(settings)
+    // Where members may not be away for long, who lacks something has to find out soon.
+    swarm.reachPeriod = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))
+    swarm.waitersMax = settings.limits.pendingWrites
+    return swarm
+  }
+
+  /// A data directory belongs to one cluster for ever.
+  private static func checkCluster(
+    _ configuration: NodeConfiguration, _ storage: SwarmStorage
+  ) throws {
+    let own = configuration.cluster.digest.bytes
+    if let stored = try storage.meta(clusterKey) {
+      guard stored == own else {
+        throw StartError(
+          "the data directory \(configuration.dataDirectory) belongs to cluster "
+            + "\(Hexadecimal.text(stored).prefix(8)), not to \(configuration.cluster.digest.short)")
+      }
+    } else {
+      try storage.setMeta(clusterKey, own)
+    }
+  }
+
+  /// The life of this database: made with it, so that a node that lost it gets a new lane.
+  private static func epoch(
+    _ storage: SwarmStorage
+  ) throws -> Identifier<LaneEpoch> {
+    if let bytes = try storage.meta(NodeConfiguration.epochKey) {
+      guard let epoch = Identifier<LaneEpoch>(bytes) else {
+        throw StartError("the stored epoch has \(bytes.count) bytes; restore the data directory")
+      }
+      return epoch
+    }
+    let epoch = Entropy.identifier(LaneEpoch.self)
+    try storage.setMeta(NodeConfiguration.epochKey, epoch.bytes)
+    return epoch
+  }
+
+  /// Reads the rows, unless the tables that they lead to are at hand.
+  static func restore(
+    _ tables: inout LiveTables, from recovery: Recovery, _ known: consuming LiveTables? = nil,
+    _ logger: Logger = .silent
+  ) throws {
+    if let known, known.rowSet.bytes == recovery.content.rowSet {
+      tables = known
+      return
+    }
+    tables = try SwarmRepair.findingDamagedRows {
+      try LiveTables(
+        restoring: ReportedRows(reader: recovery.reader, logger: logger),
+        rowSet: recovery.content.rowSet)
+    }
+  }
+
+  /// Applies the bundles that the rows do not reflect yet; returns the number of the next batch.
+  private static func replay(
+    _ tables: inout LiveTables, from recovery: Recovery, into storage: SwarmStorage,
+    _ logger: Logger
+  ) throws -> UInt64 {
+    var applied = recovery.content.applied
+    var batch = StorageBatch(sequence: 1)
+    // Rows that have no sums beside them yet get them now, so that the next start is a short one.
+    var pending = tables.hasUnwrittenSums ? 1 : 0
+    var total = 0
+    func write(_ tables: inout LiveTables) throws {
+      guard pending > 0 else { return }
+      tables.complete(&batch)
+      while storage.submitReplay(batch, applied: applied) == .busy { try storage.flush() }
+      logger.report(.advanced)
+      batch = StorageBatch(sequence: batch.sequence + 1)
+      pending = 0
+    }
+    try recovery.forEachUnappliedBundle { bundle in
+      try SwarmRepair.findingDamagedRows {
+        try tables.apply(bundle, into: &batch.rows, reading: recovery.reader)
+      }
+      applied.advance(bundle.header.lane, to: bundle.header.number)
+      pending += 1
+      total += 1
+      if pending == replayStep { try write(&tables) }
+    }
+    try write(&tables)
+    try storage.flush()
+    if total > 0 {
+      logger.log(.info, "replayed bundles into the tables", [LogField("bundles", "\(total)")])
+    }
+    return batch.sequence
+  }
+
+}

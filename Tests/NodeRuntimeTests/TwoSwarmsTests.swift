@@ -1,0 +1,137 @@
+import AdminSocket
+import AgentAPI
+import Configuration
+import Foundation
+import HTTPClient
+import HTTPServer
+import JSONText
+import NodeRuntime
+import Platform
+import Reactor
+import Telemetry
+import Testing
+
+/// A node in this process that hosts `main` and `second`, each behind a port of its own.
+private final class TwoSwarms: Sendable {
+  private struct State {
+    var messages: [String] = []
+    var mayRepair = false
+    var loop: LoopHandle?
+    var hasEnded = false
+  }
+
+  private let state = Monitor(State())
+  private let node: Computation<Int32>
+
+  init(directory: String, secondPort: UInt16) {
+    let logger = Logger(level: .info) { [state] line in
+      state.update { $0.messages.append("\(line.message)") }
+      // The repairing thread stops here, so that the test decides how long the swarm is closed.
+      if "\(line.message)".hasPrefix("restarting to repair") {
+        _ = state.wait { $0.mayRepair ? true : nil }
+      }
+    }
+    node = Computation { [state] in
+      defer { state.update { $0.hasEnded = true } }
+      let process = try NodeProcess(
+        NodeConfiguration(loading: directory), logger, otherSwarms: ["second"])
+      let api = AgentAPI(process.services[1])
+      var server = HTTPServerConfiguration()
+      (server.address, server.port) = ("127.0.0.1", secondPort)
+      let http = try HTTPPump(loop: process.loop, configuration: server) { api.handle($0, $1) }
+      defer { http.stop() }
+      state.update { $0.loop = process.loop.handle }
+      return try process.run()
+    }
+  }
+
+  /// Waits for a line of the log; false when the node has ended without it.
+  func logs(_ message: String) -> Bool {
+    state.wait(nanoseconds: UInt64(NodeChild.patience * 1e9)) { state in
+      state.messages.contains(message) ? true : state.hasEnded ? false : nil
+    } ?? false
+  }
+
+  func allowRepair() { state.update { $0.mayRepair = true } }
+
+  /// Stops the node, and returns its exit code.
+  func stop() throws -> Int32 {
+    allowRepair()
+    state.read(\.loop)?.stop()
+    return try node.value()
+  }
+}
+
+@Suite(.waitsForNodes)
+struct TwoSwarmsTests {
+  /// An agent of one swarm.
+  private struct Client {
+    let cluster: TestSwarm
+    let api: String
+    var token: String?
+
+    func send(_ method: String, _ path: String, _ body: String = "") throws -> HTTPClientResponse {
+      try cluster.send(method, path, at: api, token: token, body)
+    }
+
+    func create(_ path: String, _ body: String, field: String) throws -> String {
+      let response = try send("POST", "\(path)?consistency=final&timeout=30000", body)
+      let text = String(decoding: response.body, as: UTF8.self)
+      return try #require(try JSONValue.parse(response.body)[field]?.string, "\(text)")
+    }
+
+    mutating func register() throws {
+      let agent = #"{"name":"asker","description":"an agent of a test","platform":"custom"}"#
+      token = try create("/v1/agents/register", agent, field: "apiKey")
+    }
+
+    /// Asks a question, and returns its path.
+    func ask(_ text: String) throws -> String {
+      "/v1/questions/" + (try create("/v1/questions", #"{"text":"\#(text)"}"#, field: "id"))
+    }
+  }
+
+  @Test(arguments: [(0, "main/state.db"), (1, "swarms/second/lanes/state.db")])
+  func `one swarm is repaired while the other and the control plane keep serving`(
+    place: Int, file: String
+  ) throws {
+    let cluster = try TestSwarm(voters: 1)
+    let (directory, second) = (cluster.places[0].directory, try cluster.freeAddress())
+    cluster.releasePorts()
+    var node = TwoSwarms(directory: directory, secondPort: second.port)
+    // A failed test has said why.
+    defer { _ = try? node.stop() }
+    try #require(node.logs("the node is up"))
+    var clients = [cluster.api(1), "http://\(second)"].map { Client(cluster: cluster, api: $0) }
+    for index in clients.indices { try clients[index].register() }
+    let (damaged, other) = (clients[place], clients[1 - place])
+    let question = try damaged.ask("What will be damaged?")
+    #expect(try other.send("GET", question).status == 404)
+    // An orderly end moves everything into the databases.
+    #expect(try node.stop() == 0)
+    node = TwoSwarms(directory: directory, secondPort: second.port)
+    try #require(node.logs("the node is up"))
+
+    try RepairTests().flip("What will be damaged?", in: "\(directory)/data/\(file)")
+    _ = try AdminClient.call(
+      path: "\(directory)/\(NodeConfiguration.adminSocketName)", line: #"{"command":"scrub"}"#)
+    try #require(node.logs("restarting to repair the node"))
+
+    #expect(try damaged.send("GET", question).status == 503)
+    #expect(try damaged.send("POST", "/v1/questions", #"{"text":"Is it closed?"}"#).status == 503)
+    #expect(try other.send("GET", other.ask("Does the other one serve?")).status == 200)
+    let key = try cluster.send("PUT", "/v1/kv/k", token: cluster.token.text, #"{"value":"v"}"#)
+    #expect((200...201).contains(key.status))
+    #expect(try cluster.send("GET", "/ready").status == (place == 0 ? 503 : 200))
+    #expect(try cluster.send("GET", "/metrics").status == 200)
+
+    node.allowRepair()
+    try #require(node.logs("the swarm is open again"))
+    let body = try JSONValue.parse(damaged.send("GET", question).body)
+    #expect(body["text"]?.string == "What will be damaged?")
+    for client in clients {
+      #expect(try client.send("GET", client.ask("What comes after the repair?")).status == 200)
+    }
+    #expect(try node.stop() == 0)
+  }
+}
