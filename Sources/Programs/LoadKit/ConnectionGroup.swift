@@ -53,7 +53,7 @@ package final class ConnectionGroup {
   package func run(nanoseconds: UInt64, until isDone: () throws -> Bool = { false }) throws -> Bool
   {
     let end = SystemClock.nanoseconds + nanoseconds
-    while try !isDone() {
+    while try isDone() == false {
       let now = SystemClock.nanoseconds
       guard now < end else { return false }
       try StopRequest.check()

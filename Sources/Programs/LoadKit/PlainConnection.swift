@@ -58,7 +58,9 @@ package final class PlainConnection {
     let socket = try connected(until: deadline)
     do {
       var offset = 0
-      while try !socket.send(request, from: &offset) { try wait(socket, POLLOUT, until: deadline) }
+      while try socket.send(request, from: &offset) == false {
+        try wait(socket, POLLOUT, until: deadline)
+      }
       while true {
         guard let count = try socket.receive(into: &buffer) else {
           try wait(socket, POLLIN, until: deadline)
