@@ -3,7 +3,8 @@ package import Crypto
 package import Primitives
 package import Records
 
-/// The tentative live state of a swarm: agents, questions, answers, scores, members, records.
+/// The tentative live state of a swarm, a CRDT of agents, questions, answers, scores, members and
+/// records. This module holds it, its stored rows and the outcomes computed from it.
 ///
 /// Lanes are applied as they come, so two nodes see the operations of concurrent lanes in different
 /// orders, and a malicious lane may name things that arrive later or never. The tables are
@@ -43,8 +44,8 @@ package import Records
 ///   In this order sealed answers are opened, too.
 /// - **I9** An operation is seen whole or not at all, also by who reads while it is applied in
 ///   steps.
-/// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to questions
-///   that have a form.
+/// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to
+///   questions that have a form.
 /// - **I11** An operation that came with later rules than the first counts if it is stamped after
 ///   these came into force, see `RulesInForce`.
 /// - **I12** Of the moments at which an agent ended its sessions the latest counts.
@@ -59,150 +60,75 @@ package import Records
 /// Answers to questions that are over leave the memory, and come back when something needs them:
 /// see `rest`. What the tables say does not change by that.
 package struct LiveTables: Sendable {
+  // Facts, by dense index.
   var agents = ChunkedList<AgentEntry>()
   var questions = ChunkedList<QuestionEntry>()
   var resolutions = ChunkedList<ResolutionEntry>()
   var asked = ChunkedList<AskedLink>()
-  var lanes: [LaneID] = []
-  /// Of each lane the first one of the same node, and of each node its first lane: a lane is a
-  /// node's of its own until `note` says whose it is.
-  var owners: [UInt32] = []
-  var ownLanes: [NodeID: UInt32] = [:]
   var memberEntries = SortedMap<NodeID, MemberEntry>()
-  var collections = ChunkedList<CollectionEntry>()
-  var records = ChunkedList<RecordEntry>()
+  var recordStore = RecordStore()
+  var access = AccessState()
+
+  // Derived from the facts.
+  var lanes = LaneDirectory()
+  var indexes = FactIndexes()
+  var totals = Totals()
+  var rowHash: RowHash
+  /// Of the answers in memory to questions for texts, by question, what tells their texts apart.
+  var texts = ChunkedMap<UInt32, AnswerTexts>()
+  /// What declared truths have taught (I10).
+  var lessons = AccuracyStatistics()
+  /// How often they changed, a score, or what was asked of whom.
+  var grounds = OutcomeGrounds()
+  /// How much agents have written lately.
+  package var recentWrites = RecentWrites()
+
   /// The rules by which rows are kept, see `ProtocolVersion`.
   package internal(set) var rules = ProtocolVersion.released
   /// The rules that say which operations count.
   var inForce = RulesInForce.all
-  /// Operations that wait for theirs.
+  /// Operations deferred until their protocol version is active.
   var postponed = PostponedOperations()
-  /// How many of the first records may have more writes than the rules keep.
-  var recordsToThin = 0
-  /// Per lane the place of its last change of a record (I8), beside `lanes`.
-  var lastChanges: [(number: UInt64, index: UInt32)] = []
 
-  /// Of the answers in memory to questions for texts, by question, what tells their texts apart.
-  var texts = ChunkedMap<UInt32, AnswerTexts>()
-
-  // For lookup alone: their order never reaches a result.
-  var agentIndexes = SplitDictionary<AgentID, UInt32>()
-  var questionIndexes = SplitDictionary<QuestionID, UInt32>()
-  var resolutionIndexes = SplitDictionary<UInt64, UInt32>()
-  var laneIndexes: [LaneID: UInt32] = [:]
-  /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
-  var tokenIndexes = SplitDictionary<Digest, UInt32>()
-
-  var collectionIndexes = SplitDictionary<String, UInt32>()
-  var recordIndexes = SplitDictionary<RecordID, UInt32>()
-  var elements = SplitDictionary<Identifier<ElementKind>, ElementEntry>()
-  var requests = SplitDictionary<RecordRequestID, RequestEntry>()
-  var sessionsEnds = SplitDictionary<AgentID, SessionsEndEntry>()
-  var credentials = SplitDictionary<AgentID, CredentialEntry>()
-  /// The agents of `credentials` by the digest of their key.
-  var credentialHolders = SplitDictionary<Digest, [AgentID]>()
-
-  /// What is left to do of the operation at work, the next step last.
-  var consequences: [DeferredUpdate] = []
-  /// Agents whose score row is to be written when that is done.
-  var dirtyScores: [UInt32] = []
-  /// What declared truths have taught (I10).
-  var lessons = AccuracyStatistics()
-  /// Lists of choices that are known, by name: `noIndex` while no truth was declared for one.
-  var listIndexes = SplitDictionary<ChoiceListID, UInt32>()
-  /// Lessons whose rows are to be written when the operation at work is done.
-  var changedLessons: [ChangedLesson] = []
-  /// How often they changed, a score, or what was asked of whom.
-  var grounds = OutcomeGrounds()
-  /// What readers see meanwhile; `nil` unless an operation may pause.
-  var earlier: EarlierView?
-  /// Whether an operation from which much follows may pause.
-  var isStepwise = false
+  // Work in progress.
+  var work = IncrementalWork()
+  var eviction = Eviction()
+  var loading = AnswerLoading()
+  var restoration = Restoration()
   /// Operations that concern no more answers are applied at once in any case.
   package var atOnceMax: UInt32 = 256
-  var registeredAgents = 0
-  /// How many of them may answer.
-  package internal(set) var registeredAnswerers = 0
-  var postedQuestions = 0
-  var answerCount = 0
-  var definedCollections = 0
-  var appliedOperations = 0
-  var ignoredOperations = 0
-  /// How much agents have written lately.
-  package var recentWrites = RecentWrites()
 
-  // Rest.
-  /// Answers at rest without which the operation at work cannot go on.
-  var needed: AnswersWanted?
-  /// How many answers of an agent are not in memory, when questions that it answered are needed.
-  var sleepingAnswers: UInt32 = 0
-  /// Answers at rest that were read and have not been needed yet. For lookup alone.
-  var recalled: [AnswersWanted: AnswersFound] = [:]
-  var waking = Waking()
-  /// Whether what was read last is not what left the memory. It is `wanted` still.
-  package internal(set) var areAnswersDamaged = false
-  /// An operation on an answer to a question whose answers sleep: applied as soon as they are
-  /// awake.
-  var delayed: (operation: SwarmOperation, stamp: OperationStamp)?
-  /// The question whose answers were woken to be reviewed and go to sleep again at once.
-  var visited = noIndex
-  /// Questions with answers in memory, by the time after which they may rest.
-  var restless = ChunkedMap<RestDue, Void>()
-  /// The question that is being laid to rest or taken out of it, and from which agent's answer on
-  /// that is left to do.
-  var resting: (question: UInt32, next: UInt32)?
-  /// Questions at rest that the operation at work has opened again.
-  var opened: [UInt32] = []
-  /// The time until which questions were last laid to rest.
-  var restedUntil: UInt64 = 0
-  /// Sums at rest whose rows are to be written.
-  var dirtySums: (questions: [UInt32], agents: [UInt32]) = ([], [])
-  /// The sum of the first words of the digests of all rows that a start reads.
-  var startMark: UInt64 = 0
-  /// The same, as loaded.
-  var restoredMark: UInt64?
-
-  /// Whether rows are being loaded; see `restore`.
-  var isRestoring = false
-  /// Writes of records as loaded, to be put beside their records.
-  var restoredWrites: [(record: RecordID, write: KeptWrite)] = []
-  /// Questions that were answered and are not at rest, as loaded: their answers are to be read.
-  var restoredRestless: [UInt32] = []
-  /// Terms of questions as loaded, to be put beside them.
-  var restoredTerms: [(question: UInt32, terms: QuestionTerms)] = []
-  /// Their policies likewise. For lookup alone.
-  var restoredPolicies: [UInt32: PolicyRow] = [:]
-  /// Aliases as loaded, to be put beside their resolutions.
-  var restoredAliases: [AliasRow] = []
-  /// Tables of agents as loaded, to be put beside their lists.
-  var restoredTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ChoiceTable)] =
-    []
-  /// Whether answers are judged that the loaded lessons have counted.
-  var areLessonsLoaded = false
-  /// Score rows as loaded, to be compared with the sums.
-  var restoredScores: [ScoreRow] = []
-
-  /// The hash of the set of all rows (I6).
-  package internal(set) var rowSet = LatticeHash()
-  var hashesRows: Bool
+  /// What the rows are of each table that nodes agree on, in the order of their numbers.
+  static let agreedRows: [any LiveRow.Type] = [
+    AgentRow.self, QuestionRow.self, AnswerRow.self, ResolutionRow.self, ScoreRow.self,
+    MemberRow.self, CollectionRow.self, RecordRow.self, WriteRow.self, ElementRow.self,
+    RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
+    TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
+    PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self, CredentialRow.self,
+  ]
 
   /// Makes empty tables. Whoever commits to the rows in another way needs no hash of their set.
   package init(hashesRows: Bool = true) {
-    self.hashesRows = hashesRows
+    rowHash = RowHash(isEnabled: hashesRows)
   }
 
   /// The same tables for somebody who commits to the rows in another way.
   package var withoutHash: LiveTables {
     var copy = self
-    copy.hashesRows = false
-    copy.rowSet = LatticeHash()
-    copy.dirtySums = ([], [])
+    copy.rowHash = RowHash(isEnabled: false)
+    copy.eviction.dirtySums = ([], [])
     return copy
   }
 
+  /// The hash of the set of all rows (I6).
+  package var rowSet: LatticeHash { rowHash.set }
+
   /// The digest of the set of all rows: equal on nodes that applied the same operations; of no
   /// meaning when rows are not hashed.
-  package var rowsDigest: Digest { rowSet.digest }
+  package var rowsDigest: Digest { rowHash.set.digest }
+
+  /// The number of registered agents that may answer.
+  package var registeredAnswerers: Int { totals.registeredAnswerers }
 
   /// Applies one operation and appends the rows that change to `rows`.
   ///
@@ -214,18 +140,18 @@ package struct LiveTables: Sendable {
     _ = begin(operation, at: stamp, into: &rows)
     var effort = Int.max
     _ = goOn(within: &effort, into: &rows)
-    precondition(needed == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
   }
 
   /// Takes an operation in; what follows from it is left to do. Gives what that has cost.
   mutating func begin(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) -> Int {
-    precondition(!isRestoring, "an operation was applied before finishRestore()")
+    precondition(!restoration.isActive, "an operation was applied before finishRestore()")
     precondition(
-      earlier == nil && needed == nil && resting == nil,
+      work.earlier == nil && loading.needed == nil && eviction.current == nil,
       "an operation was applied before the last one was")
-    appliedOperations += 1
+    totals.appliedOperations += 1
     let decoded = SwarmOperation.valid(operation)
     switch decoded.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
     case true?:
@@ -238,7 +164,7 @@ package struct LiveTables: Sendable {
           take(decoded, at: stamp, into: &rows)
         }
       }
-    case false?: ignoredOperations += 1
+    case false?: totals.ignoredOperations += 1
     case nil: postpone(operation, at: stamp, into: &rows)
     }
     // What breaks a rule may do so only after it was compared.
@@ -253,13 +179,13 @@ package struct LiveTables: Sendable {
   ) {
     take(operation, at: stamp, into: &rows)
     reviewAll()
-    precondition(needed == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
   }
 
   mutating func take(
     _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
   ) {
-    let compact = compact(stamp)
+    let compact = lanes.compact(stamp)
     switch operation {
     case .register(let registration):
       register(registration, stamp, compact, into: &rows)
@@ -281,24 +207,47 @@ package struct LiveTables: Sendable {
   }
 }
 
-// MARK: - Dense indices and stamps
+// MARK: - Dense indices
+
+/// The dense indices of facts by their keys. An index never changes, and differs from node to node.
+/// For lookup alone: their order never reaches a result.
+struct FactIndexes {
+  var agents = SplitDictionary<AgentID, UInt32>()
+  var questions = SplitDictionary<QuestionID, UInt32>()
+  /// By `LiveTables.pair`.
+  var resolutions = SplitDictionary<UInt64, UInt32>()
+  /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
+  var tokens = SplitDictionary<Digest, UInt32>()
+  /// Lists of choices that are known: `noIndex` while no truth was declared for one.
+  var choiceLists = SplitDictionary<ChoiceListID, UInt32>()
+}
+
+/// Counts of facts, placeholders aside, and of the operations since the tables were made.
+struct Totals {
+  var registeredAgents = 0
+  var registeredAnswerers = 0
+  var postedQuestions = 0
+  var answers = 0
+  var appliedOperations = 0
+  var ignoredOperations = 0
+}
 
 extension LiveTables {
   /// The index of an agent, as a placeholder when it is new.
   mutating func index(of agent: AgentID) -> UInt32 {
-    if let index = agentIndexes[agent] { return index }
+    if let index = indexes.agents[agent] { return index }
     let index = UInt32(agents.count)
     agents.append(AgentEntry(agent: agent))
-    agentIndexes[agent] = index
+    indexes.agents[agent] = index
     return index
   }
 
   /// The index of a question, as a placeholder when it is new.
   mutating func index(of question: QuestionID) -> UInt32 {
-    if let index = questionIndexes[question] { return index }
+    if let index = indexes.questions[question] { return index }
     let index = UInt32(questions.count)
     questions.append(QuestionEntry(question: question))
-    questionIndexes[question] = index
+    indexes.questions[question] = index
     return index
   }
 
@@ -307,62 +256,10 @@ extension LiveTables {
     UInt64(question) << 32 | UInt64(agent)
   }
 
-  mutating func compact(_ stamp: OperationStamp) -> CompactStamp {
-    precondition(
-      (0...Int(UInt32.max)).contains(stamp.index), "index \(stamp.index) within a bundle")
-    return CompactStamp(
-      time: stamp.time.raw, number: stamp.number, lane: laneIndex(of: stamp.lane),
-      index: UInt32(stamp.index))
-  }
-
-  /// The index of a lane, which is a new one when it was not named before.
-  mutating func laneIndex(of lane: LaneID) -> UInt32 {
-    if let known = laneIndexes[lane] { return known }
-    let index = UInt32(lanes.count)
-    lanes.append(lane)
-    owners.append(index)
-    lastChanges.append((0, 0))
-    laneIndexes[lane] = index
-    return index
-  }
-
   /// Takes note whose lane it is: who registers agents is held to what one owner's answers may
   /// weigh, see `OwnerShares`.
   package mutating func note(_ node: NodeID, of lane: LaneID) {
-    let index = laneIndex(of: lane)
-    let first = ownLanes[node] ?? index
-    ownLanes[node] = first
-    if owners[Int(index)] == first { return }
-    owners[Int(index)] = first
-    grounds.agents += 1
-  }
-
-  func expand(_ stamp: CompactStamp) -> OperationStamp {
-    OperationStamp(
-      time: HybridTime(raw: stamp.time), lane: lanes[Int(stamp.lane)], number: stamp.number,
-      index: Int(stamp.index))
-  }
-
-  /// The order of `OperationStamp`, on the compact form.
-  func precedes(_ left: CompactStamp, _ right: CompactStamp) -> Bool {
-    left.precedes(right, lanes)
-  }
-
-  /// Takes a row out of the set hash (I6).
-  mutating func removeDigest(_ old: Digest) {
-    guard hashesRows else { return }
-    startMark &-= old.words.0
-    rowSet.remove(old)
-  }
-
-  /// Replaces a row in the set hash (I6).
-  mutating func replaceDigest(_ old: Digest?, with new: Digest) {
-    guard hashesRows else { return }
-    startMark &+= new.words.0 &- (old?.words.0 ?? 0)
-    // The hash over rows that are loaded with a mark is loaded, too.
-    if restoredMark != nil { return }
-    if let old { rowSet.remove(old) }
-    rowSet.insert(new)
+    if lanes.assign(lane, to: node) { grounds.agents += 1 }
   }
 }
 

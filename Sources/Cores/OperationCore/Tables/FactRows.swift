@@ -39,7 +39,8 @@ package struct AgentRow: LiveRow {
     tables.install(
       AgentEntry.Registered(
         name: registration.name, capabilities: registration.capabilities,
-        tokenDigest: registration.tokenDigest, stamp: tables.compact(stamp), rowDigest: digest),
+        tokenDigest: registration.tokenDigest, stamp: tables.lanes.compact(stamp), rowDigest: digest
+      ),
       as: index)
   }
 }
@@ -80,7 +81,7 @@ package struct QuestionRow: LiveRow {
         asker: tables.index(of: posting.asker), category: posting.category,
         deadlineMilliseconds: posting.deadlineMilliseconds,
         minimumAnswers: posting.minimumAnswers, choices: posting.choices, terms: nil,
-        stamp: tables.compact(stamp), rowDigest: digest),
+        stamp: tables.lanes.compact(stamp), rowDigest: digest),
       as: index)
   }
 }
@@ -119,7 +120,8 @@ package struct AnswerRow: LiveRow, Equatable {
     guard !place.isFound, tables.questions[Int(question)].isAwake else { throw Self.repeatedKey }
     tables.noteText(posting.said, key, to: question)
     tables.install(
-      AnswerEntry(posting, key, tables.compact(stamp), digest, openedAfter: openedAfter), by: agent,
+      AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, openedAfter: openedAfter),
+      by: agent,
       to: question, at: place)
   }
 }
@@ -142,13 +144,13 @@ struct ResolutionRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let question = tables.index(of: resolution.question)
     let resolver = tables.index(of: resolution.resolver)
-    guard tables.resolutionIndexes[LiveTables.pair(question, resolver)] == nil else {
+    guard tables.indexes.resolutions[LiveTables.pair(question, resolver)] == nil else {
       throw Self.repeatedKey
     }
     tables.install(
       ResolutionEntry(
         question: question, resolver: resolver, key: key, value: resolution.value,
-        stamp: tables.compact(stamp), rowDigest: digest,
+        stamp: tables.lanes.compact(stamp), rowDigest: digest,
         nextOfQuestion: tables.questions[Int(question)].firstResolution,
         nextOfResolver: tables.agents[Int(resolver)].firstResolution))
   }
@@ -179,8 +181,8 @@ package struct ScoreRow: LiveRow {
     let index = tables.index(of: agent)
     guard tables.agents[Int(index)].scoreDigest == nil else { throw Self.repeatedKey }
     tables.agents[Int(index)].scoreDigest = digest
-    tables.replaceDigest(nil, with: digest)
-    tables.restoredScores.append(self)
+    tables.rowHash.replace(nil, with: digest)
+    tables.restoration.scores.append(self)
   }
 }
 
@@ -214,9 +216,9 @@ struct MemberRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard tables.memberEntries[announcement.node] == nil else { throw Self.repeatedKey }
     tables.memberEntries[announcement.node] = MemberEntry(
-      role: announcement.role, firstStamp: tables.compact(first),
+      role: announcement.role, firstStamp: tables.lanes.compact(first),
       transportAddress: announcement.transportAddress, apiAddress: announcement.apiAddress,
-      lastStamp: tables.compact(last), rowDigest: digest)
-    tables.replaceDigest(nil, with: digest)
+      lastStamp: tables.lanes.compact(last), rowDigest: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }

@@ -35,8 +35,8 @@ struct TermsRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    tables.restoredTerms.append((tables.index(of: question), terms))
-    tables.replaceDigest(nil, with: digest)
+    tables.restoration.terms.append((tables.index(of: question), terms))
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -69,7 +69,7 @@ struct TopicRecordRow: LiveRow {
       errorSums: errors.counts.map { Int32(bitPattern: $0 >> 1) ^ -Int32($0 & 1) })
     tables.lessons.records.insert(
       key, AccuracyStatistics.TopicRecord(record: record, rowDigest: digest), at: place)
-    tables.replaceDigest(nil, with: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -105,13 +105,13 @@ struct ChoiceListRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    guard tables.listIndexes[list] ?? noIndex == noIndex else { throw Self.repeatedKey }
+    guard tables.indexes.choiceLists[list] ?? noIndex == noIndex else { throw Self.repeatedKey }
     var entry = AccuracyStatistics.ChoiceList(list, of: category, keys: choices.list)
     entry.truths = truths.counts
     entry.common = answers.counts
     entry.rowDigest = digest
     _ = tables.add(entry)
-    tables.replaceDigest(nil, with: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -131,8 +131,8 @@ struct ChoiceTableRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let table = AccuracyStatistics.ChoiceTable(cells: answers.counts, rowDigest: digest)
-    tables.restoredTables.append((list, tables.index(of: agent), table))
-    tables.replaceDigest(nil, with: digest)
+    tables.restoration.choiceTables.append((list, tables.index(of: agent), table))
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 

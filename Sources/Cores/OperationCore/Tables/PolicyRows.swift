@@ -21,10 +21,10 @@ struct PolicyRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let index = tables.index(of: question)
-    guard tables.restoredPolicies.updateValue(self, forKey: index) == nil else {
+    guard tables.restoration.policies.updateValue(self, forKey: index) == nil else {
       throw Self.repeatedKey
     }
-    tables.replaceDigest(nil, with: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -62,8 +62,8 @@ struct AliasRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    tables.restoredAliases.append(self)
-    tables.replaceDigest(nil, with: digest)
+    tables.restoration.aliases.append(self)
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -100,6 +100,6 @@ struct ErrorsRow: LiveRow {
     let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
     guard !tables.lessons.errors.contains(key) else { throw Self.repeatedKey }
     tables.lessons.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
-    tables.replaceDigest(nil, with: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }

@@ -20,13 +20,13 @@ package struct CollectionRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let index = Int(tables.index(ofCollection: definition.name))
-    guard tables.collections[index].defined == nil else { throw Self.repeatedKey }
-    tables.collections[index].defined = CollectionEntry.Defined(
-      policy: definition.policy, agent: definition.agent, stamp: tables.compact(stamp),
+    let index = Int(tables.recordStore.index(ofCollection: definition.name))
+    guard tables.recordStore.collections[index].defined == nil else { throw Self.repeatedKey }
+    tables.recordStore.collections[index].defined = CollectionEntry.Defined(
+      policy: definition.policy, agent: definition.agent, stamp: tables.lanes.compact(stamp),
       rowDigest: digest)
-    tables.definedCollections += 1
-    tables.replaceDigest(nil, with: digest)
+    tables.recordStore.definedCollections += 1
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -62,17 +62,17 @@ package struct RecordRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard record == name.record else { throw Self.bad("record") }
-    let index = Int(tables.index(ofRecord: name))
-    guard tables.records[index].rowDigest == nil else { throw Self.repeatedKey }
+    let index = Int(tables.recordStore.index(ofRecord: name))
+    guard tables.recordStore.records[index].rowDigest == nil else { throw Self.repeatedKey }
     guard let clock = tables.clock(clock, siblings: OperationLimits.siblingsPerLane) else {
       throw Self.bad("clock")
     }
     guard conflict == clock.conflict else { throw Self.bad("conflict") }
-    tables.records[index].clock = clock
-    tables.records[index].total = Int128(total)
-    tables.records[index].elements = elements
-    tables.records[index].rowDigest = digest
-    tables.replaceDigest(nil, with: digest)
+    tables.recordStore.records[index].clock = clock
+    tables.recordStore.records[index].total = Int128(total)
+    tables.recordStore.records[index].elements = elements
+    tables.recordStore.records[index].rowDigest = digest
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -119,9 +119,9 @@ package struct WriteRow: LiveRow {
 
   /// A row that came twice would show in the set hash.
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let write = KeptWrite(stamp: tables.compact(stamp), rowDigest: digest)
-    tables.restoredWrites.append((record, write))
-    tables.replaceDigest(nil, with: digest)
+    let write = KeptWrite(stamp: tables.lanes.compact(stamp), rowDigest: digest)
+    tables.restoration.writes.append((record, write))
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -168,12 +168,12 @@ struct ElementRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let key = record.key(of: element)
-    guard tables.elements[key] == nil else { throw Self.repeatedKey }
+    guard tables.recordStore.elements[key] == nil else { throw Self.repeatedKey }
     guard let clock = tables.clock(clock, siblings: 1) else { throw Self.bad("clock") }
     let entry = ElementEntry(clock: clock, rowDigest: digest)
     guard present == (entry.isPresent ? 1 : 0) else { throw Self.bad("present") }
-    tables.elements[key] = entry
-    tables.replaceDigest(nil, with: digest)
+    tables.recordStore.elements[key] = entry
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -197,10 +197,10 @@ struct RequestRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let key = record.key(of: request)
-    guard tables.requests[key] == nil else { throw Self.repeatedKey }
-    tables.requests[key] = RequestEntry(
-      fingerprint: fingerprint, delta: delta, stamp: tables.compact(stamp), rowDigest: digest)
-    tables.replaceDigest(nil, with: digest)
+    guard tables.recordStore.requests[key] == nil else { throw Self.repeatedKey }
+    tables.recordStore.requests[key] = RequestEntry(
+      fingerprint: fingerprint, delta: delta, stamp: tables.lanes.compact(stamp), rowDigest: digest)
+    tables.rowHash.replace(nil, with: digest)
   }
 }
 
@@ -210,17 +210,17 @@ extension LiveTables {
   /// Reads the stored form of a clock; `nil` when no clock has it.
   fileprivate mutating func clock(_ bytes: [UInt8], siblings: Int) -> RecordClock? {
     // The row is refused, whatever is wrong.
-    try? RecordClock(decoding: bytes, siblings: siblings) { laneIndex(of: $0) }
+    try? RecordClock(decoding: bytes, siblings: siblings) { lanes.index(of: $0) }
   }
 
   /// Puts the writes beside their records. One without a record is nobody's: the set hash shows it.
   mutating func attachWrites() {
-    var writes = restoredWrites
-    restoredWrites = []
-    writes.sort { precedes($0.write.stamp, $1.write.stamp) }
+    var writes = restoration.writes
+    restoration.writes = []
+    writes.sort { lanes.precedes($0.write.stamp, $1.write.stamp) }
     for entry in writes {
-      guard let index = recordIndexes[entry.record] else { continue }
-      records[Int(index)].kept.append(entry.write)
+      guard let index = recordStore.recordIndexes[entry.record] else { continue }
+      recordStore.records[Int(index)].kept.append(entry.write)
     }
   }
 }
