@@ -1,4 +1,5 @@
 import ControlCore
+import Crypto
 import Primitives
 import Records
 import Testing
@@ -100,7 +101,7 @@ import Wire
     .leaseFull, .lockTaken(holder: lease(8), token: 9), .tooManyWaiters, .notHolder,
     .staleToken(token: 1), .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
     .idempotencyReused, .stale, .sessionExpired, .tooManyUnacknowledged, .tooManyNames,
-    .tooManyWebhooks,
+    .tooManyWebhooks, .notOwner, .suspended, .tooManySuspensions,
   ]
 
   @Test(arguments: outcomes + refusals.map { .refused($0) })
@@ -135,7 +136,20 @@ import Wire
       steps = WebhookTests.steps()
       queries = [.webhooks(of: nil), .webhook(WebhookTests.id(1)), .webhook(WebhookTests.id(9))]
     }
-    for query in queries { expectHardened(steps.state.answer(query)) }
+    let answers = queries.map { steps.state.answer($0) }
+    for answer in answers { expectHardened(answer) }
+    #expect(mark(of: answers) == ["efe41962", "1dfd9bee", "7ef00351", "10871f7f"][Int(seed)])
+  }
+
+  @Test func `the bytes of results and questions are fixed for ever`() {
+    #expect(mark(of: WireTests.outcomes) == "cb5cb935")
+    #expect(mark(of: WireTests.refusals) == "7b88a3e4")
+    #expect(mark(of: WireTests.queries) == "13ee7f4a")
+  }
+
+  /// A short digest of the values' bytes.
+  private func mark(of values: [some WireCodable]) -> String {
+    Blake2b.hash(values.flatMap { $0.encoded }, .audit).short
   }
 
   /// Expects that a value survives, and that neither a part of its bytes nor more than them is

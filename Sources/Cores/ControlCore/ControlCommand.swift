@@ -81,7 +81,7 @@ package struct ControlCommand: Hashable, Sendable, WireCodable {
     session = ControlSession(number: number, openedAt: try cursor.readVariable(span))
     sequence = try cursor.readVariable(span)
     acknowledgedBelow = try cursor.readVariable(span)
-    idempotency = try cursor.readFlag(span) ? try cursor.readIdentifier(span) : nil
+    idempotency = try cursor.id(orNone: nil, span)
     operation = try ControlOperation(from: span, at: &cursor)
     if let problem = ControlCommand.problem(session, sequence, acknowledgedBelow) {
       throw problem

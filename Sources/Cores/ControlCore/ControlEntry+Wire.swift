@@ -1,77 +1,59 @@
 internal import Records
 package import Wire
 
-extension ControlEntry: WireCodable {
-  package func encode(into writer: inout WireWriter) {
-    key.encode(into: &writer)
-    writer.writeBytes(value)
-    writer.write(ownerPrefix: owner)
-    writer.writeVariable(version)
-    writer.writeVariable(created)
-    writer.write(lease)
-  }
+extension ControlEntry: ControlCoded {
+  static var blank: Self { Self(key: .blank, value: [], version: 0, created: 0, lease: nil) }
 
-  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    key = try ControlName(from: span, at: &cursor)
-    value = try cursor.readValue(span)
-    owner = try cursor.readOwnerPrefix(span)
-    version = try cursor.readPositive(span)
-    created = try cursor.readPositive(span)
-    lease = try cursor.readOptionalLease(span)
-    if created > version { throw .invalid("a key that was written before it was created") }
+  func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
+    .Failure) -> Self
+  {
+    let (key, value) = try (coder.nested(key, span), coder.keyValue(value, span))
+    let owner = try coder.ownerPrefix(owner, span)
+    let entry = try Self(
+      key: key, value: value, version: coder.positive(version, span),
+      created: coder.positive(created, span), lease: coder.lease(orNone: lease, span), owner: owner)
+    try coder.require(
+      entry.created <= entry.version, .invalid("a key that was written before it was created"))
+    return entry
   }
 }
 
-extension ControlLease: WireCodable {
-  package func encode(into writer: inout WireWriter) {
-    writer.write(ownerPrefix: owner)
-    writer.write(id)
-    writer.writeVariable(UInt64(ttlMilliseconds))
-    writer.writeVariable(renewals)
-    writer.writeVariable(UInt64(attachments))
-  }
+extension ControlLease: ControlCoded {
+  static var blank: Self { Self(id: .blank, ttlMilliseconds: 0, renewals: 0, attachments: 0) }
 
-  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    owner = try cursor.readOwnerPrefix(span)
-    id = try cursor.readLease(span)
-    ttlMilliseconds = try cursor.readSmall(span)
-    renewals = try cursor.readVariable(span)
-    attachments = try cursor.readSmall(span)
+  func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
+    .Failure) -> Self
+  {
+    let owner = try coder.ownerPrefix(owner, span)
+    return try Self(
+      id: coder.nested(id, span), ttlMilliseconds: coder.small(ttlMilliseconds, span),
+      renewals: coder.number(renewals, span), attachments: coder.small(attachments, span),
+      owner: owner)
   }
 }
 
-extension ControlLock: WireCodable {
-  package func encode(into writer: inout WireWriter) {
-    name.encode(into: &writer)
-    writer.write(holder)
-    writer.writeVariable(token)
-    writer.writeVariable(UInt64(waiters.count))
-    for waiter in waiters { writer.write(waiter) }
-  }
+extension ControlLock: ControlCoded {
+  static var blank: Self { Self(name: .blank, holder: .blank, token: 0, waiters: []) }
 
-  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    name = try ControlName(from: span, at: &cursor)
-    holder = try cursor.readLease(span)
-    token = try cursor.readPositive(span)
-    let count = try cursor.readCount(span, limit: ControlLimits.waitersPerLockMax)
-    var waiters: [LeaseID] = []
-    waiters.reserveCapacity(count)
-    for _ in 0..<count { waiters.append(try cursor.readLease(span)) }
-    self.waiters = waiters
+  func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
+    .Failure) -> Self
+  {
+    try Self(
+      name: coder.nested(name, span), holder: coder.nested(holder, span),
+      token: coder.positive(token, span),
+      waiters: coder.list(waiters, limit: ControlLimits.waitersPerLockMax, bytesEach: 1, span))
   }
 }
 
-extension ControlMember: WireCodable {
-  package func encode(into writer: inout WireWriter) {
-    writer.write(node.key)
-    writer.write(role?.rawValue ?? 0)
-  }
+extension ControlMember: ControlCoded {
+  static var blank: Self { Self(node: .blank, role: nil) }
 
-  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    node = try cursor.readNode(span)
-    let tag = try cursor.readUInt8(span)
-    role = ControlRole(rawValue: tag)
-    if role == nil, tag != 0 { throw .unknownTag(tag) }
+  func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
+    .Failure) -> Self
+  {
+    let (node, tag) = try (coder.node(node, span), coder.byte(role?.rawValue ?? 0, span))
+    try coder.require(tag == 0 || ControlRole(rawValue: tag) != nil, .unknownTag(tag))
+    return Self(node: node, role: ControlRole(rawValue: tag))
   }
 }
 
@@ -92,7 +74,7 @@ extension ControlSettings: WireCodable {
     }
     guard !backupRecipients.isEmpty else { return }
     writer.write(RecipientSetting.tag)
-    RecipientSetting.write(backupRecipients, into: &writer)
+    _ = writer.recipients(backupRecipients, RawSpan())
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -109,7 +91,7 @@ extension ControlSettings: WireCodable {
         guard UInt64(RecipientSetting.rules) <= rules else {
           throw .invalid("a setting before its rules")
         }
-        backupRecipients = try cursor.readRecipients(span)
+        backupRecipients = try cursor.recipients([], span)
         guard place == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
         continue
       }

@@ -1,10 +1,10 @@
 internal import Primitives
-package import Wire
+internal import Wire
 
 /// The name of a key or a lock: UTF-8 text of 1 to 512 bytes without control characters.
 ///
 /// Names are ordered and equal by their bytes, never by Unicode's equivalences.
-package struct ControlName: Hashable, Comparable, Sendable, WireCodable {
+package struct ControlName: Hashable, Comparable, Sendable {
   /// The text in UTF-8.
   package let bytes: [UInt8]
 
@@ -31,7 +31,7 @@ package struct ControlName: Hashable, Comparable, Sendable, WireCodable {
   package func hasPrefix(_ prefix: [UInt8]) -> Bool { bytes.starts(with: prefix) }
 
   /// What is wrong with bytes as a name.
-  private static func problem(of bytes: [UInt8]) -> WireError? {
+  static func problem(of bytes: [UInt8]) -> WireError? {
     guard ControlLimits.nameBytes.contains(bytes.count) else { return .overLimit }
     var hasHighBytes = false
     for (index, byte) in bytes.enumerated() {
@@ -50,15 +50,6 @@ package struct ControlName: Hashable, Comparable, Sendable, WireCodable {
   package static func < (left: ControlName, right: ControlName) -> Bool {
     left.bytes.precedes(right.bytes)
   }
-
-  package func encode(into writer: inout WireWriter) {
-    writer.writeBytes(bytes)
-  }
-
-  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    bytes = try cursor.readBytes(span, limit: ControlLimits.nameBytes.upperBound)
-    if let problem = ControlName.problem(of: bytes) { throw problem }
-  }
 }
 
 extension ControlName: CustomStringConvertible {
@@ -75,6 +66,10 @@ package struct LeaseID: Hashable, Comparable, Sendable {
     guard value != 0 else { return nil }
     self.value = value
   }
+
+  private init() { value = 1 }
+
+  static var blank: LeaseID { LeaseID() }
 
   package static func < (left: LeaseID, right: LeaseID) -> Bool { left.value < right.value }
 }

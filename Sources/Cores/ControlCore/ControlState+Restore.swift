@@ -56,9 +56,9 @@ extension ControlState {
   ) throws(WireError) {
     let count = try cursor.readCount(span, limit: bounds.leases, bytesEach: 3)
     for _ in 0..<count {
-      let owner = try checked(owner: cursor.readOwnerPrefix(span))
-      let lease = try cursor.readLease(span)
-      let ttlMilliseconds = try cursor.readSmall(span)
+      let owner = try checked(owner: cursor.ownerPrefix(nil, span))
+      let lease = try LeaseID(from: span, at: &cursor)
+      let ttlMilliseconds = try cursor.small(0, span)
       let renewals = try cursor.readVariable(span)
       try leaseTable.expectAscending(lease)
       // Each renewal took a revision after the one that granted the lease.
@@ -126,7 +126,7 @@ extension ControlState {
       let resultCount = try cursor.readCount(
         span, limit: bounds.resultsPerSession, bytesEach: 3)
       for _ in 0..<resultCount {
-        let sequence = try cursor.readPositive(span)
+        let sequence = try cursor.positive(0, span)
         guard sequence >= session.acknowledgedBelow else {
           throw .invalid("a result that is acknowledged")
         }

@@ -57,8 +57,8 @@ extension ControlState {
   private func writeLeases(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(leaseTable.count))
     for (lease, record) in leaseTable {
-      writer.write(ownerPrefix: record.owner)
-      writer.write(lease)
+      _ = writer.ownerPrefix(record.owner, RawSpan())
+      lease.encode(into: &writer)
       writer.writeVariable(UInt64(record.ttlMilliseconds))
       writer.writeVariable(record.renewals)
     }

@@ -17,12 +17,12 @@ extension LockRecord {
 
   /// Appends it in format 2.
   func encode(into writer: inout WireWriter) {
-    writer.write(holder)
+    holder.encode(into: &writer)
     writer.writeVariable(token)
     writer.writeVariable(wait)
     writer.writeVariable(UInt64(waiters.count))
     for waiter in waiters {
-      writer.write(waiter.lease)
+      waiter.lease.encode(into: &writer)
       writer.writeVariable(waiter.wait)
       writer.writeVariable(UInt64(waiter.milliseconds))
     }
@@ -31,16 +31,16 @@ extension LockRecord {
   init(
     from span: borrowing RawSpan, at cursor: inout WireCursor, format: UInt8
   ) throws(WireError) {
-    holder = try cursor.readLease(span)
-    token = try cursor.readPositive(span)
+    holder = try LeaseID(from: span, at: &cursor)
+    token = try cursor.positive(0, span)
     if format > 1 { wait = try cursor.readVariable(span) }
     let count = try cursor.readCount(span, limit: ControlLimits.waitersPerLockMax)
     waiters.reserveCapacity(count)
     for _ in 0..<count {
-      var waiter = Waiter(lease: try cursor.readLease(span))
+      var waiter = Waiter(lease: try LeaseID(from: span, at: &cursor))
       if format > 1 {
         waiter.wait = try cursor.readVariable(span)
-        waiter.milliseconds = try cursor.readSmall(span)
+        waiter.milliseconds = try cursor.small(0, span)
       }
       waiters.append(waiter)
     }

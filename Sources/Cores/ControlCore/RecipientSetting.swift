@@ -12,28 +12,23 @@ package enum RecipientSetting {
   package static let countMax = 16
   /// Its tag among the settings of a snapshot.
   static let tag: UInt8 = 5
-
-  static func write(_ keys: [Digest], into writer: inout WireWriter) {
-    precondition(
-      keys.count <= countMax && zip(keys, keys.dropFirst()).allSatisfy(<),
-      "\(keys.count) recipients that are too many, or not ascending")
-    writer.writeVariable(UInt64(keys.count))
-    // order: an array, checked above.
-    for key in keys { writer.write(key) }
-  }
 }
 
-extension WireCursor {
-  /// Reads the value of `backupRecipients`.
-  mutating func readRecipients(_ span: borrowing RawSpan) throws(WireError) -> [Digest] {
+extension ControlCoder {
+  /// The value of `backupRecipients`.
+  mutating func recipients(_ keys: [Digest], _ span: borrowing RawSpan) throws(Failure) -> [Digest]
+  {
     let limit = RecipientSetting.countMax
-    var keys: [Digest] = []
-    for _ in 0..<(try readCount(span, limit: limit, bytesEach: Digest.byteCount)) {
-      let key = try readDigest(span)
-      if let last = keys.last, last >= key { throw .notCanonical }
-      keys.append(key)
+    precondition(
+      keys.count <= limit && zip(keys, keys.dropFirst()).allSatisfy(<),
+      "\(keys.count) recipients that are too many, or not ascending")
+    var list: [Digest] = []
+    for index in 0..<(try count(keys.count, limit: limit, bytesEach: Digest.byteCount, span)) {
+      let key = try digest(keys.isEmpty ? .zero : keys[index], span)
+      try require(list.last.map { $0 < key } ?? true, .notCanonical)
+      list.append(key)
     }
-    return keys
+    return list
   }
 }
 
