@@ -189,11 +189,6 @@ package struct Gossip: Sendable {
     return synced(lane, at: node)
   }
 
-  /// The peers that are connected now, in order of index.
-  package var connectedPeers: [PeerIndex] {
-    peers.filter(\.isConnected).map(\.index)
-  }
-
   /// Whether a node is connected now.
   package func isConnected(_ node: NodeID) -> Bool {
     peerIndexes[node].map { peers[$0].isConnected } ?? false

@@ -33,14 +33,8 @@ extension Raft {
   /// What this leader knows of the other members, by ascending name; empty at who does not lead.
   package var peers: [RaftProgress] { progress }
 
-  /// Bytes of entries that this leader has taken and not yet committed.
-  package var pendingProposalBytes: Int { uncommittedBytes }
-
   /// Whether an entry of this leader's own term is committed: reads and changes wait for that.
   package var isTermEstablished: Bool { isLeader && commit >= termStart }
-
-  /// Whether this leader is handing its office over.
-  package var isTransferring: Bool { transfer != nil }
 
   /// The term of an entry that is still in the log.
   package func entryTerm(at index: UInt64) -> UInt64? { log.term(at: index) }
