@@ -1,5 +1,6 @@
 internal import CPlatform
 internal import Glibc
+internal import Platform
 internal import Reactor
 
 /// Asks a node through its admin socket; blocks the calling thread.
@@ -42,7 +43,7 @@ private struct Call {
     self.timeoutMilliseconds = timeoutMilliseconds
     let (nanoseconds, overflow) = UInt64(clamping: timeoutMilliseconds)
       .multipliedReportingOverflow(by: 1_000_000)
-    let (sum, isEndless) = cplatform_monotonic_nanoseconds().addingReportingOverflow(nanoseconds)
+    let (sum, isEndless) = SystemClock.nanoseconds.addingReportingOverflow(nanoseconds)
     deadline = overflow || isEndless ? .max : sum
   }
 
@@ -113,7 +114,7 @@ private struct Call {
   }
 
   private var left: UInt64 {
-    let now = cplatform_monotonic_nanoseconds()
+    let now = SystemClock.nanoseconds
     return deadline > now ? deadline - now : 0
   }
 

@@ -1,5 +1,6 @@
 import CMicroHTTPD
 import Glibc
+import Platform
 
 /// An HTTP/1.1 server without a thread of its own, over libmicrohttpd.
 ///
@@ -33,7 +34,7 @@ package final class HTTPServer {
   var credentials: TLSCredentials?
   private(set) var watchDescriptor: Int32 = -1
   var connections: ConnectionTable
-  var nowMilliseconds = monotonicMilliseconds()
+  var nowMilliseconds = UInt64(SystemClock.milliseconds)
   var requestsStarted: UInt64 = 0
   /// Room for the header fields of the request being checked.
   let fields: UnsafeMutablePointer<cmhd_field>
@@ -97,7 +98,7 @@ package final class HTTPServer {
     guard let deadline = connections.nextDeadlineMilliseconds else {
       return daemonTimeout < 0 ? nil : Int(daemonTimeout)
     }
-    let now = monotonicMilliseconds()
+    let now = UInt64(SystemClock.milliseconds)
     let own = deadline > now ? Int(deadline - now) : 0
     return daemonTimeout < 0 ? own : min(own, Int(daemonTimeout))
   }
@@ -108,7 +109,7 @@ package final class HTTPServer {
     precondition(!isRunning, "run() is called by a handler")
     isRunning = true
     defer { isRunning = false }
-    nowMilliseconds = monotonicMilliseconds()
+    nowMilliseconds = UInt64(SystemClock.milliseconds)
     while let descriptor = connections.popExpired(now: nowMilliseconds) {
       counters.timeouts += 1
       // libmicrohttpd reads the end of the connection in this same run and closes it.
@@ -207,11 +208,4 @@ package final class HTTPServer {
       }
     }
   }
-}
-
-/// Milliseconds of the monotonic clock.
-func monotonicMilliseconds() -> UInt64 {
-  var time = timespec()
-  clock_gettime(CLOCK_MONOTONIC, &time)
-  return UInt64(time.tv_sec) * 1_000 + UInt64(time.tv_nsec) / 1_000_000
 }

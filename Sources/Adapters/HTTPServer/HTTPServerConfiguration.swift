@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Where the server listens and what one client may cost it.
 package struct HTTPServerConfiguration: Sendable {
   /// The numeric IPv4 or IPv6 address to bind.
@@ -70,7 +72,7 @@ package struct HTTPServerError: Error, Equatable, Sendable, CustomStringConverti
   package var description: String {
     switch reason {
     case .invalidAddress: "\(endpoint) is not a numeric address"
-    case .cannotListen(let errno): "cannot listen on \(endpoint): \(systemMessage(errno))"
+    case .cannotListen(let errno): "cannot listen on \(endpoint): \(SystemError.text(errno))"
     case .cannotStart: "cannot start the HTTP server on \(endpoint); check the certificate and key"
     }
   }

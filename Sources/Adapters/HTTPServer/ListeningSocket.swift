@@ -1,11 +1,6 @@
 import CMicroHTTPD
 import Glibc
 
-/// The text that the C library has for an error number.
-func systemMessage(_ number: Int32) -> String {
-  String(cString: strerror(number))
-}
-
 /// Opens listening TCP sockets on numeric addresses.
 enum ListeningSocket {
   /// An open socket; whoever holds it closes it.

@@ -85,9 +85,9 @@ package enum FileSystem {
 
   /// The directory that a path is in.
   package static func parent(of path: String) -> String {
-    let trimmed = path.reversed().drop { $0 == "/" }
-    let rest = trimmed.drop { $0 != "/" }
-    if trimmed.isEmpty { return "/" }
-    return rest.isEmpty ? "." : String(rest.reversed())
+    var trimmed = path[...]
+    while trimmed.count > 1 && trimmed.hasSuffix("/") { trimmed = trimmed.dropLast() }
+    guard let slash = trimmed.lastIndex(of: "/") else { return "." }
+    return slash == trimmed.startIndex ? "/" : String(trimmed[..<slash])
   }
 }

@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import Platform
 
 /// Runs one thread's descriptors, timers and mailboxes over epoll, one batch of events per turn.
 ///
@@ -56,7 +57,7 @@ package final class EventLoop {
       throw error
     }
     events = .allocate(capacity: EventLoop.eventsPerTurnMax)
-    clock = cplatform_monotonic_nanoseconds()
+    clock = SystemClock.nanoseconds
     let inbox = Mailbox<LoopHandle.Command>(limit: .max, waker: waker)
     handle = LoopHandle(mailbox: inbox)
     inboxes.append(
@@ -78,14 +79,14 @@ package final class EventLoop {
 
   /// How long ago ``now()`` was, in nanoseconds.
   package var age: UInt64 {
-    let present = cplatform_monotonic_nanoseconds()
+    let present = SystemClock.nanoseconds
     return present > clock ? present - clock : 0
   }
 
   /// Reads the clock again; for work so long that the turn's time is stale.
   @discardableResult
   package func refreshClock() -> UInt64 {
-    clock = max(clock, cplatform_monotonic_nanoseconds())
+    clock = max(clock, SystemClock.nanoseconds)
     return clock
   }
 
@@ -239,7 +240,7 @@ package final class EventLoop {
       hook()
     }
     nextHook = .max
-    let end = cplatform_monotonic_nanoseconds()
+    let end = SystemClock.nanoseconds
     metrics.record(events: count, turnNanoseconds: end &- start)
   }
 
@@ -249,7 +250,7 @@ package final class EventLoop {
     if wantsAnotherTurn {
       timeout = 0
     } else if deadline != .max {
-      let current = cplatform_monotonic_nanoseconds()
+      let current = SystemClock.nanoseconds
       timeout = deadline > current ? Int64(clamping: deadline - current) : 0
     }
     wantsAnotherTurn = false

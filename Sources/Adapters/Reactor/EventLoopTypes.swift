@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import Platform
 
 /// What a registration waits for.
 package struct Interest: OptionSet, Sendable {
@@ -77,8 +78,7 @@ package struct SystemCallError: Error, CustomStringConvertible, Equatable {
 
   /// The call and the system's text for the number.
   package var description: String {
-    guard let text = strerror(number) else { return "\(call): error \(number)" }
-    return "\(call): \(String(cString: text))"
+    "\(call): \(SystemError.text(number))"
   }
 
   /// Turns a shim's negative result into a thrown error.

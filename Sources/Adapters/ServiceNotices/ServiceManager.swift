@@ -1,5 +1,6 @@
 internal import CPlatform
 internal import Glibc
+internal import Platform
 package import Reactor
 internal import Synchronization
 package import Telemetry
@@ -65,7 +66,7 @@ package final class ServiceManager: Sendable {
 
   /// Takes note of work on any thread. Once the loop runs it is none of the manager's business.
   package func hear(_ progress: WorkProgress) {
-    let now = cplatform_monotonic_nanoseconds()
+    let now = SystemClock.nanoseconds
     say { book in
       switch progress {
       case .began(let work): book.begin(work, at: now)

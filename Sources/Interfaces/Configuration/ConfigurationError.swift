@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Why a file, a value or a text of the configuration is refused: what it is and what would do.
 package struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The file, or the name of the text, that is refused.
@@ -44,6 +46,6 @@ package struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// One line: `open /x: No such file or directory`.
   package var description: String {
-    "\(operation) \(path): \(SystemText.describe(code))"
+    "\(operation) \(path): \(SystemError.text(code))"
   }
 }

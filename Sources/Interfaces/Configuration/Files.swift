@@ -1,16 +1,8 @@
 internal import Glibc
+internal import Platform
 
-/// The system's words for its error numbers.
-package enum SystemText {
-  /// The text of an error number.
-  package static func describe(_ code: Int32) -> String {
-    var buffer = [CChar](repeating: 0, count: 256)
-    guard strerror_r(code, &buffer, buffer.count) == 0 else { return "error \(code)" }
-    return String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-  }
-}
-
-/// The few file operations that configuration needs, each durable when it returns.
+/// Operations on files that users name: with their modes, links, pipes and text encodings, and
+/// errors worded for them. Each is durable when it returns. Storage uses `FileSystem` directly.
 package enum Files {
   /// Bytes of the largest configuration file that is read.
   package static let bytesMax = 1 << 20
@@ -47,24 +39,16 @@ package enum Files {
 
   /// Reads the end of a file: `limit` bytes at most, and none before `start`.
   package static func readEnd(_ path: String, limit: Int, from start: Int = 0) throws -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("open", path) }
-    defer { close(descriptor) }
-    let size = Int(lseek(descriptor, 0, SEEK_END))
-    guard size >= 0 else { throw failure("read", path) }
-    // A file that is shorter now was begun anew.
-    let first = max(start <= size ? start : 0, size - limit)
-    var bytes = [UInt8](repeating: 0, count: limit)
-    let count = pread(descriptor, &bytes, limit, off_t(first))
-    guard count >= 0 else { throw failure("read", path) }
-    return Array(bytes[..<count])
+    let file = try attempt("open", path) { try DiskFile(reading: path) }
+    return try attempt("read", path) {
+      let size = try file.byteCount()
+      // A file that is shorter now was begun anew.
+      return try file.read(at: max(start <= size ? start : 0, size - limit), upTo: limit)
+    }
   }
 
   /// Bytes of a file; 0 when there is none.
-  package static func size(of path: String) -> Int {
-    var status = stat()
-    return stat(path, &status) == 0 ? Int(status.st_size) : 0
-  }
+  package static func size(of path: String) -> Int { Int(FileSystem.byteCount(of: path)) }
 
   /// Reads a whole text file of at most `limit` bytes, as UTF-8 with line feeds, however it was
   /// saved. Whatever a person may have written or saved is read with this.
@@ -135,16 +119,7 @@ package enum Files {
 
   /// The names in a directory, in order.
   package static func names(in directory: String) throws -> [String] {
-    guard let stream = opendir(directory) else { throw failure("open", directory) }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      if name != "." && name != ".." { names.append(name) }
-    }
-    return names.sorted()
+    try attempt("open", directory) { try Directory(directory).names() }
   }
 
   /// Whether two paths lead to one file or directory, whatever they are called.
@@ -169,7 +144,7 @@ package enum Files {
   }
 
   /// Whether something exists at `path`.
-  package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+  package static func exists(_ path: String) -> Bool { FileSystem.exists(path) }
 
   /// Whether `path` is a directory.
   package static func isDirectory(_ path: String) -> Bool {
@@ -247,18 +222,26 @@ package enum Files {
 
   private static func synchronizeDirectory(of path: String) throws {
     let directory = parent(of: path)
-    let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("open", directory) }
-    defer { close(descriptor) }
-    guard fsync(descriptor) == 0 else { throw failure("fsync", directory) }
+    do throws(IOError) {
+      try FileSystem.syncDirectory(directory)
+    } catch {
+      let operation = error.operation.hasPrefix("open") ? "open" : "fsync"
+      throw FileError(operation: operation, path: directory, code: error.code)
+    }
   }
 
   /// The directory that a path stands in.
-  package static func parent(of path: String) -> String {
-    var trimmed = path[...]
-    while trimmed.count > 1 && trimmed.hasSuffix("/") { trimmed = trimmed.dropLast() }
-    guard let slash = trimmed.lastIndex(of: "/") else { return "." }
-    return slash == trimmed.startIndex ? "/" : String(trimmed[..<slash])
+  package static func parent(of path: String) -> String { FileSystem.parent(of: path) }
+
+  /// Runs an operation of `Platform` and rewords its error.
+  private static func attempt<Value>(
+    _ operation: String, _ path: String, _ body: () throws -> Value
+  ) throws -> Value {
+    do {
+      return try body()
+    } catch let error as IOError {
+      throw FileError(operation: operation, path: path, code: error.code)
+    }
   }
 
   private static func failure(_ operation: String, _ path: String) -> FileError {
