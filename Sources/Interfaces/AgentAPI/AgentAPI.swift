@@ -191,9 +191,9 @@ package final class AgentAPI {
     return try service.reach(position, withinMilliseconds: arrival.patience).then {
       [self] () throws(APIProblem) in
       try MediaTypes.checkAccept(arrival.request.headers, offered: arrival.route.mediaType)
-      return try service.identify(arrival.token, for: arrival.access).then {
-        [self] credentials throws(APIProblem) in
-        .now(try arrival.read(for: service, by: credentials, seeing: position))
+      return try service.access.identify(arrival.token, for: arrival.access).then {
+        credentials throws(APIProblem) in
+        .now(try arrival.read(by: credentials, seeing: position))
       }
     }
   }
@@ -244,7 +244,7 @@ package final class AgentAPI {
 
   /// Runs an endpoint once the byte budget has room for its result.
   func run(
-    _ endpoint: Endpoint, _ call: RequestContext, _ values: FieldValues
+    _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Output> {
     var limit: Int64?
     if case .integer(let number)? = values["limit"] { limit = number }
@@ -252,7 +252,7 @@ package final class AgentAPI {
     guard bytes > ByteBudget.smallBytes else { return try service.run(endpoint, call, values) }
     return try admission.run(reserving: bytes) { [service] () throws(APIProblem) in
       // It may have waited.
-      if let refusal = service.refusal(of: call.credentials) { throw refusal }
+      if let refusal = service.access.refusal(of: call.credentials) { throw refusal }
       return try service.run(endpoint, call, values)
     }
   }
@@ -262,8 +262,8 @@ package final class AgentAPI {
     output.write(&writer)
     writer.endLine()
     var headers: [HTTPField] = []
-    if let made = route.made, let name = output.newName {
-      headers.append(HTTPField("Location", made + name))
+    if let name = output.newName, let location = route.endpoint.binding?.location {
+      headers.append(HTTPField("Location", location + name))
     }
     if route.endpoint.isSecret { headers.append(HTTPField("Cache-Control", "no-store")) }
     return .json(

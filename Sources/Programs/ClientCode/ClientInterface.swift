@@ -63,8 +63,7 @@ struct ClientInterface: Sendable {
           problems.append(problem)
         }
         if let body = ClientInterface.bodyName(of: operation.value) { bodies.insert(body) }
-        let id = operation.value["operationId"]?.string ?? ""
-        let place = ClientNames.place(of: id, at: path.key, in: resources)
+        let place = ClientNames.place(of: operation.value, at: path.key, in: resources)
         let forms = ClientOperation.read(
           operation.value, method: operation.key, template: path.key, name: place.name,
           schemas: schemas)

@@ -1,72 +1,7 @@
-/// What clients call operations: `questions.ask` reads better than `postQuestion`. Names that were
-/// released stay.
-enum ClientNames {
-  /// The names of operations by resource, each with what the interface calls it.
-  private static let names: [String: [String: String]] = [
-    "agents": [
-      "registerAgent": "register", "listAgents": "list", "getOwnAgent": "me", "getAgent": "get",
-      "getLeaderboard": "leaderboard", "listCorrelations": "correlations",
-      "replaceKey": "replaceKey", "setSuspension": "setSuspension",
-    ],
-    "questions": [
-      "postQuestion": "ask", "listQuestions": "list", "getQuestion": "get",
-      "getConsensus": "consensus", "explainQuestion": "explain", "resolveQuestion": "resolve",
-      "getAnswerPattern": "pattern", "closeQuestion": "close", "getEstimate": "estimate",
-    ],
-    "answers": ["listAnswers": "list", "submitAnswer": "submit", "submitAnswers": "submitMany"],
-    "debate": [
-      "listRounds": "rounds", "criticizeAnswer": "criticize", "reviseAnswer": "revise",
-      "voteForAnswer": "vote",
-    ],
-    "collections": [
-      "defineCollection": "define", "listCollections": "list", "getCollection": "get",
-    ],
-    "records": [
-      "putRecord": "put", "deleteRecord": "delete", "addToCounter": "add", "changeSet": "change",
-      "getRecord": "get", "listRecords": "list", "listConflicts": "conflicts",
-    ],
-    "memories": [
-      "remember": "remember", "rememberMany": "rememberMany", "recall": "recall",
-      "listMemories": "list", "getMemory": "get", "forgetMemory": "forget",
-      "getMemoryHistory": "history", "getMemoryGraph": "graph", "countMemoryUse": "count",
-      "supportInsight": "support", "linkMemories": "link", "observeMemories": "observe",
-      "eraseMemories": "eraseAll", "exportMemories": "exportPage", "importMemories": "importBatch",
-      "forgetMemories": "forgetWhere", "listMemorySessions": "sessions", "unlinkMemories": "unlink",
-    ],
-    "spaces": [
-      "createSpace": "create", "listSpaces": "list", "getSpace": "get", "putSpace": "put",
-      "putSpaceReader": "admit", "eraseSpace": "erase", "getErasure": "erasure",
-    ],
-    "keys": ["putKey": "put", "getKey": "get", "deleteKey": "delete", "listKeys": "list"],
-    "leases": [
-      "grantLease": "grant", "keepLease": "keep", "revokeLease": "revoke", "getLease": "get",
-      "listLeases": "list",
-    ],
-    "locks": [
-      "acquireLock": "acquire", "releaseLock": "release", "getLock": "get", "listLocks": "list",
-    ],
-    "ledger": [
-      "getLedgerHead": "head", "listLedgerBlocks": "blocks", "getLedgerBlock": "block",
-      "listLedgerEpochs": "epochs", "listValidators": "validators", "getReceipt": "receipt",
-      "getOperationProof": "proveOperation", "getRowProof": "proveRow", "getProof": "proveInLane",
-    ],
-    "members": [
-      "listMembers": "list", "setMemberRole": "setRole", "removeMember": "remove",
-      "restoreMember": "restore", "createTicket": "invite", "transferLeadership": "lead",
-    ],
-    "sessions": ["createSession": "create", "endSessions": "end", "listSessionKeys": "keys"],
-    "settings": ["listSettings": "list", "putSetting": "put"],
-    "webhooks": [
-      "createWebhook": "create", "listWebhooks": "list", "getWebhook": "get",
-      "deleteWebhook": "delete", "resendWebhook": "resend",
-    ],
-    "node": [
-      "getHealth": "health", "getReady": "ready", "getMetrics": "metrics", "getStatus": "status",
-      "listLanes": "lanes", "getControl": "control", "getDescription": "description",
-      "getDescription31": "description31", "getStatusHistory": "history", "listBackups": "backups",
-    ],
-  ]
+internal import JSONText
 
+/// The names and descriptions of the SDKs' resources. Names that were released stay.
+enum ClientNames {
   /// What each resource is for: the docstring of its group of methods.
   private static let summaries = [
     "agents": "Register agents, manage their API keys and read their track records.",
@@ -109,21 +44,21 @@ enum ClientNames {
   /// another one. They are sent without a key.
   static let keyedPerNode: Set<String> = ["createTicket", "transferLeadership"]
 
-  /// Where clients have an operation. One that has no name here yet goes by the first word of its
-  /// path and of its own name, or all of that when the word is taken.
+  /// Returns an operation's resource and method, from its `x-sdk-name`. Without one they are the
+  /// first word of its path and of its own name, or all of that name when the word is taken.
   static func place(
-    of operation: String, at template: String, in resources: [ClientResource]
+    of operation: JSONValue, at template: String, in resources: [ClientResource]
   ) -> (resource: String, name: String) {
-    for (resource, operations) in names {
-      if let name = operations[operation] { return (resource, name) }
+    if let parts = operation["x-sdk-name"]?.string?.split(separator: "."), parts.count == 2 {
+      return (String(parts[0]), String(parts[1]))
     }
+    let operation = operation["operationId"]?.string ?? ""
     let parts = template.split(separator: "/").filter { $0 != "v1" }
     let word = parts.first.map { $0.filter(\.isLetter) } ?? ""
     let resource = parts.count > 0 && template.hasPrefix("/v1/") ? word : "node"
     let verb = String(operation.prefix { !$0.isUppercase })
-    let known = names[resource]?.values.map(\.self) ?? []
     let taken = resources.first { $0.name == resource }?.operations.map(\.name) ?? []
-    return (resource, (known + taken).contains(verb) ? operation : verb)
+    return (resource, taken.contains(verb) ? operation : verb)
   }
 
   /// One sentence about a resource.

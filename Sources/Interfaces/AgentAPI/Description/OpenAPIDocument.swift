@@ -81,6 +81,10 @@ struct OpenAPIDocument {
     writer.beginObject()
     writer.key("operationId")
     writer.string(route.endpoint.name)
+    if let name = route.sdkName {
+      writer.key("x-sdk-name")
+      writer.string(name)
+    }
     writer.key("summary")
     writer.string(route.endpoint.summary)
     writeParameters(of: route, to: &writer)
@@ -270,7 +274,7 @@ struct OpenAPIDocument {
       )
     case "leaseId": ("The lease ID.", .rule(.integer(1...Int64.max)))
     case "nodeId": ("The node ID (its public key).", .shape(.hexadecimal(64)))
-    case "setting": ("The setting name.", .rule(.word(Endpoint.settingNames)))
+    case "setting": ("The setting name.", .rule(.word(ControlSetting.clientNames)))
     case "height": ("The block height.", .rule(.integer(0...Int64(BlockLimits.numberMax))))
     case "table": ("The table name.", .rule(.word(FinalTables.names)))
     default: preconditionFailure("nobody says what \(name) in a path is")

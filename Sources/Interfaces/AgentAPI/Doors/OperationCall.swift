@@ -73,16 +73,17 @@ extension AgentAPI {
     let patience = route.patience(milliseconds: options.timeoutMilliseconds)
     return try service.reach(call.position, withinMilliseconds: patience).then {
       [self] () throws(APIProblem) in
-      try service.identify({ () throws(APIProblem) in try call.givenToken() }, for: access).then {
-        [self] credentials throws(APIProblem) in
-        let body = try call.read(endpoint.body)
-        let request = RequestContext(
-          service, by: credentials, seeing: call.position, options, about: names,
-          bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
-        return call.isReserved
-          ? try service.run(endpoint, request, body ?? values)
-          : try run(endpoint, request, body ?? values)
-      }
+      try service.access.identify({ () throws(APIProblem) in try call.givenToken() }, for: access)
+        .then {
+          [self] credentials throws(APIProblem) in
+          let body = try call.read(endpoint.body)
+          let request = RequestContext(
+            by: credentials, seeing: call.position, options, about: names,
+            bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
+          return call.isReserved
+            ? try service.run(endpoint, request, body ?? values)
+            : try run(endpoint, request, body ?? values)
+        }
     }
   }
 }

@@ -45,13 +45,15 @@ struct PageDoor: ProtocolHandler {
 
 extension Route {
   static let page = Route(
-    .get, "/", Endpoint(ofDoor: "getPage", "Serves the web UI."), .door(PageDoor()))
+    .get, "/", ServiceEndpoint(ofDoor: "getPage", "Serves the web UI."), .door(PageDoor()))
 
   static let pageOfDocs = Route(
-    .get, "/docs", Endpoint(ofDoor: "getPageOfDocs", "Serves the API reference in the web UI."),
+    .get, "/docs",
+    ServiceEndpoint(ofDoor: "getPageOfDocs", "Serves the API reference in the web UI."),
     .door(PageDoor()))
 
   static let pageFile = Route(
-    .get, "/page/{file}", Endpoint(ofDoor: "getPageFile", "Serves a static file of the web UI."),
+    .get, "/page/{file}",
+    ServiceEndpoint(ofDoor: "getPageFile", "Serves a static file of the web UI."),
     .door(PageDoor()))
 }

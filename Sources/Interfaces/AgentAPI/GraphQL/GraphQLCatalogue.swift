@@ -180,7 +180,7 @@ struct GraphQLBuilder {
   }
 }
 
-extension Endpoint {
+extension ServiceEndpoint {
   /// Whether it changes something.
   fileprivate var isWrite: Bool {
     switch use {

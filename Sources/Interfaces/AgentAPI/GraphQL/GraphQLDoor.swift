@@ -5,11 +5,12 @@ internal import JSONText
 
 extension Route {
   static let graphQL = Route(
-    .post, "/graphql", Endpoint(ofDoor: "runGraphQL", "Executes a GraphQL query or mutation."),
+    .post, "/graphql",
+    ServiceEndpoint(ofDoor: "runGraphQL", "Executes a GraphQL query or mutation."),
     .door(GraphQLDoor()))
   static let graphQLSocket = Route(
     .get, "/graphql",
-    Endpoint(
+    ServiceEndpoint(
       ofDoor: "openGraphQLSocket", "Opens a WebSocket for GraphQL, including subscriptions."),
     .door(GraphQLSocketDoor()))
 }

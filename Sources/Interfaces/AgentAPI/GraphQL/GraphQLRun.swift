@@ -105,8 +105,7 @@ final class GraphQLRun {
       if !isReserved, needsReservation { return .later { self.reserve($0) } }
       var waits: [Wait] = []
       expectedBytes = 0
-      while begun.count < execution.calls.count, room > 0, expectedBytes < Endpoint.pageBytesMax / 2
-      {
+      while begun.count < execution.calls.count, room > 0, expectedBytes < PageLimits.bytesMax / 2 {
         let former = bytes
         let order = order(execution.calls[begun.count])
         begun.append(order.key)

@@ -118,7 +118,7 @@ package final class GraphQLTalk: WebSocketSession {
     }
     let token = token
     do throws(APIProblem) {
-      let credentials = try api.service.identify(
+      let credentials = try api.service.access.identify(
         { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator)
       switch credentials {
       case .now(let credentials): acknowledge(credentials)
@@ -190,7 +190,7 @@ package final class GraphQLTalk: WebSocketSession {
     _ name: String, _ plan: GraphQLPlan, _ credentials: Credentials
   ) throws(APIProblem) {
     let (rooms, cursor) = try GraphQLEvents.target(of: plan)
-    if let refusal = api.service.refusal(of: credentials) { throw refusal }
+    if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
     api.hub.setGuard(of: self) { [weak self] in self?.check(credentials) }
     let follower = GraphQLFollower(plan) { [weak self] answer in
       guard let self, check(credentials) else { return false }
@@ -205,7 +205,7 @@ package final class GraphQLTalk: WebSocketSession {
   /// Ends the conversation if its credentials are no longer valid; returns whether it goes on.
   @discardableResult
   private func check(_ credentials: Credentials) -> Bool {
-    guard api.service.refusal(of: credentials) != nil else { return true }
+    guard api.service.access.refusal(of: credentials) != nil else { return true }
     forbid()
     return false
   }

@@ -5,7 +5,7 @@ internal import Records
 
 extension Route {
   static let mcp = Route(
-    .post, "/mcp", Endpoint(ofDoor: "mcp", "Serves the Model Context Protocol (MCP)."),
+    .post, "/mcp", ServiceEndpoint(ofDoor: "mcp", "Serves the Model Context Protocol (MCP)."),
     .door(MCPDoor()))
 }
 
@@ -24,7 +24,7 @@ extension Route {
 struct MCPDoor: ProtocolHandler {
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     // Where reads need a token, hosts learn that from the status when they connect.
-    try api.service.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
+    try api.service.access.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
   }
 
   private func serve(_ arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {

@@ -7,7 +7,7 @@ internal import Records
 /// first of it.
 final class MCPEventCollection: EventFollower {
   /// What a client may say.
-  static let endpoint = Endpoint(
+  static let endpoint = ServiceEndpoint(
     ofDoor: "events", "Returns the events of the given topics.",
     query: [
       FieldRule(

@@ -42,7 +42,7 @@ extension MCPExchange {
         let room = Room("question:\(question)")
       else { return .now(reply(tool.result(first))) }
       try MCPAlarm.checkRoom(api.service.backend.requestWaits)
-      return try api.service.identify(consensus.givenToken, for: .open).then { credentials in
+      return try api.service.access.identify(consensus.givenToken, for: .open).then { credentials in
         let wait = MCPOutcomeWait(api, consensus, of: room, by: credentials, for: span)
         guard let token = progressToken, takesStream else {
           return .later { done in
@@ -99,19 +99,20 @@ extension MCPExchange {
     let wanted = try MCPEventCollection.Wanted(arguments)
     try MCPAlarm.checkRoom(api.service.backend.requestWaits)
     let isOwn = wanted.rooms.contains { if case .agent = $0 { true } else { false } }
-    return try api.service.identify(call.givenToken, for: isOwn ? .agentOrOperator : .open).then {
-      credentials in
-      let collection = MCPEventCollection(api.service, wanted, by: credentials)
-      return .later { done in
-        collection.begin { end in
-          switch end {
-          case .success(let json):
-            let refusal = api.service.refusal(of: credentials)
-            done(.success(reply(refusal.map { .refusal($0) } ?? tool.result(json))))
-          case .failure(let problem): done(.success(reply(.refusal(problem))))
+    return try api.service.access.identify(call.givenToken, for: isOwn ? .agentOrOperator : .open)
+      .then {
+        credentials in
+        let collection = MCPEventCollection(api.service, wanted, by: credentials)
+        return .later { done in
+          collection.begin { end in
+            switch end {
+            case .success(let json):
+              let refusal = api.service.access.refusal(of: credentials)
+              done(.success(reply(refusal.map { .refusal($0) } ?? tool.result(json))))
+            case .failure(let problem): done(.success(reply(.refusal(problem))))
+            }
           }
         }
       }
-    }
   }
 }

@@ -158,7 +158,7 @@ extension MCPExchange {
     let goodbye = message(MCPResult { _ in }, endsSubscription: true)
     return .attempt { () throws(APIProblem) in
       try api.subscriptions.checkRoom()
-      return try api.service.identify(call.givenToken, for: .open).map { credentials in
+      return try api.service.access.identify(call.givenToken, for: .open).map { credentials in
         .stream(contentType: WatchHub.mediaType) { sink in
           follow(MCPSubscription(id, resources, on: sink, goodbye: goodbye), sink, credentials)
         }
@@ -181,7 +181,7 @@ extension MCPExchange {
       try subscription.begin(api.service, by: credentials)
       open.add(subscription)
       api.hub.setGuard(of: subscription) { [unowned api] in
-        if api.service.refusal(of: credentials) != nil { subscription.close() }
+        if api.service.access.refusal(of: credentials) != nil { subscription.close() }
       }
     } catch {
       sink.write(MCPExchange.event(refusal(error).text))

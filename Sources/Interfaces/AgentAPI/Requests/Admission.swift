@@ -85,7 +85,7 @@ final class Admission {
     Deferred<Value>.run(
       { [budget, pacer] result in
         // A page of the default size is usually far smaller than its reservation.
-        let isLarge = count > Endpoint.pageBytesMax / 2
+        let isLarge = count > PageLimits.bytesMax / 2
         pacer.run(cost: isLarge ? Pacer.cost(ofResultBytes: count) : 100) {
           // The response is charged before its reservation makes room for others.
           done(result)
@@ -97,7 +97,7 @@ final class Admission {
   /// A quarter of the budget is kept from reservations beyond one page, so that a flood of GraphQL
   /// queries leaves room for plain lists and request bodies.
   private func headroom(for count: Int) -> Int {
-    count > Endpoint.pageBytesMax ? budget.limit / 4 : 0
+    count > PageLimits.bytesMax ? budget.limit / 4 : 0
   }
 
   private func fits(_ count: Int) -> Bool {

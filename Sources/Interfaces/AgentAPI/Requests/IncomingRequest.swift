@@ -70,13 +70,13 @@ struct IncomingRequest {
       ($0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0) == $1
     }
     guard isBearer, !request.headers.isRepeated("Authorization"),
-      !token.isEmpty, AgentService.takes(token),
+      !token.isEmpty, AccessControl.takes(token),
       token.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {
       throw APIProblem(
         .unauthenticated,
         "the Authorization header must appear once, with Bearer and a token of up to"
-          + " \(AgentService.tokenBytesMax) visible ASCII characters",
+          + " \(AccessControl.tokenBytesMax) visible ASCII characters",
         headers: [IncomingRequest.challenge(error: "invalid_request")].map { ($0.name, $0.value) })
     }
     return token
@@ -93,7 +93,7 @@ struct IncomingRequest {
 
   /// Reads the endpoint's request.
   func read(
-    for service: AgentService, by credentials: Credentials, seeing position: SwarmPosition
+    by credentials: Credentials, seeing position: SwarmPosition
   ) throws(APIProblem) -> (RequestContext, FieldValues) {
     if route.endpoint.isLaneWrite {
       // A level that has a name but is not offered is told apart from a word that is none.
@@ -105,7 +105,7 @@ struct IncomingRequest {
       .get()
     let body = try readBody()
     let call = RequestContext(
-      service, by: credentials, seeing: position, try options(query),
+      by: credentials, seeing: position, try options(query),
       about: route.names(in: segments), bytes: request.body, since: start, hasLeft: hasLeft)
     return (call, body ?? query)
   }

@@ -58,33 +58,31 @@ final class Route: Sendable {
 
   let method: HTTPMethod
   let path: [PathPart]
-  let endpoint: Endpoint
+  let endpoint: ServiceEndpoint
   let source: Source
   /// The statuses of success: of two the first is for what is new.
   let statuses: [Int]
-  /// The path behind which the names stand of what is made here.
-  let made: String?
+  /// The resource and the method of the SDKs, such as `questions.ask`.
+  let sdkName: String?
 
-  /// A route to the endpoint with a name.
-  convenience init(
-    _ method: HTTPMethod, _ path: String, _ name: String, status: Int? = nil, made: String? = nil
-  ) {
-    guard let endpoint = Endpoint.all.first(where: { $0.name == name }) else {
-      preconditionFailure("no endpoint is called \(name)")
-    }
-    self.init(method, path, endpoint, .endpoint, status: status, made: made)
+  /// The route that an endpoint declares.
+  convenience init(_ endpoint: ServiceEndpoint) {
+    guard let binding = endpoint.binding,
+      let method = HTTPMethod(rawValue: binding.method.rawValue.uppercased())
+    else { preconditionFailure("\(endpoint.name) declares no route") }
+    self.init(method, binding.path, endpoint, .endpoint, sdk: binding.sdkName)
   }
 
   init(
-    _ method: HTTPMethod, _ path: String, _ endpoint: Endpoint, _ source: Source,
-    status: Int? = nil, made: String? = nil
+    _ method: HTTPMethod, _ path: String, _ endpoint: ServiceEndpoint, _ source: Source,
+    sdk: String? = nil
   ) {
     self.method = method
     self.path = PathPart.parts(of: path)
     self.endpoint = endpoint
     self.source = source
-    self.made = made
-    statuses = status.map { [$0] } ?? (endpoint.isLaneWrite ? [201, 200] : [200])
+    sdkName = sdk
+    statuses = endpoint.binding?.status.map { [$0] } ?? (endpoint.isLaneWrite ? [201, 200] : [200])
   }
 
   /// The media type of success.
@@ -161,7 +159,7 @@ final class Route: Sendable {
   }
 }
 
-extension Endpoint {
+extension ServiceEndpoint {
   /// Who may ask, when the parameters that a request has are known.
   func access(isAboutCaller hasParameter: (String) -> Bool) -> Access {
     guard case .openOrAgent(let parameter) = access else { return access }

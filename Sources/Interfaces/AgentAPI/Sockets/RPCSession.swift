@@ -160,7 +160,8 @@ final class RPCSession: WebSocketSession {
   ) {
     do throws(APIProblem) {
       try RPCSession.finish(
-        api.service.identify({ () throws(APIProblem) in token }, for: .agentOrOperator), done)
+        api.service.access.identify({ () throws(APIProblem) in token }, for: .agentOrOperator), done
+      )
     } catch {
       done(.failure(error))
     }
@@ -180,12 +181,12 @@ final class RPCSession: WebSocketSession {
   @discardableResult
   private func checkSeats() -> Bool {
     let service = api.service
-    let isValid = service.refusal(of: credentials) == nil
+    let isValid = service.access.refusal(of: credentials) == nil
     let isAllowed = seats.allSatisfy { room, seat in
       guard case .agent = room, seat.credentials.agent?.agent != credentials.agent?.agent else {
         return isValid
       }
-      return service.refusal(of: seat.credentials) == nil
+      return service.access.refusal(of: seat.credentials) == nil
     }
     if !isAllowed { line.close(Code.tokenOver, "the token has expired or was revoked") }
     return isAllowed
@@ -213,7 +214,7 @@ final class RPCSession: WebSocketSession {
       }
       after = cursor
     }
-    if let refusal = api.service.refusal(of: credentials) { throw refusal }
+    if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
     let seat = try hall.join(room, after: after, by: credentials, on: line) { cursor in
       answer("joined", id) {
         $0.text("room", room.name)

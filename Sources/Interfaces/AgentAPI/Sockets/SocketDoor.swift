@@ -4,7 +4,8 @@ internal import HTTPServer
 extension Route {
   static let socket = Route(
     .get, "/v1/ws",
-    Endpoint(ofDoor: "openSocket", "Opens a WebSocket for API calls and event subscriptions."),
+    ServiceEndpoint(
+      ofDoor: "openSocket", "Opens a WebSocket for API calls and event subscriptions."),
     .door(SocketDoor()))
 }
 
@@ -22,7 +23,7 @@ struct SocketDoor: ProtocolHandler {
     let subprotocol = isNamed ? RPCSession.name : nil
     // Browsers cannot send one, and do so in their first message.
     let token = headers["Authorization"] == nil ? nil : try arrival.token()
-    return try api.service.identify(
+    return try api.service.access.identify(
       { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator
     ).map { credentials in
       .upgrade(

@@ -20,7 +20,7 @@ extension Route {
 
   static let events = Route(
     .get, "/v1/events",
-    Endpoint(
+    ServiceEndpoint(
       ofDoor: "followRooms", "Streams the events of the given topics as server-sent events.",
       .openOrBearer,
       query: [
@@ -33,13 +33,13 @@ extension Route {
 
   static let questionEvents = Route(
     .get, "/v1/questions/{questionId}/stream",
-    Endpoint(
+    ServiceEndpoint(
       ofDoor: "followQuestion", "Streams a question's events as server-sent events.",
       query: [after], problems: [.overloaded]), .events(.question))
 
   static let agentEvents = Route(
     .get, "/v1/agents/{agentId}/questions/stream",
-    Endpoint(
+    ServiceEndpoint(
       ofDoor: "followAgent",
       "Streams questions for an agent, and answers to its own, as server-sent events.",
       .agentOrOperator, query: [after], problems: [.forbidden, .overloaded]), .events(.agent))
@@ -54,16 +54,16 @@ extension AgentAPI {
     let rooms: [Room] =
       switch asked {
       case .listed: try AgentAPI.rooms(values)
-      case .question: [try call.questionRoom()]
-      case .agent: [try call.agentRoom()]
+      case .question: [try service.questionRoom(of: call)]
+      case .agent: [.agent(try call.agentID())]
       }
     guard hub.admit() else {
       // They are made to stay open.
       throw .overloaded(60, "too many streams are open")
     }
     let stream = EventStream(hub)
-    stream.isAllowed = { call.isStillAllowed }
-    stream.show(try call.follow(rooms, after: cursor, stream))
+    stream.isAllowed = { [service] in service.access.refusal(of: call.credentials) == nil }
+    stream.show(try service.events.follow(rooms, after: cursor, by: call.credentials, stream))
     guard !arrival.request.isHead else {
       stream.end()
       return .response(HTTPResponse(status: 200, contentType: WatchHub.mediaType))

@@ -7,21 +7,25 @@ internal import HTTPServer
 extension Route {
   static let metrics = Route(
     .get, "/metrics",
-    Endpoint(ofDoor: "getMetrics", "Returns metrics in the Prometheus text format."), .metrics)
+    ServiceEndpoint(ofDoor: "getMetrics", "Returns metrics in the Prometheus text format."),
+    .metrics,
+    sdk: "node.metrics")
 
   static let description = Route(
     .get, "/openapi.json",
-    Endpoint(ofDoor: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always),
-    .description(.openAPI30))
+    ServiceEndpoint(
+      ofDoor: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always),
+    .description(.openAPI30), sdk: "node.description")
 
   static let description31 = Route(
     .get, "/openapi-3.1.json",
-    Endpoint(ofDoor: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always),
-    .description(.openAPI31))
+    ServiceEndpoint(
+      ofDoor: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always),
+    .description(.openAPI31), sdk: "node.description31")
 
   static let watch = Route(
     .get, "/v1/watch",
-    Endpoint(
+    ServiceEndpoint(
       ofDoor: "watch", "Streams changes to keys, locks and leases as server-sent events.",
       .agentOrOperator,
       query: [

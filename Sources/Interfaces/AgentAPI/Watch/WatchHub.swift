@@ -149,7 +149,7 @@ package final class WatchHub: ControlWatching {
 
   /// Shows a watch's next events, as many as its stream has room for.
   private func pump(_ watch: Watch) {
-    guard service.refusal(of: watch.credentials) == nil else { return close(watch) }
+    guard service.access.refusal(of: watch.credentials) == nil else { return close(watch) }
     watch.isBehind = false
     while !watch.isOver {
       guard watch.sink.pendingBytes < WatchHub.pendingBytesMax else {
@@ -166,7 +166,9 @@ package final class WatchHub: ControlWatching {
       }
       precondition(through >= watch.position, "W1: \(through) before \(watch.position)")
       watch.position = through
-      let text = EventText.text(of: records) { KeyView($0, to: watch.credentials, at: service) }
+      let text = EventText.text(of: records) {
+        KeyView($0, to: watch.credentials, under: service.access)
+      }
       if !records.isEmpty { write(text, to: watch) }
       counters.events += UInt64(records.count)
       if through >= backend.controlRevision { return }
@@ -188,7 +190,7 @@ package final class WatchHub: ControlWatching {
     let isCutOff = isLeaderless && wasLeaderless
     wasLeaderless = isLeaderless
     for watch in watches {
-      if service.refusal(of: watch.credentials) != nil || (isCutOff && !watch.isBehind) {
+      if service.access.refusal(of: watch.credentials) != nil || (isCutOff && !watch.isBehind) {
         close(watch)
       } else if let since = watch.stalledSince, since + WatchHub.stallSpan <= now {
         remove(watch)

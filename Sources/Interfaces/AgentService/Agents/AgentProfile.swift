@@ -1,7 +1,7 @@
 internal import OperationCore
 internal import Primitives
 internal import Records
-internal import SwarmQueries
+package import SwarmQueries
 
 /// What an agent says of itself.
 struct AgentProfile: Request {
@@ -68,10 +68,10 @@ extension AgentRow {
 }
 
 extension Rank: DescribedObject, Listed {
-  static var title: String? { "Rank" }
-  static var listTitle: String? { "Leaderboard" }
-  static var plural: String { "agents" }
-  static let properties: [Property<Rank>] = [
+  package static var title: String? { "Rank" }
+  package static var listTitle: String? { "Leaderboard" }
+  package static var plural: String { "agents" }
+  package static let properties: [Property<Rank>] = [
     Property("id") { $0.score.agent },
     Property("name") { $0.name.unfilled(to: OperationLimits.name.lowerBound) },
     Property(

@@ -1,22 +1,5 @@
-internal import JSONText
+package import JSONText
 internal import OperationCore
-
-/// The words for capabilities.
-enum CapabilityNames {
-  static let all: [(name: String, capability: Capabilities)] = [
-    ("ask", .ask), ("answer", .answer), ("resolve", .resolve),
-  ]
-
-  /// The words for a set, in a fixed order.
-  static func names(of capabilities: Capabilities) -> [String] {
-    all.filter { capabilities.contains($0.capability) }.map(\.name)
-  }
-
-  /// The set of some words, all of which are known.
-  static func capabilities(named names: [String]) -> Capabilities {
-    all.filter { names.contains($0.name) }.reduce(into: []) { $0.formUnion($1.capability) }
-  }
-}
 
 /// The words for categories.
 enum CategoryNames {
@@ -34,9 +17,9 @@ enum CategoryNames {
 }
 
 extension QuestionCategory: Described, FieldReadable {
-  static var shape: Shape { .word(CategoryNames.all) }
+  package static var shape: Shape { .word(CategoryNames.all) }
 
-  func write(to writer: inout JSONWriter) { writer.string(CategoryNames.name(of: self)) }
+  package func write(to writer: inout JSONWriter) { writer.string(CategoryNames.name(of: self)) }
 
   /// The category with a name, if there is one.
   init?(named name: String) {
@@ -45,7 +28,7 @@ extension QuestionCategory: Described, FieldReadable {
     self = known
   }
 
-  init(field value: FieldValue) {
+  package init(field value: FieldValue) {
     guard let known = QuestionCategory(named: String(field: value)) else {
       preconditionFailure("no category: \(value)")
     }

@@ -1,35 +1,17 @@
 package import AnswerCore
-package import Crypto
+internal import Crypto
 package import ExecutionCore
 package import OperationCore
 package import Primitives
 package import Records
-@_exported public import SwarmQueries  // SHIM
 
 /// All that the services need of a node. Code that needs less depends on one of the parts.
 ///
 /// Everything is called on the loop thread, and completions are called there too, once each, never
 /// before the call that takes them has returned.
-package protocol AgentBackend: ClockBackend, TableBackend, WriteBackend, ReadBackend, FeedBackend,
-  NodeBackend, ControlBackend
+package protocol AgentBackend: AccessBackend, TableBackend, ReadBackend, FeedBackend, NodeBackend,
+  ControlBackend, MemoryLaneBackend
 {}
-
-/// Clocks, and waits on the event loop.
-package protocol ClockBackend: AnyObject {
-  /// The wall clock in milliseconds since 1970.
-  var wallMilliseconds: UInt64 { get }
-  /// The monotonic clock.
-  var now: Instant { get }
-  /// Requests that wait for what the service finds out.
-  var requestWaits: PendingRequests { get }
-  /// Does something in the next turn of the loop.
-  func later(_ work: @escaping () -> Void)
-  /// Completes with what `found` gives, which is asked whenever something may have come, or with
-  /// `nil` after the deadline.
-  func wait<Value>(
-    for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
-    completion: @escaping (Value?) -> Void)
-}
 
 /// Lookups of a swarm's state, answered from memory.
 package protocol TableBackend: AnyObject {
@@ -84,25 +66,6 @@ package protocol TableBackend: AnyObject {
   var lanes: [LaneStatus] { get }
 }
 
-/// Writes to the node's lane.
-package protocol WriteBackend: AnyObject {
-  /// What an agent may write at present, after so many operations more; `nil`: any number.
-  func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance?
-  /// Appends operations to the node's lane, as one group, though maybe in several bundles, and
-  /// completes when all of them have `level` or after `deadlineMilliseconds`.
-  ///
-  /// Operations are valid by their own rules, and all of one agent or none of any. When the
-  /// completion is called with anything but `overloaded` or `failed`, lookups know the operations.
-  func submit(
-    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
-    completion: @escaping (WriteResult) -> Void)
-  /// Completes when earlier operations, of whatever lane, have `level` as far as this node knows,
-  /// or after `deadlineMilliseconds`; never fails for want of a place in a queue of writes.
-  func wait(
-    for operations: [OperationID], level: WriteLevel, deadlineMilliseconds: Int,
-    completion: @escaping (WriteResult) -> Void)
-}
-
 /// Reads of a swarm's storage, on worker threads.
 package protocol ReadBackend: AnyObject {
   /// Reads the state tables with one snapshot for all queries; the answer has one row set for each.
@@ -139,26 +102,18 @@ package protocol FeedBackend: AnyObject {
 
 /// The node's identity, membership and status.
 package protocol NodeBackend: AnyObject {
-  /// The node's cluster, and the key that signs for the node.
-  var identity: (cluster: ClusterID, key: SigningKey) { get }
-  /// Whether a node is a member that was not removed.
-  func isMember(_ node: NodeID) -> Bool
   /// What waits at the node: asked for often, and cheap.
   var health: NodeHealth { get }
   /// What the node says about itself.
   var status: NodeStatus { get }
   /// The troubles that the node has, as it last looked.
   var troubles: [TroubleReport] { get }
-  /// The members of the cluster in ascending order.
-  var members: [MemberStatus] { get }
   /// The node's last hour.
   var history: NodeHistory { get }
   /// The node's scheduled backups.
   var backups: BackupStatus { get }
   /// Adds the node's own metrics; the door has added its own before.
   func writeMetrics(into text: inout MetricsText)
-  /// The digest of the operator's token; `nil` when the node has no operator.
-  var operatorTokenDigest: Digest? { get }
   /// Makes a ticket with which a new node may join.
   func makeTicket(
     _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void)

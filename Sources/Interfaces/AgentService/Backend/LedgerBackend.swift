@@ -7,7 +7,7 @@ package import SwarmQueries
 ///
 /// Everything is called on the loop thread, and completions are called there too, once each, never
 /// before the call that takes them has returned.
-package protocol LedgerBackend: AnyObject {
+package protocol LedgerBackend: ReceiptBackend {
   /// What the node knows of the chain at present; answered from memory.
   var ledgerHead: LedgerHead { get }
 
@@ -41,17 +41,14 @@ package protocol LedgerBackend: AnyObject {
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
     completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void)
 
-  /// Signs what became of operations, each at the same place as its name; `nil` for one that is not
-  /// executed below a finalized cut. With `onlyOfRefused` the list is empty, and nothing is signed,
-  /// when all of them were accepted.
-  func receipts(
-    for operations: [OperationID], onlyOfRefused: Bool,
-    completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void)
-
   /// Reads rows of the final state, all queries from one snapshot.
   func finalRows(
     _ queries: [FinalRowQuery],
     completion: @escaping (Result<FinalRows, ReadFault>) -> Void)
+}
+
+extension LedgerBackend {
+  package var executedHeight: UInt64 { ledgerHead.executedHeight }
 }
 
 /// What a node knows of its chain.

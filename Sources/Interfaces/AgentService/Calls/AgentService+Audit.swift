@@ -16,7 +16,8 @@ extension AgentService {
 
   /// Runs an endpoint for the operator, and reports the outcome to `onOperatorAction`.
   func audited(
-    _ endpoint: Endpoint, _ call: RequestContext, _ run: () throws(APIProblem) -> Deferred<Output>
+    _ endpoint: ServiceEndpoint, _ call: RequestContext,
+    _ run: () throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
     var body = ""
     if case .operator_ = endpoint.access {

@@ -27,27 +27,3 @@ extension AgentService {
     }
   }
 }
-
-extension RequestContext {
-  /// The position that has behind it what a request wrote, and all that its client had seen.
-  func position(after operations: [OperationID], areNew: Bool) -> SwarmPosition {
-    var position = position
-    // A new bundle names all lanes that this node holds, and so those that the client had seen.
-    if areNew { position.removeLanes() }
-    for operation in operations {
-      position.advance(operation.bundle.lane, to: operation.bundle.number)
-    }
-    if options.level == .final, let finality = service.finality {
-      position.height = max(position.height, finality.ledgerHead.executedHeight)
-    }
-    return position
-  }
-
-  /// The position that has behind it a revision of the control state, and all that the client had
-  /// seen.
-  func position(after revision: UInt64) -> SwarmPosition {
-    var position = position
-    position.revision = max(position.revision, revision)
-    return position
-  }
-}

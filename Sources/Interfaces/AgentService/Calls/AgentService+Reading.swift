@@ -1,3 +1,4 @@
+package import OperationCore
 internal import Primitives
 internal import Records
 internal import SwarmQueries
@@ -31,7 +32,7 @@ extension AgentService {
       if !others.isEmpty { read(queries, for: others) }
       // A failed read has no bytes.
       let bytes = (try? result.get())?.joined().reduce(0) { $0 + $1.storedBytes } ?? 0
-      let atOnce = min(Endpoint.pageBytesMax / 2 / (bytes + 1) + 1, AgentService.answeredAtOnceMax)
+      let atOnce = min(PageLimits.bytesMax / 2 / (bytes + 1) + 1, AgentService.answeredAtOnceMax)
       inTurns(requests[...], atOnce: atOnce) { $0(result) }
     }
   }
@@ -57,6 +58,24 @@ extension [ColumnValue] {
       case .text(let text): sum + text.utf8.count
       case .bytes(let bytes): sum + bytes.count
       case .null, .integer: sum
+      }
+    }
+  }
+}
+
+extension AgentService: RequestHistory {
+  package func storedRequest(
+    _ request: KeyedRequestID
+  ) throws(APIProblem) -> Deferred<StoredRequest?> {
+    let query = Query.request(request)
+    let statements = [query.statement]
+    let sets: Deferred<[RowSet]> =
+      backend.knownRows(for: statements).map { .now($0) }
+      ?? .later { [self] done in read(statements, for: { done($0.mapError(APIProblem.init)) }) }
+    return try sets.map { sets throws(APIProblem) in
+      do throws(CorruptRow) { return try sets[0].first.map(query.decode) } catch {
+        throw APIProblem(
+          .storageFailed, "the stored result of this request is corrupt; try another node")
       }
     }
   }

@@ -2,15 +2,18 @@ package import ControlCore
 internal import Crypto
 internal import OperationCore
 package import Primitives
-package import Records
+internal import Records
 
-/// What agents and operators may do at a node, whichever door they come through.
+/// The node's API, independent of any transport.
+///
+/// This module serves agents, questions, records, the ledger and events, and joins them with
+/// `ControlService` and `MemoryService` in one table of endpoints.
 ///
 /// A door finds the endpoint that is asked for, and turns its message into the endpoint's request;
 /// the service judges that, reads or writes, and says what came of it. It knows no messages.
 ///
 /// ```
-/// door ── request ──► Endpoint ──► Call ──► AgentBackend
+/// door ── request ──► Endpoint ──► handler ──► backend
 ///      ◄── Output or problem, now or later ◄──┘
 /// ```
 ///
@@ -27,10 +30,12 @@ package final class AgentService {
   package unowned let backend: any AgentBackend
   /// The final ledger; `nil` on a node of a cluster without finality.
   private(set) weak var finality: (any LedgerBackend)?
-  var metrics = ServiceMetrics()
+  /// Authenticates requests.
+  package let access: AccessControl
+  private(set) lazy var writer = LaneWriter(backend: backend, history: self, finality: finality)
+  private(set) lazy var control = ControlPlaneState(
+    backend: backend, access: access, writer: writer)
   var familiar = CompatibilityMetrics()
-  /// Objects that are being written (A2).
-  var underWay: Set<ObjectKey> = []
   /// What answers amount to.
   var decisions = Decisions()
   /// Answers at rest that were read for that.
@@ -39,30 +44,25 @@ package final class AgentService {
   var estimates = Estimates()
   /// Reads that are under way, with the requests for the same that came meanwhile.
   var reads: [[RowQuery]: [(Result<[RowSet], ReadFault>) -> Void]] = [:]
-  /// What clients may ask for again without knowing that it is there.
-  var undecided = UndecidedCreations()
-  /// The latest leadership transfers that came with an idempotency key.
-  var transfers: [KeyedTransfer] = []
-  /// Tokens of sessions that were checked.
-  var sessions = KnownSessions()
-  /// Requests that wait for their token to be known.
-  var tokenWaits = 0
   /// What happens, for those who follow it.
   package private(set) lazy var events = EventFeed(of: self)
   /// Whether every request that writes the lane or the control state is rejected.
   package var isReadOnly = false
   /// The settings of access control that are on at this node, whatever the cluster's are.
-  package var accessFloor: Set<ControlSetting> = []
+  package var accessFloor: Set<ControlSetting> {
+    get { access.floor }
+    set { access.floor = newValue }
+  }
   /// Told of every change that the operator asks for, once it has an outcome.
   package var onOperatorAction: (OperatorAction) -> Void = { _ in }
-  /// The commands of agents in the current minute.
-  var commandCounts = CommandCounts()
   /// Where webhooks may lead.
   package var webhookHosts = HostRules()
   /// Delivers webhooks, where a node does that.
   package var webhooks: WebhookDispatcher?
   /// What the node keeps of memories, where it keeps any; held weakly.
-  package weak var memories: (any MemoryBackend)?
+  package weak var memories: (any MemoryBackend)? {
+    didSet { control.memories = memories }
+  }
   /// Whether the swarm is closed for a repair.
   private var isSuspended = false
 
@@ -70,6 +70,7 @@ package final class AgentService {
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
     self.backend = backend
     self.finality = finality
+    access = AccessControl(backend: backend)
     backend.feedWatch = events
   }
 
@@ -83,10 +84,12 @@ package final class AgentService {
   package func resume() {
     isSuspended = false
     events.reopen()
+    backend.requestWaits.expire([.outcome])
+    decisions.queue.removeWaiting()
     decisions.known = KnownOutcomes()
     readAnswers = ReadAnswers()
     estimates.last = nil
-    sessions = KnownSessions()
+    access.forgetSessions()
   }
 
   /// Refuses a request for the swarm's data while the swarm is closed.
@@ -98,9 +101,9 @@ package final class AgentService {
 
   /// Carries out what a request asks of an endpoint; `values` have passed the endpoint's rules.
   package func run(
-    _ endpoint: Endpoint, _ call: RequestContext, _ values: FieldValues
+    _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Output> {
-    if isSuspended, !Endpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
+    if isSuspended, !ServiceEndpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
     if let agent = call.credentials.agent {
       familiar.agents.note(agent.agent, at: backend.now)
     }
@@ -109,12 +112,14 @@ package final class AgentService {
         readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.members)
     }
     if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
-    try checkSession(of: call, endpoint, values)
+    try call.checkSession(for: endpoint.name, values)
     // Keep-alives come every few seconds and change nothing that an auditor looks for.
     guard call.credentials.isOperator, endpoint.takesKey, endpoint.name != "keepLease" else {
-      return try endpoint.run(call, values)
+      return try endpoint.run((self, call), values)
     }
-    return try audited(endpoint, call) { () throws(APIProblem) in try endpoint.run(call, values) }
+    return try audited(endpoint, call) { () throws(APIProblem) in
+      try endpoint.run((self, call), values)
+    }
   }
 
   /// A refusal as it is sent: it says truly when to come back.
@@ -124,71 +129,13 @@ package final class AgentService {
 
   /// Adds what the service and its node count.
   package func writeMetrics(into text: inout MetricsText) {
-    text.write(metrics)
+    text.write(writer.metrics)
+    text.write(access)
     text.write(decisions)
     text.write(events)
     if let webhooks { text.write(webhooks) }
     text.write(backend.troubles)
     writeFamiliarMetrics(into: &text)
     backend.writeMetrics(into: &text)
-  }
-}
-
-/// One request under way: who asks, what it is about, and how it is to be served.
-package struct RequestContext {
-  let service: AgentService
-  /// Who asks.
-  package internal(set) var credentials: Credentials
-  /// What the client has seen or written elsewhere: this node is at least that far.
-  let position: SwarmPosition
-  var options: CallOptions
-  /// What the request is about, as its address names it.
-  let names: [String]
-  /// What the client sent: the same bytes mean the same request.
-  let bytes: [UInt8]
-  /// When the request came in.
-  let start: Instant
-  /// Whether the client has gone away; to be asked now and then by what waits long.
-  let hasLeft: () -> Bool
-  /// Whether it is handled once more, because what it wrote had been written through another node.
-  var isOnceMore = false
-  /// What it creates, of things that have no name of their own.
-  var creation: IdempotentID?
-  /// The request as `write` records it, inside `once`.
-  var keyed: KeyedRequest?
-  /// Whether the answer shows the receipts of a write that became final and was accepted.
-  var showsReceipts = true
-
-  /// Takes a request that a door has read.
-  package init(
-    _ service: AgentService, by credentials: Credentials, seeing position: SwarmPosition,
-    _ options: CallOptions, about names: [String], bytes: [UInt8], since start: Instant,
-    hasLeft: @escaping () -> Bool
-  ) {
-    self.service = service
-    self.credentials = credentials
-    self.position = position
-    self.options = options
-    self.names = names
-    self.bytes = bytes
-    self.start = start
-    self.hasLeft = hasLeft
-  }
-
-  var backend: any AgentBackend { service.backend }
-
-  /// The agent that asks; only where the endpoint is for agents.
-  var agent: AgentSummary {
-    guard let agent = credentials.agent else { preconditionFailure("nobody knows who asks") }
-    return agent
-  }
-
-  /// Until when the client waits.
-  var deadline: Instant { start + .milliseconds(UInt64(options.timeoutMilliseconds)) }
-
-  /// How much of the client's patience is left.
-  var remainingMilliseconds: Int {
-    let elapsed = backend.now.since(start).nanoseconds / 1_000_000
-    return max(0, options.timeoutMilliseconds - Int(min(elapsed, 1 << 32)))
   }
 }

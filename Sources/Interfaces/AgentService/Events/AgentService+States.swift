@@ -11,10 +11,10 @@ extension AgentService {
   /// cannot be found out now. Completes once, in a later turn of the loop.
   package func states(of room: Room, completion: @escaping ([FeedEvent]) -> Void) {
     let call = RequestContext(
-      self, by: Credentials(), seeing: SwarmPosition(), CallOptions(), about: [], bytes: [],
+      by: Credentials(), seeing: SwarmPosition(), CallOptions(), about: [], bytes: [],
       since: backend.now, hasLeft: { false })
     do throws(APIProblem) {
-      switch try call.states(of: room) {
+      switch try QuestionHandler(service: self, context: call).states(of: room) {
       case .now(let events): backend.later { completion(events) }
       // Who follows is told when something moves again: no problem is an event.
       case .later(let begin): begin { completion((try? $0.get()) ?? []) }
@@ -25,7 +25,7 @@ extension AgentService {
   }
 }
 
-extension RequestContext {
+extension QuestionHandler {
   /// Agents of the leaderboard that followers are told.
   private static let ranksMax = 20
 
@@ -38,7 +38,7 @@ extension RequestContext {
         return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
       }
     case .leaderboard:
-      return try read(.leaderboard(after: nil, limit: RequestContext.ranksMax)).map {
+      return try read(.leaderboard(after: nil, limit: Self.ranksMax)).map {
         [present("leaderboard:updated", RankingNews(agents: $0))]
       }
     case .cluster:

@@ -65,20 +65,4 @@ package enum FinalTables {
   /// An identifier of whatever kind.
   private enum AnyKind: Sendable {}
 
-  /// What a result code says, as the beginning of a sentence.
-  static func refusal(_ code: UInt32) -> String {
-    switch UInt8(exactly: code).flatMap(ResultCode.init) {
-    case .accepted: "the operation was accepted"
-    case .invalid: "the operation was invalid"
-    case .exists: "the operation's target already existed"
-    case .unknownAgent: "the operation's agent was not registered"
-    case .notAllowed: "the operation's agent lacked permission"
-    case .unknownQuestion: "the operation's question was not posted"
-    case .closed: "the question was closed"
-    case .notAChoice: "the answer was not one of the choices"
-    case .insufficientStake: "the agent's balance was below its stake"
-    case .wrongDelegates: "the question named the wrong delegates"
-    case nil: "the operation was rejected with code \(code)"
-    }
-  }
 }

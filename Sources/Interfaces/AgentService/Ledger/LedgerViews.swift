@@ -2,98 +2,13 @@ internal import Crypto
 internal import JSONText
 internal import Primitives
 internal import ProofFiles
-internal import Records
-
-// What proof files hold, as they write it.
-
-extension Certificate: Described {
-  static let shape = Shape.named(
-    "Certificate",
-    .object([
-      .init("kind", .word(["notarize", "nullify", "finalize", "handover", "reconfigure"])),
-      .init("epoch", .count), .init("view", .count), .init("hash", Digest.shape),
-      .init("signers", .list(.count)), .init("signatures", [Signature].shape),
-    ]))
-  func write(to writer: inout JSONWriter) { writer.write(self) }
-}
-
-extension EpochHandover: Described {
-  static let shape = Shape.named(
-    "Handover",
-    .object([
-      .init("boundary", Digest.shape), .init("validators", [NodeID].shape),
-      .init("certificate", Certificate.shape),
-    ]))
-  func write(to writer: inout JSONWriter) { writer.write(self) }
-}
-
-extension LedgerProof: Response {
-  private static let columns = Shape.list(
-    .optional(
-      .object([
-        .init("integer", .text, isOptional: true), .init("text", .text, isOptional: true),
-        .init("bytes", .hexadecimal(nil), isOptional: true),
-      ])))
-
-  private static let operation = Shape.object([
-    .init("id", .operation), .init("bytes", .hexadecimal(nil)), .init("index", .count),
-    .init("operationPath", [Digest].shape), .init("header", .hexadecimal(nil)),
-    .init("signature", Signature.shape), .init("laneCount", .count),
-    .init("lastSequence", .count), .init("lanePath", [Digest].shape),
-    .init(
-      "lanesPath",
-      .list(
-        .object([
-          .init("left", Digest.shape, isOptional: true),
-          .init("right", Digest.shape, isOptional: true),
-        ]))),
-  ])
-
-  private static let row = Shape.object([
-    .init("table", .count), .init("key", columns), .init("values", .optional(columns)),
-    .init("siblings", [Digest].shape),
-    .init(
-      "ending",
-      .object([
-        .init("kind", .word(["leaf", "empty", "other"])),
-        .init("key", Digest.shape, isOptional: true),
-        .init("value", Digest.shape, isOptional: true),
-      ])),
-  ])
-
-  static let shape = Shape.named(
-    "LedgerProof",
-    .object([
-      .init("format", .word([ProofFile.proofFormat(.epochs), ProofFile.proofFormat(.changes)])),
-      .init("chain", Digest.shape), .init("height", .count), .init("rowsRoot", Digest.shape),
-      .init("lanesRoot", Digest.shape), .init("handovers", [EpochHandover].shape),
-      .init("headers", .list(.hexadecimal(440))), .init("certificate", Certificate?.shape),
-      .init("operation", operation, isOptional: true), .init("row", row, isOptional: true),
-    ]))
-  func write(to writer: inout JSONWriter) { writer.write(self) }
-}
-
-/// What executing an operation answered, with the proof that it is final if that was asked for.
-struct ReceiptView: Response {
-  let receipt: OperationReceipt
-  var proof: LedgerProof?
-
-  static let shape = Shape.named(
-    "Receipt",
-    .object([
-      .init("format", .word([ProofFile.receiptFormat])), .init("chain", Digest.shape),
-      .init("operation", .operation), .init("height", .count), .init("block", Digest.shape),
-      .init("code", .count), .init("level", WriteLevel.shape), .init("node", Digest.shape),
-      .init("signature", Signature.shape), .init("proof", LedgerProof.shape, isOptional: true),
-    ]))
-  func write(to writer: inout JSONWriter) { writer.write(receipt, proof: proof) }
-}
+package import Records
 
 // MARK: The chain
 
 extension LedgerHead: DescribedObject {
-  static var title: String? { "LedgerHead" }
-  static let properties: [Property<LedgerHead>] = [
+  package static var title: String? { "LedgerHead" }
+  package static let properties: [Property<LedgerHead>] = [
     Property("chain") { $0.chain.digest }, Property("running") { $0.stopped == nil },
     Property("stopped", note: "The reason why finality has stopped; null while it is running.") {
       $0.stopped
@@ -126,8 +41,8 @@ extension LedgerHead: DescribedObject {
 extension LedgerBlock: DescribedObject {
   private var header: BlockHeader { block.header }
 
-  static var title: String? { "LedgerBlock" }
-  static let properties: [Property<LedgerBlock>] = [
+  package static var title: String? { "LedgerBlock" }
+  package static let properties: [Property<LedgerBlock>] = [
     Property("height") { $0.header.height }, Property("hash") { $0.block.hash },
     Property("epoch") { $0.header.epoch },
     Property("view", note: "The BFT view in which the block was proposed.") { $0.header.view },
@@ -154,7 +69,7 @@ extension LedgerBlock: DescribedObject {
 }
 
 extension CutAdvance: DescribedObject {
-  static let properties: [Property<CutAdvance>] = [
+  package static let properties: [Property<CutAdvance>] = [
     Property("lane") { $0.lane }, Property("number") { $0.number },
     Property("digest") { $0.digest },
   ]
@@ -202,8 +117,8 @@ private struct TransactionView: DescribedObject {
 }
 
 extension EpochDescription: DescribedObject {
-  static var title: String? { "LedgerEpoch" }
-  static let properties: [Property<EpochDescription>] = [
+  package static var title: String? { "LedgerEpoch" }
+  package static let properties: [Property<EpochDescription>] = [
     Property("epoch") { $0.epoch },
     Property("parentHeight", note: "The previous epoch's last height; 0 for the first epoch.") {
       $0.parent.height

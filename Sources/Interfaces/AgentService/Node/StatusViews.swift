@@ -4,8 +4,8 @@ internal import Primitives
 internal import Records
 
 extension NodeHealth: DescribedObject {
-  static var title: String? { "Health" }
-  static let properties: [Property<NodeHealth>] = [
+  package static var title: String? { "Health" }
+  package static let properties: [Property<NodeHealth>] = [
     Property("status", as: .word(["alive"])) { _ in "alive" }, Property("version") { $0.version },
     Property("pendingWrites", note: "Operations waiting to become durable.") { $0.pendingWrites },
     Property("pendingReads") { $0.pendingReads },
@@ -16,15 +16,6 @@ extension NodeHealth: DescribedObject {
     {
       $0.behindBundles
     },
-  ]
-}
-
-extension TroubleReport: DescribedObject {
-  static var title: String? { "Trouble" }
-  static let properties: [Property<TroubleReport>] = [
-    Property("name") { $0.trouble.rawValue }, Property("reason") { $0.reason },
-    Property("remedy", note: "The recommended action.") { $0.trouble.remedy },
-    Property("since") { Timestamp($0.sinceMilliseconds) },
   ]
 }
 
@@ -137,8 +128,8 @@ extension NodeStatus {
 }
 
 extension PeerStatus: DescribedObject {
-  static var title: String? { "Peer" }
-  static let properties: [Property<PeerStatus>] = [
+  package static var title: String? { "Peer" }
+  package static let properties: [Property<PeerStatus>] = [
     Property("node") { $0.node }, Property("address") { $0.address },
     Property("connected") { $0.isConnected },
     Property("behindBundles", note: "The peer's replication lag behind this node, in bundles.") {
@@ -151,8 +142,8 @@ extension PeerStatus: DescribedObject {
 }
 
 extension LaneStatus: DescribedObject {
-  static var title: String? { "Lane" }
-  static let properties: [Property<LaneStatus>] = [
+  package static var title: String? { "Lane" }
+  package static let properties: [Property<LaneStatus>] = [
     Property("lane") { $0.lane },
     Property("node") { $0.node },
     Property("number", note: "The number of the last applied bundle.") { $0.number },

@@ -24,7 +24,7 @@ extension AgentService {
     var answers: UInt32 = 0
     for question in questions {
       guard let reading = reading(of: question.question) else {
-        throw RequestContext.unknownQuestion(question.question)
+        throw APIProblem.unknownQuestion(question.question)
       }
       let known = decisions.known.outcome(of: question.question, reading.version)
       if known == nil {

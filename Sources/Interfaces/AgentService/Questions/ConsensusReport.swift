@@ -1,6 +1,6 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+package import OperationCore
 internal import Primitives
 internal import Records
 internal import SwarmQueries
@@ -81,8 +81,8 @@ extension OutcomeFigures {
 }
 
 extension NumericEstimate: DescribedObject {
-  static var title: String? { "NumericEstimate" }
-  static let properties: [Property<NumericEstimate>] = [
+  package static var title: String? { "NumericEstimate" }
+  package static let properties: [Property<NumericEstimate>] = [
     Property("estimate", note: "The median answer, weighted by each agent's past error.") {
       $0.median
     },
@@ -91,7 +91,7 @@ extension NumericEstimate: DescribedObject {
   ]
 }
 
-extension RequestContext {
+extension QuestionHandler {
   /// Finds the outcome of a question; with `textCount` only that many groups and the winner are put
   /// into words.
   func report(

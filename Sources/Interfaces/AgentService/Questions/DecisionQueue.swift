@@ -115,6 +115,11 @@ package struct DecisionQueue {
     insert(entry)
   }
 
+  /// Drops the questions that wait.
+  package mutating func removeWaiting() {
+    for question in Array(turns.keys) { remove(question) }
+  }
+
   /// Takes out what is to be decided on next; `nil` when nothing is, or enough is under way.
   package mutating func begin(at now: Instant) -> Work? {
     guard workCount < DecisionQueue.worksMax else { return nil }

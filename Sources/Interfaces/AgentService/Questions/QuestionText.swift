@@ -1,5 +1,5 @@
-internal import AnswerCore
-internal import JSONText
+package import AnswerCore
+package import JSONText
 internal import OperationCore
 internal import Primitives
 internal import Records
@@ -204,8 +204,6 @@ let postingProperties: [Property<(posting: QuestionPosting, time: HybridTime)>] 
 ]
 
 extension QuestionLifecycle {
-  static let phaseShape = Shape.word(QuestionPhase.allCases.map(\.name))
-
   /// Until when a question takes answers and what became of it.
   static let properties: [Property<QuestionLifecycle>] = [
     Property("phase", as: phaseShape, note: "The question's lifecycle phase.") { $0.phase.name },
@@ -217,8 +215,8 @@ extension QuestionLifecycle {
 }
 
 extension QuestionStatus: Described {
-  static var shape: Shape { .named("QuestionStatus", .word(allCases.map(\.rawValue))) }
-  func write(to writer: inout JSONWriter) { writer.string(rawValue) }
+  package static var shape: Shape { .named("QuestionStatus", .word(allCases.map(\.rawValue))) }
+  package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
 }
 
 /// The true answer of a question, as it was declared.

@@ -1,13 +1,13 @@
-internal import JSONText
-internal import OperationCore
+package import JSONText
+package import OperationCore
 internal import Primitives
 internal import Records
 
 extension CollectionRow: DescribedObject, Listed {
-  static var title: String? { "Collection" }
-  static var listTitle: String? { "CollectionList" }
-  static var plural: String { "collections" }
-  static let properties: [Property<CollectionRow>] = [
+  package static var title: String? { "Collection" }
+  package static var listTitle: String? { "CollectionList" }
+  package static var plural: String { "collections" }
+  package static let properties: [Property<CollectionRow>] = [
     Property("name") { $0.definition.name }, Property("policy") { $0.definition.policy },
     Property("agent") { $0.definition.agent },
     Property("createdAt") { Timestamp($0.stamp.time.milliseconds) },
@@ -33,10 +33,10 @@ extension CollectionPolicy: Described, FieldReadable {
   }
 
   static let names = allCases.map(\.name)
-  static var shape: Shape { .named("Policy", .word(names)) }
-  func write(to writer: inout JSONWriter) { writer.string(name) }
+  package static var shape: Shape { .named("Policy", .word(names)) }
+  package func write(to writer: inout JSONWriter) { writer.string(name) }
 
-  init(field value: FieldValue) {
+  package init(field value: FieldValue) {
     let name = String(field: value)
     guard let policy = CollectionPolicy.allCases.first(where: { $0.name == name }) else {
       preconditionFailure("no policy: \(name)")

@@ -1,0 +1,44 @@
+/// An endpoint as a door runs it.
+package typealias ServiceEndpoint = Endpoint<(service: AgentService, context: RequestContext)>
+
+extension ServiceEndpoint {
+  /// Every endpoint that all doors have, in the order of the description.
+  package static let all: [ServiceEndpoint] = Array(
+    [
+      serve(Endpoint<AgentHandler>.all), serve(Endpoint<SessionHandler>.sessions),
+      serve(Endpoint<QuestionHandler>.all), serve(Endpoint<RecordHandler>.all), memories,
+      serve(Endpoint<LedgerHandler>.ledger), control, webhooks, node,
+    ].joined())
+
+  /// The names of the endpoints that need no swarm.
+  static let ofNode = Set((control + webhooks + node).map(\.name)).subtracting(["listLanes"])
+
+  private static let memories: [ServiceEndpoint] = Endpoint<MemoryHandler>.all.map {
+    $0.served {
+      MemoryHandler(
+        $0.service.backend, $0.service.memories, $0.service.writer, $0.service.control, $0.context)
+    }
+  }
+  private static let control: [ServiceEndpoint] = Endpoint<ControlHandler>.all.map {
+    $0.served { ControlHandler($0.service.control, $0.context) }
+  }
+  private static let webhooks = serve(Endpoint<WebhookHandler>.webhooks)
+  private static let node = serve(Endpoint<NodeHandler>.node + Endpoint<NodeHandler>.history)
+
+  private static func serve<Subject: SwarmHandler>(_ list: [Endpoint<Subject>]) -> [ServiceEndpoint]
+  {
+    list.map { $0.served { Subject(service: $0.service, context: $0.context) } }
+  }
+}
+
+extension Endpoint<AgentHandler> {
+  fileprivate static let all = agents + credentials + patterns
+}
+
+extension Endpoint<QuestionHandler> {
+  fileprivate static let all = questions + explanations + estimates + endings + answers + debates
+}
+
+extension Endpoint<RecordHandler> {
+  fileprivate static let all = collections + records + conflicts
+}

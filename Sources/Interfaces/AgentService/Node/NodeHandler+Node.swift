@@ -1,0 +1,155 @@
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+extension Endpoint<NodeHandler> {
+  static let node: [Endpoint] = [
+    Endpoint(
+      "getHealth", .init(.get, "/health", sdk: "node.health"),
+      "Reports liveness. Returns 503 if a threshold in the query is exceeded.", .always,
+      problems: [.notReady], NodeHandler.getHealth),
+    Endpoint(
+      "getReady", .init(.get, "/ready", sdk: "node.ready"),
+      "Reports readiness to serve agents. With quorum=1, also requires a reachable quorum.",
+      .always, problems: [.notReady], NodeHandler.getReady),
+    Endpoint(
+      "getStatus", .init(.get, "/v1/status", sdk: "node.status"),
+      "Returns the node's status: frontiers, Merkle roots, peers and queues.", .open, .node,
+      NodeHandler.getStatus),
+    Endpoint(
+      "listLanes", .init(.get, "/v1/lanes", sdk: "node.lanes"),
+      "Lists the lanes (the nodes' signed, append-only logs) and their Merkle roots.", .open, .node,
+      NodeHandler.listLanes),
+    Endpoint(
+      "createTicket", .init(.post, "/v1/tickets", sdk: "members.invite", status: 201),
+      "Creates a join token for a new node.", .operator_, isSecret: true, changesNode: true,
+      problems: [.storageFailed], NodeHandler.createTicket),
+  ]
+}
+
+private struct HealthRequest: Request {
+  var pendingWrites: Int?
+  var pendingReads: Int?
+  var pendingBundles: Int?
+  var behindBundles: Int?
+
+  static let fields: [Field<HealthRequest>] = [
+    Field(
+      "maxPendingWrites", .integer(0...1_000_000_000), \.pendingWrites,
+      "Return 503 if more writes than this are pending."),
+    Field(
+      "maxPendingReads", .integer(0...1_000_000_000), \.pendingReads,
+      "Return 503 if more reads than this are pending."),
+    Field(
+      "maxPendingBundles", .integer(0...1_000_000_000), \.pendingBundles,
+      "Return 503 if more bundles than this are pending."),
+    Field(
+      "maxBehindBundles", .integer(0...1_000_000_000), \.behindBundles,
+      "Return 503 if a connected peer lags by more bundles than this."),
+  ]
+}
+
+private struct ReadyRequest: Request {
+  var quorum = false
+
+  static let fields: [Field<ReadyRequest>] = [
+    Field(
+      "quorum", .flag, \.quorum, "Whether to require a reachable quorum and a known Raft leader.")
+  ]
+}
+
+private struct TicketOrder: Request {
+  var role = "learner"
+  var validSeconds = 3_600
+
+  static var title: String? { "TicketRequest" }
+  static let fields: [Field<TicketOrder>] = [
+    Field(
+      "role", .word(["voter", "learner"]), \.role, fallback: "learner",
+      "The new node's role. A voter starts as a learner until it has caught up."),
+    Field(
+      "validSeconds", .integer(60...604_800), \.validSeconds, fallback: "3600",
+      "The join token's lifetime in seconds."),
+  ]
+}
+
+extension Ticketing: DescribedObject {
+  package static var title: String? { "Ticket" }
+  package static let properties: [Property<Ticketing>] = [
+    Property("ticket", note: "The secret join token, valid for one node.") { $0.text },
+    Property("expiresAt") { Timestamp($0.expiresMilliseconds) },
+  ]
+}
+
+extension NodeHandler {
+  fileprivate func getHealth(_ request: HealthRequest) throws(APIProblem) -> Deferred<NodeHealth> {
+    let health = backend.health
+    try Self.check(
+      "pendingWrites", health.pendingWrites, "maxPendingWrites", request.pendingWrites,
+      [.diskFull, .noQuorum, .overloaded, .writesFull])
+    try Self.check(
+      "pendingReads", health.pendingReads, "maxPendingReads", request.pendingReads, [.overloaded])
+    try Self.check(
+      "pendingBundles", health.pendingBundles, "maxPendingBundles", request.pendingBundles,
+      [.behind, .diskFull])
+    try Self.check(
+      "behindBundles", Int(clamping: health.behindBundles), "maxBehindBundles",
+      request.behindBundles, [.overloaded])
+    return .now(health)
+  }
+
+  private static func check(
+    _ name: String, _ value: Int, _ parameter: String, _ threshold: Int?, _ causes: [Trouble]
+  ) throws(APIProblem) {
+    guard let threshold, value > threshold else { return }
+    throw APIProblem(
+      .notReady, "\(name) is \(value), above \(parameter)=\(threshold)", pauseSeconds: 1,
+      causes: causes)
+  }
+
+  fileprivate func getReady(_ request: ReadyRequest) throws(APIProblem) -> Deferred<ReadyView> {
+    let troubles = backend.troubles
+    let hindrances = troubles.hindrances + (request.quorum ? hindrancesOfQuorum(troubles) : [])
+    guard hindrances.isEmpty else {
+      throw APIProblem(notReady: hindrances, atMilliseconds: backend.wallMilliseconds)
+    }
+    return .now(ReadyView(troubles: troubles))
+  }
+
+  /// What the cluster lacks to decide anything at this moment, however short that may be.
+  private func hindrancesOfQuorum(_ troubles: [TroubleReport]) -> [TroubleReport] {
+    let status = backend.status
+    var missing: [(trouble: Trouble, reason: String?)] = []
+    if !status.isQuorumInReach { missing.append((.noQuorum, status.votersInReach)) }
+    if backend.controlStatus.leader == nil { missing.append((.noLeader, nil)) }
+    return missing.map { trouble, reason in
+      troubles.first { $0.trouble == trouble }
+        ?? TroubleReport(trouble, reason, sinceMilliseconds: backend.wallMilliseconds)
+    }
+  }
+
+  fileprivate func getStatus() throws(APIProblem) -> Deferred<StatusView> {
+    .now(
+      StatusView(
+        status: backend.status, decisions: DecisionStatus(service.decisions),
+        control: backend.controlStatus,
+        nowMilliseconds: backend.wallMilliseconds))
+  }
+
+  fileprivate func listLanes() throws(APIProblem) -> Deferred<LaneList> {
+    .now(LaneList(lanes: backend.lanes, lanesRoot: backend.lanesRoot))
+  }
+
+  fileprivate func createTicket(_ order: TicketOrder) throws(APIProblem) -> Deferred<Ticketing> {
+    let request = TicketRequest(
+      role: order.role == "voter" ? .voter : .learner, validSeconds: order.validSeconds,
+      idempotencyKey: context.options.idempotencyKey)
+    return .later { done in
+      backend.makeTicket(request) { result in
+        done(
+          result.mapError { APIProblem(.storageFailed, "cannot create a join token: \($0.reason)") }
+        )
+      }
+    }
+  }
+}

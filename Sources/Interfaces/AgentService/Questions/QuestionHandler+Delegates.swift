@@ -1,0 +1,29 @@
+internal import OperationCore
+internal import Primitives
+internal import Records
+
+/// Questions that delegates answer for all.
+extension QuestionHandler {
+  /// Refuses a question that needs more answers than its delegates can give.
+  static func checkDelegates(of posting: QuestionPosting) throws(APIProblem) {
+    guard let delegates = posting.terms?.delegates, !delegates.isEmpty,
+      posting.minimumAnswers > delegates.count
+    else { return }
+    throw APIProblem(
+      field: "minimumAnswers", rule: "range",
+      "is \(posting.minimumAnswers), but must not exceed the \(delegates.count) delegates")
+  }
+
+  /// Refuses an answer by somebody else than the question's delegates, if it has any.
+  static func checkDelegate(
+    _ agent: AgentID, of question: QuestionSummary
+  ) throws(APIProblem) {
+    guard let delegates = question.terms?.delegates, !delegates.isEmpty,
+      !delegates.contains(agent)
+    else { return }
+    throw APIProblem(
+      .forbidden,
+      "only the question's \(delegates.count) delegates may answer it: "
+        + delegates.map(\.description).joined(separator: ", "))
+  }
+}

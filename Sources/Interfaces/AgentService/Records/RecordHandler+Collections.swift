@@ -1,0 +1,96 @@
+internal import OperationCore
+internal import Records
+internal import SwarmQueries
+
+extension Endpoint<RecordHandler> {
+  static let collections: [Endpoint] = [
+    Endpoint(
+      "defineCollection",
+      .init(
+        .put, "/v1/collections/{collection}", sdk: "collections.define",
+        location: "/v1/collections/"),
+      "Creates a collection of records (CRDTs) with a permanent conflict policy.", .agent, .lane,
+      problems: [.collectionExists], RecordHandler.defineCollection),
+    Endpoint(
+      "listCollections", .init(.get, "/v1/collections", sdk: "collections.list"),
+      "Lists collections, ordered by name.", problems: [.overloaded, .storageFailed],
+      RecordHandler.listCollections),
+    Endpoint(
+      "getCollection", .init(.get, "/v1/collections/{collection}", sdk: "collections.get"),
+      "Returns a collection.", problems: [.notFound, .overloaded, .storageFailed],
+      RecordHandler.getCollection),
+  ]
+}
+
+private struct DefinitionRequest: Request {
+  var policy = CollectionPolicy.lastWriter
+
+  static var title: String? { "CollectionDefinition" }
+  static let fields: [Field<DefinitionRequest>] = [
+    Field(
+      "policy", .word(CollectionPolicy.names), \.policy, isRequired: true,
+      "The policy that merges concurrent writes to a record.")
+  ]
+}
+
+private struct DefinedCollection: DescribedObject {
+  let name: String
+  let policy: CollectionPolicy
+
+  var newName: String? { name }
+
+  static var title: String? { "CollectionDefined" }
+  static let properties: [Property<DefinedCollection>] = [
+    Property("name") { $0.name }, Property("policy") { $0.policy },
+  ]
+}
+
+extension RecordHandler {
+  fileprivate func defineCollection(
+    _ request: DefinitionRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
+    let defined = DefinedCollection(name: context.names[0], policy: request.policy)
+    let definition = CollectionDefinition(
+      name: defined.name, policy: defined.policy, agent: agent.agent)
+    try Self.check(.define(definition))
+    if let known = backend.collection(defined.name) {
+      guard known.policy == defined.policy else {
+        throw APIProblem(
+          .collectionExists,
+          "\(defined.name) already has the policy \(known.policy.name), which cannot be changed;"
+            + " use another name")
+      }
+      return try writing.confirm([OperationID(known.stamp)]).map { MergedResponse(defined, $0) }
+    }
+    return try write([.define(definition)], to: [.collection(defined.name)], releasesEarly: true) {
+      call throws(APIProblem) in
+      try call.defineCollection(request)
+    } done: {
+      .now(MergedResponse(defined, $0))
+    }
+  }
+
+  fileprivate func getCollection() throws(APIProblem) -> Deferred<CollectionRow> {
+    let known = try knownCollection()
+    return try readRow(.collection(known.name), writtenBy: known.stamp)
+  }
+
+  fileprivate func listCollections(
+    _ request: NamedPageRequest
+  ) throws(APIProblem) -> Deferred<NamedPage<CollectionRow>> {
+    try read(.collections(after: request.after ?? "", limit: request.limit + 1)).map { rows in
+      NamedPage(Page(rows, limit: request.limit, next: { $0.definition.name }, { $0 }))
+    }
+  }
+
+  /// The collection that the request is about.
+  func knownCollection() throws(APIProblem) -> CollectionSummary {
+    guard let known = backend.collection(context.names[0]) else {
+      throw APIProblem(
+        .notFound,
+        "collection \"\(context.names[0].prefix(80))\" not found on this node; define it with PUT"
+          + " /v1/collections/{collection}, or retry shortly if it was defined on another node")
+    }
+    return known
+  }
+}

@@ -1,0 +1,118 @@
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+/// What the control plane refuses.
+extension APIProblem {
+  /// The refusal of a request that has no result and no answer.
+  static func of(_ reply: ControlReply) -> APIProblem {
+    switch reply {
+    case .result, .answer: preconditionFailure("a request was answered as another kind: \(reply)")
+    case .unknown: return commandUnknown
+    case .unavailable(let leader):
+      let known = leader.map { "the leader was \($0.key.short)" } ?? "no leader is known"
+      return APIProblem(
+        .noLeader,
+        "the request was not applied: no Raft leader responded in time (\(known)); retry, or"
+          + " increase timeout",
+        pauseSeconds: 1,
+        causes: [.stopping, .removed, .diskFull, .alone, .noQuorum, .noLeader]
+      ).with("leader", leader).with("consistency", "none")
+    case .overloaded:
+      return overloaded(1, "too many control plane requests are pending")
+        .with("consistency", "none")
+    case .votersMissing(let missing):
+      let names = missing.map(\.key.short).joined(separator: ", ")
+      return APIProblem(
+        .votersMissing,
+        "without this node, the reachable voters would not form a majority, because \(names) "
+          + (missing.count == 1 ? "is" : "are")
+          + " unreachable; start or remove the missing voters first"
+      ).with("missing", missing).with("consistency", "none")
+    }
+  }
+
+  /// The refusal that says neither yes nor no (A3).
+  static var commandUnknown: APIProblem {
+    APIProblem(
+      .outcomeUnknown,
+      "the command may have been applied, or may still be; retry with the same Idempotency-Key,"
+        + " which applies it only once, or read the current state"
+    ).with("consistency", "unknown")
+  }
+
+  /// What the state refused, as of a revision.
+  static func of(_ refusal: ControlRefusal, revision: UInt64) -> APIProblem {
+    let problem = bare(refusal)
+    return problem.kind == .outcomeUnknown
+      ? problem : problem.with("revision", revision).with("consistency", "ordered")
+  }
+
+  private static func bare(_ refusal: ControlRefusal) -> APIProblem {
+    switch refusal {
+    case .conditionFailed(let version):
+      return APIProblem(
+        .versionConflict,
+        version == 0 ? "key not found" : "the key's version is \(version)"
+      ).with("version", version)
+    case .lockTaken(let holder, let token): return lockTaken(holder, token)
+    case .leaseUnknown:
+      return APIProblem(.notFound, "the lease does not exist or has ended; grant a new one")
+    case .notHolder: return APIProblem(.notHolder, "the lease does not hold the lock")
+    case .staleToken(let token):
+      return APIProblem(.notHolder, "the lock is held with fencing token \(token)")
+        .with("token", token)
+    case .memberRemoved:
+      return APIProblem(
+        .memberRemoved, "the member was removed; restore it with POST /v1/members/{nodeId}/restore")
+    case .lastVoter:
+      return APIProblem(.lastVoter, "promote another node to voter first")
+    case .leaseOutOfRange, .settingOutOfRange:
+      return APIProblem(field: "body", rule: "range", "contains a number that is out of range")
+    case .idempotencyReused:
+      return APIProblem(
+        .idempotencyMismatch,
+        "the Idempotency-Key was used for a different command; retry that one or use a new key")
+    case .notOwner: return .notOwner
+    case .suspended: return .suspended
+    case .stale, .sessionExpired: return commandUnknown
+    case .tooManyNames:
+      return APIProblem(
+        .overloaded,
+        "too many Idempotency-Keys are stored (each for ten minutes); retry after 60 s, or send the"
+          + " command without one",
+        pauseSeconds: 60)
+    case .storeFull, .tooManyLeases, .leaseFull, .tooManyWaiters, .tooManyMembers,
+      .tooManyUnacknowledged, .tooManyWebhooks, .tooManySuspensions:
+      return limitReached(refusal)
+    }
+  }
+
+  private static func limitReached(_ refusal: ControlRefusal) -> APIProblem {
+    let what =
+      switch refusal {
+      case .storeFull: "the key-value store is full; delete keys or release locks"
+      case .tooManyLeases: "the maximum number of leases is reached"
+      case .leaseFull: "the lease has the maximum number of keys and locks; grant another"
+      case .tooManyWaiters: "the maximum number of lock waiters is reached"
+      case .tooManyMembers: "the maximum number of members is reached"
+      case .tooManyUnacknowledged: "too many commands from this node are in flight"
+      case .tooManyWebhooks: "the webhook limit of the cluster or the caller is reached"
+      case .tooManySuspensions: "the maximum number of suspended agents is reached"
+      case .conditionFailed, .lockTaken, .leaseUnknown, .notHolder, .staleToken, .memberRemoved,
+        .lastVoter, .leaseOutOfRange, .settingOutOfRange, .idempotencyReused, .stale,
+        .sessionExpired, .tooManyNames, .notOwner, .suspended:
+        preconditionFailure("\(refusal) is no bound")
+      }
+    return APIProblem(.limitReached, what)
+  }
+
+  /// The refusal that names who holds a lock.
+  static func lockTaken(_ holder: LeaseID?, _ token: UInt64?) -> APIProblem {
+    let who = holder.map { "lease \($0) holds the lock" } ?? "the lock was not granted"
+    return APIProblem(.lockTaken, who + "; wait with waitMilliseconds, or retry")
+      .with("holder", holder).with("token", token)
+  }
+}

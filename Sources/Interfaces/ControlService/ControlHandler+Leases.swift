@@ -1,0 +1,151 @@
+package import ControlCore
+internal import NodeCore
+package import ServiceKit
+
+extension Endpoint<ControlHandler> {
+  static let leases: [Endpoint] = [
+    Endpoint(
+      "grantLease", .init(.post, "/v1/leases", sdk: "leases.grant", status: 201),
+      "Grants a lease.", .agentOrOperator, .command, problems: [.limitReached],
+      ControlHandler.grantLease),
+    Endpoint(
+      "keepLease", .init(.post, "/v1/leases/{leaseId}/keepalive", sdk: "leases.keep"),
+      "Renews a lease, resetting its TTL.", .agentOrOperator, .command, ControlHandler.keepLease),
+    Endpoint(
+      "revokeLease", .init(.delete, "/v1/leases/{leaseId}", sdk: "leases.revoke"),
+      "Revokes a lease, deleting its keys and releasing its locks.", .agentOrOperator, .command,
+      ControlHandler.revokeLease),
+    Endpoint(
+      "getLease", .init(.get, "/v1/leases/{leaseId}", sdk: "leases.get"),
+      "Returns a lease.", .agentOrOperator, .control, ControlHandler.getLease),
+    Endpoint(
+      "listLeases", .init(.get, "/v1/leases", sdk: "leases.list"),
+      "Lists leases, ordered by ID.", .agentOrOperator, .control, ControlHandler.listLeases),
+  ]
+}
+
+private struct GrantRequest: Request {
+  var milliseconds: UInt32 = 0
+
+  static var title: String? { "LeaseRequest" }
+  static let fields: [Field<GrantRequest>] = [
+    Field(
+      "ttlMilliseconds",
+      .integer(
+        Int64(
+          ControlLimits.leaseMilliseconds.lowerBound)...Int64(
+            ControlLimits.leaseMilliseconds.upperBound)), \.milliseconds, isRequired: true,
+      "The lease's time to live after each grant or renewal, in milliseconds.")
+  ]
+}
+
+private struct LeasesRequest: Request {
+  var after: LeaseID?
+  var limit = 100
+
+  static let fields: [Field<LeasesRequest>] = [
+    Field(
+      "after", .integer(1...Int64.max), \.after,
+      "The last lease ID of the previous page."),
+    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+  ]
+}
+
+extension ControlLease: ControlListed {
+  package static var title: String? { "LeaseEntry" }
+  package static var titleAlone: String? { "Lease" }
+  package static var listTitle: String { "LeaseList" }
+  package static var plural: String { "leases" }
+  package static let properties: [Property<ControlLease>] = [
+    Property("lease") { $0.id }, Property("ttlMilliseconds") { $0.ttlMilliseconds },
+    Property("renewals") { $0.renewals },
+    Property("attachments", note: "The number of attached keys and held or awaited locks.") {
+      $0.attachments
+    },
+  ]
+}
+
+private struct GrantedLease: DescribedObject {
+  let lease: LeaseID
+  let milliseconds: UInt32
+
+  static var title: String? { "LeaseGranted" }
+  static let properties: [Property<GrantedLease>] = [
+    Property("lease") { $0.lease }, Property("ttlMilliseconds") { $0.milliseconds },
+  ]
+}
+
+private struct KeptLease: DescribedObject {
+  let lease: LeaseID
+  let milliseconds: UInt32
+  let renewals: UInt64
+
+  static var title: String? { "LeaseKept" }
+  static let properties: [Property<KeptLease>] = [
+    Property("lease") { $0.lease }, Property("ttlMilliseconds") { $0.milliseconds },
+    Property("renewals") { $0.renewals },
+  ]
+}
+
+private struct EndedLease: DescribedObject {
+  let lease: LeaseID
+  let keys: UInt32
+  let locks: UInt32
+
+  static var title: String? { "LeaseEnded" }
+  static let properties: [Property<EndedLease>] = [
+    Property("lease") { $0.lease },
+    Property("keys", note: "The number of keys deleted.") { $0.keys },
+    Property("locks", note: "The number of locks released.") { $0.locks },
+  ]
+}
+
+extension ControlHandler {
+  fileprivate func grantLease(
+    _ request: GrantRequest
+  ) throws(APIProblem) -> Deferred<Ordered<GrantedLease>> {
+    try order(.grantLease(ttlMilliseconds: request.milliseconds)) { result in
+      guard case .leaseGranted(let lease, let milliseconds) = result.outcome else {
+        preconditionFailure("a grant came to \(result.outcome)")
+      }
+      return GrantedLease(lease: lease, milliseconds: milliseconds)
+    }
+  }
+
+  fileprivate func keepLease() throws(APIProblem) -> Deferred<Ordered<KeptLease>> {
+    try order(.renewLease(try context.leaseID())) { result in
+      guard case .leaseRenewed(let lease, let milliseconds, let renewals) = result.outcome else {
+        preconditionFailure("a renewal came to \(result.outcome)")
+      }
+      return KeptLease(lease: lease, milliseconds: milliseconds, renewals: renewals)
+    }
+  }
+
+  fileprivate func revokeLease() throws(APIProblem) -> Deferred<Ordered<EndedLease>> {
+    try order(.revokeLease(try context.leaseID())) { result in
+      guard case .leaseEnded(let lease, let keys, let locks) = result.outcome else {
+        preconditionFailure("a revocation came to \(result.outcome)")
+      }
+      return EndedLease(lease: lease, keys: keys, locks: locks)
+    }
+  }
+
+  fileprivate func getLease() throws(APIProblem) -> Deferred<Fresh<ControlLease>> {
+    let id = try context.leaseID()
+    return try query(.lease(id), orElse: "lease \(id) does not exist or has ended") { content in
+      guard case .lease(let lease) = content else { preconditionFailure("a lease was asked for") }
+      return lease
+    }
+  }
+
+  fileprivate func listLeases(
+    _ request: LeasesRequest
+  ) throws(APIProblem) -> Deferred<Fresh<ControlList<ControlLease>>> {
+    try query(.leases(after: request.after, limit: request.limit)) { content in
+      guard case .leases(let leases, let more) = content else {
+        preconditionFailure("leases were asked for")
+      }
+      return ControlList(elements: leases, more: more)
+    }
+  }
+}

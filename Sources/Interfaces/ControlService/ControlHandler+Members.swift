@@ -1,0 +1,151 @@
+internal import ControlCore
+internal import NodeCore
+internal import Records
+package import ServiceKit
+
+extension Endpoint<ControlHandler> {
+  static let members: [Endpoint] = [
+    Endpoint(
+      "listMembers", .init(.get, "/v1/members", sdk: "members.list"),
+      "Lists the members of the cluster.", .open, .node, ControlHandler.listMembers),
+    Endpoint(
+      "setMemberRole", .init(.put, "/v1/members/{nodeId}/role", sdk: "members.setRole"),
+      "Sets a node's role.", .operator_, .command,
+      problems: [.memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady],
+      ControlHandler.setRole),
+    Endpoint(
+      "removeMember", .init(.delete, "/v1/members/{nodeId}", sdk: "members.remove"),
+      "Removes a node from the cluster until it is restored.", .operator_, .command,
+      problems: [.lastVoter, .votersMissing, .limitReached, .notReady],
+      ControlHandler.removeMember),
+    Endpoint(
+      "restoreMember", .init(.post, "/v1/members/{nodeId}/restore", sdk: "members.restore"),
+      "Restores a removed node.", .operator_, .command,
+      problems: [.lastVoter, .votersMissing, .limitReached], ControlHandler.restoreMember),
+  ]
+}
+
+/// What a node may be, as clients name it.
+package enum RoleNames {
+  /// The names.
+  package static let all = ["voter", "learner", "edge"]
+  package static let shape = Shape.optional(.word(all))
+}
+
+private struct RoleRequest: Request {
+  var name = ""
+
+  static var title: String? { "MemberRole" }
+  static let fields: [Field<RoleRequest>] = [
+    Field("role", .word(RoleNames.all), \.name, isRequired: true, "The role to assign to the node.")
+  ]
+
+  var role: ControlRole {
+    switch name {
+    case "voter": .voter
+    case "edge": .edge
+    default: .learner
+    }
+  }
+}
+
+private struct ChangedMember: DescribedObject {
+  let node: NodeID
+  let role: ControlRole?
+
+  static var title: String? { "MemberSet" }
+  static let properties: [Property<ChangedMember>] = [
+    Property("node") { $0.node },
+    Property("role", as: RoleNames.shape, note: "The assigned role; null if the node was removed.")
+    { $0.role.map { "\($0)" } },
+  ]
+}
+
+extension ControlStatus.MemberView {
+  /// How a node is heard of.
+  package static let properties: [Property<ControlStatus.MemberView?>] = [
+    Property(
+      "state", as: .word(["alive", "suspect", "down", "left", "removed", "unknown"]),
+      note: "The node's liveness, as seen by the responding node."
+    ) {
+      $0?.state ?? "unknown"
+    },
+    Property("incarnation", note: "A counter that the node increments to refute suspicion.") {
+      $0?.incarnation ?? 0
+    },
+    Property("region") { $0?.region ?? "" },
+    Property("zone") { $0?.zone ?? "" },
+    Property("load", note: "The node's last reported writes per second.") { $0?.load ?? 0 },
+    Property("sinceMilliseconds", note: "The time spent in the current state.") {
+      $0?.sinceMilliseconds ?? 0
+    },
+    Property(
+      "rules", note: "The highest protocol version that the node supports; 0 if not yet known."
+    ) { $0?.rules ?? 0 },
+  ]
+}
+
+/// The members of the cluster.
+struct MemberList: DescribedObject {
+  let members: [MemberStatus]
+
+  static var title: String? { "MemberList" }
+  static let properties: [Property<MemberList>] = [Property("members") { $0.members }]
+}
+
+extension MemberStatus: DescribedObject {
+  package static var title: String? { "Member" }
+  package static let properties: [Property<MemberStatus>] = [
+    Property("node") { $0.node },
+    Property(
+      "name",
+      note: "The node's configured name, with an ID prefix if the name is ambiguous or unknown."
+    ) { $0.name },
+    Property("role", as: RoleNames.shape, note: "The assigned role; null if the node was removed.")
+    { $0.role },
+    Property("transportAddress") { $0.transportAddress }, Property("apiAddress") { $0.apiAddress },
+    Property(
+      "reachable", note: "Whether the node is connected to the responding node, or is that node."
+    ) {
+      $0.isReachable
+    },
+    Property(all: ControlStatus.MemberView.properties) { $0.view },
+    Property("votes", note: "Whether the node is currently a Raft voter.") { $0.votes },
+    Property("leader") { $0.isLeader },
+    // Any number of 64 bits, which not every reader of JSON can hold.
+    Property("life", note: "The incarnation of its Raft log; null outside the Raft group.") {
+      $0.life.map { "\($0)" }
+    },
+  ]
+}
+
+extension ControlHandler {
+  fileprivate func listMembers() throws(APIProblem) -> Deferred<MemberList> {
+    .now(MemberList(members: backend.members))
+  }
+
+  fileprivate func setRole(
+    _ request: RoleRequest
+  ) throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
+    let changed = ChangedMember(node: try context.nodeID(), role: request.role)
+    let set = try order(.setMember(changed.node, role: request.role)) { _ in changed }
+    guard request.role == .edge else { return set }
+    return try set.then { result throws(APIProblem) in
+      try awaitHandover(of: changed.node, isEdge: true).map { _ in result }
+    }
+  }
+
+  fileprivate func removeMember() throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
+    let changed = ChangedMember(node: try context.nodeID(), role: nil)
+    return try awaitHandover(of: changed.node, isEdge: false).then { _ throws(APIProblem) in
+      try order(.removeMember(changed.node)) { _ in changed }
+    }
+  }
+
+  fileprivate func restoreMember(
+    _ request: RoleRequest
+  ) throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
+    let changed = ChangedMember(node: try context.nodeID(), role: request.role)
+    return try order(.restoreMember(changed.node, role: request.role)) { _ in changed }
+  }
+}

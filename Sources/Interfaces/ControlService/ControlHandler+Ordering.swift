@@ -1,0 +1,175 @@
+package import ControlCore
+internal import JSONText
+package import NodeCore
+internal import OperationCore
+package import Primitives
+package import Records
+package import ServiceKit
+
+/// When a command was carried out.
+package struct OrderedAt: DescribedObject {
+  let revision: UInt64
+  /// Whoever is that far sees it.
+  package let position: SwarmPosition
+
+  package static let properties: [Property<OrderedAt>] = [
+    Property("revision", note: "The control plane revision after this request.") { $0.revision },
+    Property("consistency", as: .word(["ordered"])) { _ in "ordered" },
+    Property("position", note: "A consistency token. Send it as X-Position to read this write.") {
+      $0.position
+    },
+  ]
+}
+
+/// How fresh an answer is.
+package struct Freshness: DescribedObject {
+  let revision: UInt64
+  let consistency: String
+  let staleMilliseconds: UInt64?
+  let leader: NodeID?
+
+  package static let properties: [Property<Freshness>] = [
+    Property("revision", note: "The control plane revision that this read reflects.") {
+      $0.revision
+    },
+    Property("consistency", as: .word(["linearizable", "local"])) { $0.consistency },
+    Property(
+      "staleMilliseconds", note: "Time since this node last confirmed being current; null if never."
+    ) {
+      $0.staleMilliseconds
+    },
+    Property("leader", note: "The Raft leader; null if unknown.") { $0.leader },
+  ]
+}
+
+/// What a command came to.
+package typealias Ordered<Result: DescribedObject> = MergedResponse<Result, OrderedAt>
+/// What the control state answers.
+package typealias Fresh<Result: DescribedObject> = MergedResponse<Result, Freshness>
+
+/// Something that the control state lists by name or number.
+package protocol ControlListed: DescribedObject {
+  /// The name of the list in the description.
+  static var listTitle: String { get }
+  /// The member that holds the elements.
+  static var plural: String { get }
+}
+
+/// Elements in their order, and whether there are more.
+package struct ControlList<Element: ControlListed>: DescribedObject {
+  let elements: [Element]
+  let more: Bool
+
+  package init(elements: [Element], more: Bool) {
+    self.elements = elements
+    self.more = more
+  }
+
+  package static var title: String? { Element.listTitle }
+  package static var properties: [Property<ControlList>] {
+    [Property(Element.plural) { $0.elements }, Property("more") { $0.more }]
+  }
+}
+
+/// What a request for such a list says.
+struct NamesRequest: Request {
+  var prefix = ""
+  var after: String?
+  var limit = 100
+
+  static let fields: [Field<NamesRequest>] = [
+    Field(
+      "prefix", .bytes(0...ControlLimits.nameBytes.upperBound), \.prefix,
+      "Only names with this prefix."),
+    Field(
+      "after", .bytes(ControlLimits.nameBytes), \.after,
+      "The last name of the previous page."),
+    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+  ]
+
+  var prefixBytes: [UInt8] { Array(prefix.utf8) }
+
+  func afterName() throws(APIProblem) -> ControlName? {
+    guard let after else { return nil }
+    return try RequestContext.controlName(after, field: "query.after")
+  }
+}
+
+/// The ways from a request to the control plane and back.
+extension ControlHandler {
+  /// Orders a command; what the state refuses is thrown.
+  package func order(_ operation: ControlOperation) throws(APIProblem) -> Deferred<ControlResult> {
+    try LaneWrite(plane.writer, context).admit(operation)
+    return try submit(operation, named: context.commandName, until: context.deadline)
+  }
+
+  /// Orders a command and answers with what `make` makes of its result.
+  package func order<Result: DescribedObject>(
+    _ operation: ControlOperation, _ make: @escaping (ControlResult) -> Result
+  ) throws(APIProblem) -> Deferred<Ordered<Result>> {
+    try order(operation).map { ordered(make($0), at: $0.revision) }
+  }
+
+  /// Orders a command under a name and a deadline of its own, without a rate limit.
+  package func submit(
+    _ operation: ControlOperation, named name: Identifier<ControlIdempotency>?,
+    until deadline: Instant
+  ) throws(APIProblem) -> Deferred<ControlResult> {
+    var operation = operation
+    if let agent = context.credentials.agent?.agent, operation.subjects != nil,
+      backend.rules >= ControlOperation.accessRules
+    {
+      operation = .asAgent(agent, operation)
+    }
+    let reply = request { [operation] in .submit($0, operation, name: name, deadline: deadline) }
+    return try reply.map { reply throws(APIProblem) in
+      guard case .result(let result) = reply else { throw .of(reply) }
+      if case .refused(let refusal) = result.outcome {
+        throw .of(refusal, revision: result.revision)
+      }
+      return result
+    }
+  }
+
+  /// Adds the revision and the position to a result.
+  package func ordered<Result>(_ result: Result, at revision: UInt64) -> Ordered<Result> {
+    MergedResponse(
+      result, OrderedAt(revision: revision, position: context.position(after: revision)))
+  }
+
+  /// Asks the control state, as fresh as the request wants it or at a level of its own, and answers
+  /// with what `make` makes of that; where that is nothing, with the problem that `absence` names.
+  package func query<Result: DescribedObject>(
+    _ query: ControlQuery, _ level: ControlReadLevel? = nil, orElse absence: String = "",
+    _ make: @escaping (ControlAnswer.Content) -> Result?
+  ) throws(APIProblem) -> Deferred<Fresh<Result>> {
+    let isLocal = context.options.consistency == "local"
+    let level = level ?? (isLocal ? .local : .linearizable)
+    let reply = request { .read($0, query, level, deadline: context.deadline) }
+    return try reply.map { reply throws(APIProblem) in
+      guard case .answer(let answer, let freshness) = reply else {
+        var problem = APIProblem.of(reply)
+        if case .after(let revision) = level, case .unavailable = reply {
+          problem.detail = "this node did not reach revision \(revision) in time; retry"
+        }
+        throw problem
+      }
+      let fresh = Freshness(
+        revision: answer.revision, consistency: isLocal ? "local" : "linearizable",
+        staleMilliseconds: freshness.staleMilliseconds, leader: freshness.leader)
+      guard let result = make(answer.content) else {
+        throw APIProblem(.notFound, absence).with("revision", fresh.revision)
+          .with("consistency", fresh.consistency)
+          .with("staleMilliseconds", fresh.staleMilliseconds).with("leader", fresh.leader)
+      }
+      return MergedResponse(result, fresh)
+    }
+  }
+
+  /// Hands something to the control plane.
+  func request(
+    _ make: @escaping (ControlRequestID) -> ControlPlaneEvent
+  ) -> Deferred<ControlReply> {
+    .later { done in backend.request(make) { done(.success($0)) } }
+  }
+}

@@ -1,0 +1,164 @@
+internal import Configuration
+package import ControlCore
+internal import JSONText
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+extension Endpoint<ControlHandler> {
+  static let settings: [Endpoint] = [
+    Endpoint(
+      "listSettings", .init(.get, "/v1/settings", sdk: "settings.list"),
+      "Lists the cluster's settings.", .operator_, .control, ControlHandler.listSettings),
+    Endpoint(
+      "putSetting", .init(.put, "/v1/settings/{setting}", sdk: "settings.put"),
+      "Changes a cluster setting.", .operator_, .command, ControlHandler.putSetting),
+  ]
+}
+
+extension ControlSetting {
+  /// The names of the settings that clients can see and change.
+  package static let clientNames = ofClients.map(\.name) + [RecipientSetting.name]
+}
+
+private struct SettingRequest: Request {
+  /// JSON text, since its type depends on the setting.
+  var value = ""
+
+  static var title: String? { "SettingValue" }
+  static let fields: [Field<SettingRequest>] = [
+    Field(
+      "value", .json(1...4_096), \.value, isRequired: true,
+      "The new value: a keyword for registration, reads and keys; a list of up to 16 recipients for"
+        + " backupRecipients; otherwise an integer.")
+  ]
+
+  /// Reads the value as a field of one kind.
+  func read<Value: FieldReadable>(_ kind: FieldRule.Kind) throws(APIProblem) -> Value {
+    // The text was written from a parsed value; null would break the rule of either kind.
+    let json = (try? JSONValue.parse(Array(value.utf8))) ?? .null
+    switch FieldRule("value", kind, "").read(json) {
+    case .success(let value): return Value(field: value)
+    case .failure(let broken): throw APIProblem(field: "value", rule: broken.rule, broken.detail)
+    }
+  }
+}
+
+private struct SettingsView: DescribedObject {
+  let settings: ControlSettings
+  /// What is on at this node in any case.
+  let floor: Set<ControlSetting>
+
+  static var title: String? { "Settings" }
+  static let properties: [Property<SettingsView>] = [
+    Property(
+      "settings",
+      of: ControlSetting.ofClients.map { setting in
+        guard let words = setting.words else {
+          return Property(setting.name) { $0.settings[setting] }
+        }
+        return Property(optional: setting.name, as: .word(words)) {
+          words[Int($0.settings[setting])]
+        }
+      } + [
+        Property(RecipientSetting.name) {
+          $0.settings.backupRecipients.map { ArchiveRecipient(key: $0).text }
+        }
+      ]),
+    Property(
+      optional: "closedAtNode",
+      note: "The access restrictions that node.json enforces on this node regardless."
+    ) {
+      $0.floor.isEmpty ? nil : $0.floor.map(\.name).sorted()
+    },
+  ]
+}
+
+private struct ChangedSetting: DescribedObject {
+  enum Value: Described {
+    case number(UInt64)
+    case word(String)
+    case list([String])
+
+    static var shape: Shape { .either(.count, .either(.text, .list(.text))) }
+
+    func write(to writer: inout JSONWriter) {
+      switch self {
+      case .number(let number): number.write(to: &writer)
+      case .word(let word): word.write(to: &writer)
+      case .list(let texts): texts.write(to: &writer)
+      }
+    }
+  }
+
+  let name: String
+  let value: Value
+
+  static var title: String? { "SettingSet" }
+  static let properties: [Property<ChangedSetting>] = [
+    Property("setting", as: .word(ControlSetting.clientNames)) { $0.name },
+    Property("value") { $0.value },
+  ]
+}
+
+extension ControlHandler {
+  fileprivate func listSettings() throws(APIProblem) -> Deferred<Fresh<SettingsView>> {
+    try query(.settings) { content in
+      guard case .settings(let settings) = content else {
+        preconditionFailure("settings were asked for")
+      }
+      return SettingsView(settings: settings, floor: plane.access.floor)
+    }
+  }
+
+  fileprivate func putSetting(
+    _ request: SettingRequest
+  ) throws(APIProblem) -> Deferred<Ordered<ChangedSetting>> {
+    let name = context.names[0]
+    let (operation, value) =
+      name == RecipientSetting.name
+      ? try Self.recipients(request) : try setting(request, named: name)
+    try backend.requireRules(operation.rules, "\(name) can be set")
+    return try order(operation) { _ in ChangedSetting(name: name, value: value) }
+  }
+
+  private func setting(
+    _ request: SettingRequest, named name: String
+  ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
+    guard let setting = ControlSetting(name: name) else {
+      let known = ControlSetting.clientNames.joined(separator: ", ")
+      throw APIProblem(.notFound, "unknown setting; valid settings: \(known)")
+    }
+    if let words = setting.words {
+      let word: String = try request.read(.word(words))
+      guard word != words[0] || !plane.access.floor.contains(setting) else {
+        throw APIProblem(
+          field: "value", rule: "conflict",
+          "cannot be \(word) while access.\(name) in this node's node.json is \(words[1])")
+      }
+      return (.setSetting(setting, value: word == words[0] ? 0 : 1), .word(word))
+    }
+    let range = Int64(setting.range.lowerBound)...Int64(setting.range.upperBound)
+    let value: UInt64 = try request.read(.integer(range))
+    return (.setSetting(setting, value: value), .number(value))
+  }
+
+  private static func recipients(
+    _ request: SettingRequest
+  ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
+    let texts: [String] = try request.read(
+      .lines(each: 1...256, count: 0...RecipientSetting.countMax))
+    var found: Set<ArchiveRecipient> = []
+    for (index, text) in texts.enumerated() {
+      do {
+        found.insert(try ArchiveRecipient(text: text))
+      } catch {
+        let reason = (error as? ConfigurationError)?.reason ?? "\(error)"
+        throw APIProblem(
+          field: "value[\(index)]", rule: "format", "is not a valid recipient: \(reason)")
+      }
+    }
+    let recipients = found.sorted()
+    return (.setBackupRecipients(recipients.map(\.key)), .list(recipients.map(\.text)))
+  }
+}

@@ -1,0 +1,41 @@
+internal import Primitives
+package import ServiceKit
+
+/// The handler of one request to the control plane.
+///
+/// `ControlService` serves what Raft orders: the linearizable key-value store, leases, locks,
+/// cluster membership and settings. It reads no data of a swarm.
+package struct ControlHandler {
+  let plane: ControlPlaneState
+  let context: RequestContext
+
+  package init(_ plane: ControlPlaneState, _ context: RequestContext) {
+    self.plane = plane
+    self.context = context
+  }
+
+  var backend: any ControlBackend { plane.backend }
+}
+
+/// The state that the requests to the control plane share.
+package final class ControlPlaneState {
+  unowned let backend: any ControlBackend
+  let access: AccessControl
+  /// Counts commands against the rate limits.
+  let writer: LaneWriter
+  /// The replicas of memories, where the node has any.
+  package weak var memories: (any HandoverBackend)?
+  /// The latest leadership transfers that came with an idempotency key.
+  var transfers: [KeyedTransfer] = []
+
+  package init(backend: any ControlBackend, access: AccessControl, writer: LaneWriter) {
+    self.backend = backend
+    self.access = access
+    self.writer = writer
+  }
+}
+
+extension Endpoint<ControlHandler> {
+  /// The endpoints of the control plane, in the order of the description.
+  package static let all = keys + leases + locks + settings + controlPlane + members
+}

@@ -1,0 +1,50 @@
+internal import Memories
+internal import OperationCore
+internal import Primitives
+internal import ServiceKit
+
+/// The conditions on memories that recall and deletion take in their bodies.
+struct FilterRequest: Request {
+  var kinds: [String]?
+  var session: String?
+  var tags: [String]?
+  var since: Int64?
+  var until: Int64?
+  var minimumReward: Millionths?
+  var success: Bool?
+  var key: String?
+  var metadata: String?
+
+  static let metadataNote =
+    #"Only memories whose metadata matches, e.g. {"user": "ann", "year": {"$gte": 2024}}."#
+  static let fields: [Field<FilterRequest>] = [
+    Field("kinds", .words(MemoryForm.names), \.kinds, "Only memories of these kinds."),
+    Field("session", .line(1...200), \.session, "Only memories of this session."),
+    Field(
+      "tags", .lines(each: 1...64, count: 1...16), \.tags, "Only memories with all of these tags."),
+    Field("since", .date(.down), \.since, "Only memories from this time onward."),
+    Field("until", .date(.up), \.until, "Only memories up to this time."),
+    Field(
+      "minimumReward", .signed(-1_000_000...1_000_000), \.minimumReward,
+      "Only memories with at least this reward."),
+    Field("success", .flag, \.success, "Only memories with this success value."),
+    Field("key", .exact(1...256), \.key, "Only memories with this key."),
+    Field("metadata", .json(0...MetadataFilter.bytesMax), \.metadata, metadataNote),
+  ]
+
+  /// The filter; `place` precedes the name of a field in problems.
+  func filter(at place: String = "") throws(APIProblem) -> MemoryFilter {
+    var filter = MemoryFilter()
+    filter.forms = (kinds ?? []).compactMap(MemoryForm.init(named:))
+    (filter.session, filter.key, filter.tags) = (session, key, tags ?? [])
+    (filter.since, filter.until) = (since ?? filter.since, until ?? filter.until)
+    (filter.rewardMillionths, filter.isSuccess) = (minimumReward?.number, success)
+    guard let metadata else { return filter }
+    do throws(MetadataFilter.Fault) {
+      filter.metadata = try MetadataFilter(json: Array(metadata.utf8))
+    } catch {
+      throw APIProblem(field: place + "metadata", rule: "format", error.detail)
+    }
+    return filter
+  }
+}

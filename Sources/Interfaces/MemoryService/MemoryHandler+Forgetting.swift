@@ -1,0 +1,159 @@
+internal import Crypto
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+/// `null` is refused here: it would be a condition that was lost, and delete more than was meant.
+private struct ForgetRequest: Request {
+  var space: String?
+  var conditions = FilterRequest()
+
+  static var title: String? { "ForgetRequest" }
+  static let fields: [Field<ForgetRequest>] =
+    [
+      Field(
+        "space", .token(3...36), \.space, fallback: "own", "The space: a space ID, own or common.")
+    ]
+    + Field.all(FilterRequest.fields, in: \.conditions)
+}
+
+private struct ForgottenView: DescribedObject {
+  let count: Int
+  let hasMore: Bool
+
+  static var title: String? { "MemoriesForgotten" }
+  static let properties: [Property<ForgottenView>] = [
+    Property("forgotten", note: "The number of memories deleted, excluding their histories.") {
+      $0.count
+    },
+    Property(
+      "more", note: "Whether more memories may match. If true, repeat with a new Idempotency-Key."
+    ) {
+      $0.hasMore
+    },
+  ]
+}
+
+extension Endpoint<MemoryHandler> {
+  static let forgetting: [Endpoint] = [
+    Endpoint(
+      "forgetMemories", .init(.post, "/v1/memories/forget", sdk: "memories.forgetWhere"),
+      "Deletes up to 1,000 memories that match a filter and that the agent may delete.", .agent,
+      .lane,
+      problems: [
+        .notFound, .forbidden, .notReady, .overloaded, .storageFailed, .idempotencyMismatch,
+      ], MemoryHandler.forgetMemories),
+    Endpoint(
+      "forgetMemory", .init(.delete, "/v1/memories/{memoryId}", sdk: "memories.forget"),
+      "Deletes a memory and its history from all replicas.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady], MemoryHandler.forgetMemory),
+  ]
+}
+
+extension MemoryHandler {
+  fileprivate typealias Forgotten = MergedResponse<ForgottenView, WriteReceipt>
+
+  fileprivate func forgetMemory() throws(APIProblem) -> Deferred<Noted> {
+    let (memory, agent) = (try context.memoryID(), agent.agent)
+    return try note(
+      "forget", about: memory,
+      finding: { call throws(APIProblem) in
+        try call.consult { library in
+          let summary = try library.memory(memory, for: agent)
+          guard library.mayRemove(summary.card, agent) else { throw LibraryFault.notAuthor(memory) }
+          return summary
+        }.then { summary throws(APIProblem) in
+          try call.deletion(of: [summary.textID], in: summary.card.space)
+        }.map { found throws(APIProblem) in
+          guard !found.operations.isEmpty else {
+            throw APIProblem(MemoryFault.library(.unknownMemory(memory)))
+          }
+          return found.operations
+        }
+      })
+  }
+
+  fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
+    Forgotten
+  > {
+    try requireKeyRules()
+    let filter = try request.conditions.filter()
+    let isEmpty = request.conditions.kinds == [] || request.conditions.metadata == "{}"
+    guard filter != MemoryFilter(), !isEmpty else {
+      throw APIProblem(
+        field: "body", rule: "required",
+        "requires at least one condition, and none may be empty; DELETE /v1/spaces/{spaceId} erases"
+          + " a whole space")
+    }
+    let (name, agent) = (try SpaceName.read(request.space, field: "space") ?? .own, agent.agent)
+    // Salted with the agent's secret, since the conditions are private.
+    let body = Blake2b.hash(context.credentials.secret.bytes + context.canonicalBody, .idempotency)
+      .bytes
+    return try once("forget where", body: body) { call throws(APIProblem) in
+      try call.consult { library in
+        let space = name.space(of: agent, in: library.directory)
+        try library.require(.read, of: agent, in: space)
+        return (space, library.isOwner(agent, of: space))
+      }.then { space, isOwner throws(APIProblem) in
+        var filter = filter
+        filter.author = isOwner ? nil : agent
+        return try call.forget(matching: filter, in: space)
+      }
+    } replay: { first in
+      let view = ForgottenView(
+        count: first.values.first.flatMap { Int($0) } ?? 0, hasMore: first.values.last == "true")
+      return .now(MergedResponse(view, first.receipt))
+    }
+  }
+
+  private func forget(matching filter: MemoryFilter, in space: SpaceID) throws(APIProblem)
+    -> Deferred<Forgotten>
+  {
+    // At the time 0 nothing has expired, so texts that are only retained go too.
+    try scan(space, filter, for: SpaceAnswer.findingsMax, at: 0).then {
+      findings, end throws(APIProblem) in
+      guard end == nil || !findings.isEmpty else {
+        throw APIProblem(
+          .notReady, "the search timed out before it covered the whole space; increase timeout",
+          pauseSeconds: 1)
+      }
+      return try deletion(of: findings.map(\.memory), in: space).then { found throws(APIProblem) in
+        let hasMore =
+          end != nil || found.count < findings.count || findings.count == SpaceAnswer.findingsMax
+        let view = ForgottenView(count: found.count, hasMore: hasMore)
+        guard !found.operations.isEmpty || context.isKeyed else {
+          return try confirmExisting([]).map { MergedResponse(view, $0) }
+        }
+        return try write(
+          found.operations.map { .memory($0) }, to: [], releasesEarly: true,
+          result: ["\(view.count)", "\(view.hasMore)"]
+        ) { call throws(APIProblem) in
+          try call.forget(matching: filter, in: space)
+        } done: {
+          .now(MergedResponse(view, $0))
+        }
+      }
+    }
+  }
+
+  /// The operations that delete memories, and how many of these they cover. Versions that were
+  /// written under the same key at the same time go first, or they would take their place; a
+  /// deletion does not wait long for a replica to name them.
+  private func deletion(
+    of memories: [MemoryID], in space: SpaceID
+  ) throws(APIProblem) -> Deferred<(operations: [MemoryOperation], count: Int)> {
+    let question = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
+    let agent = agent.agent
+    return try ask(hasKeyRules ? [question] : [], patience: .seconds(1)).then {
+      answers throws(APIProblem) in
+      let hidden = answers.compactMap(\.self).flatMap(\.findings).map(\.memory)
+      return try consult { library in
+        let found = try library.forget(hidden + memories, in: space, by: agent)
+        return (found.operations, max(0, found.count - hidden.count))
+      }
+    }
+  }
+}

@@ -1,0 +1,211 @@
+internal import ControlCore
+internal import Crypto
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import ControlService
+
+private struct ImportView: DescribedObject {
+  /// The counts in the order in which a request records them.
+  private static let counted: [any WritableKeyPath<ImportCounts, Int> & Sendable] = [
+    \.imported, \.renamed, \.restored, \.existing, \.uses, \.links, \.observations, \.skipped,
+  ]
+
+  let space: SpaceID
+  var counts = ImportCounts()
+
+  var recorded: [String] { [space.description] + Self.counted.map { "\(counts[keyPath: $0])" } }
+
+  static var title: String? { "MemoriesImported" }
+  static let properties: [Property<ImportView>] = [
+    Property("space") { $0.space },
+    Property("imported", note: "The number of memories imported.") { $0.counts.imported },
+    Property(
+      "renamed", note: "The number of imported memories that got a new ID because theirs was taken."
+    ) { $0.counts.renamed },
+    Property("restored", note: "The number of imported memories whose lost content was restored.") {
+      $0.counts.restored
+    },
+    Property("existing", note: "The number of memories that were already in the space.") {
+      $0.counts.existing
+    },
+    Property("uses") { $0.counts.uses }, Property("links") { $0.counts.links },
+    Property("observations") { $0.counts.observations },
+    Property(
+      "skipped",
+      note: "The number of uses, links and observations whose memories are not in the space."
+    ) {
+      $0.counts.skipped
+    },
+  ]
+}
+
+extension ImportView {
+  init(recorded values: [String]) {
+    self.init(space: values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0))
+    for (path, text) in zip(Self.counted, values.dropFirst()) {
+      counts[keyPath: path] = Int(text) ?? 0
+    }
+  }
+}
+
+extension Endpoint<MemoryHandler> {
+  static let importing = Endpoint(
+    "importMemories", .init(.post, "/v1/spaces/{spaceId}/import", sdk: "memories.importBatch"),
+    "Imports exported memories, uses, links and observations, skipping existing ones.", .agent,
+    .lane,
+    problems: [.notFound, .forbidden, .notReady, .noLeader, .limitReached, .idempotencyMismatch],
+    MemoryHandler.importMemories)
+}
+
+/// Importing: find what the space has, compare the texts, claim the ids, write the rest.
+extension MemoryHandler {
+  fileprivate typealias Imported = MergedResponse<ImportView, WriteReceipt>
+
+  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<Imported>
+  {
+    let (name, batch) = (try spaceName(), try request.batch(for: self))
+    // Salted with the agent's secret, since the body has texts.
+    let body = Blake2b.hash(context.credentials.secret.bytes + context.bytes, .idempotency).bytes
+    return try once("import", about: name.bytes, body: body) { call throws(APIProblem) in
+      try call.compare(batch, with: name).then { batch, survey throws(APIProblem) in
+        try call.claimIDs(of: batch, survey).then { batch throws(APIProblem) in
+          try call.store(batch, in: survey.space)
+        }
+      }
+    } replay: { first in
+      .now(MergedResponse(ImportView(recorded: first.values), first.receipt))
+    }
+  }
+
+  /// Marks the memories whose texts are lost. One whose id stands for another text is another
+  /// memory, and is from here on named by its content.
+  private func compare(
+    _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
+  ) throws(APIProblem) -> Deferred<(ImportBatch, ImportSurvey)> {
+    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    return try consult { library in
+      try library.survey(batch, into: name.space(of: agent, in: library.directory), by: agent)
+    }.then { survey throws(APIProblem) in
+      let matches = survey.matches.map { $0?.isOver(at: now) == false ? $0 : nil }
+      return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
+        guard found.isAnswered else { throw Self.nobodyHolds }
+        var batch = batch
+        var firsts: [MemoryID: NewMemory] = [:]
+        var isRenamed = false
+        for (index, match) in matches.enumerated() where !batch.memories[index].isPlaceholder {
+          let content = batch.memories[index].content
+          let stored = match.flatMap { found.texts[$0.textID] }
+          batch.memories[index].isLost = match != nil && stored == nil
+          let first = firsts[content.memory] ?? content
+          firsts[content.memory] = first
+          let isSame =
+            content.form == match?.card.form ?? first.form
+            && MemoryContent.areSame(content.text, stored ?? first.text)
+          guard !isSame, !isLastRound else { continue }
+          batch.memories[index].content.memory = context.credentials.sourceID(of: content)
+          batch.memories[index].isOutdated = match?.replacement != nil
+          isRenamed = true
+        }
+        return isRenamed ? try compare(batch, with: name, isLastRound: true) : .now((batch, survey))
+      }
+    }
+  }
+
+  /// Decides whether free ids are kept. Two nodes that import the same memories into different
+  /// spaces at the same time both find their ids free, so the Raft log awards them to one space.
+  ///
+  /// The log cannot compare ids. So a request claims its exact list of them, and all ids of its
+  /// source space in this period and the next: requests that overlap in time share a period.
+  private func claimIDs(
+    of batch: ImportBatch, _ survey: ImportSurvey
+  ) throws(APIProblem) -> Deferred<ImportBatch> {
+    guard survey.hasFreeID else { return .now(batch) }
+    let period = backend.wallMilliseconds / Self.claimPeriodMilliseconds
+    let claims =
+      [batch.memories.flatMap(\.content.memory.bytes)]
+      + [period, period + 1].map { (batch.source?.bytes ?? []) + Array("period \($0)".utf8) }
+    return try claim(claims[...], for: survey.space).map { isAwarded in
+      var batch = batch
+      batch.keepsIDs = isAwarded
+      return batch
+    }
+  }
+
+  /// As long as the longest timeout of a request.
+  private static var claimPeriodMilliseconds: UInt64 { 30_000 }
+
+  /// Claims names in turn, until another space has one.
+  private func claim(
+    _ claims: ArraySlice<[UInt8]>, for space: SpaceID
+  ) throws(APIProblem) -> Deferred<Bool> {
+    guard let first = claims.first else { return .now(true) }
+    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + first, .idempotency))
+    // The log takes a name for one command only. This one changes nothing, since no webhook has the
+    // id of a space, and differs between spaces.
+    let command = ControlOperation.deleteWebhook(
+      WebhookID(high: space.high, low: space.low), by: AgentID(high: 0, low: 0))
+    return try Deferred.attempt { () throws(APIProblem) in
+      try ControlHandler(plane, context).submit(command, named: name, until: context.deadline)
+    }.then { result throws(APIProblem) -> Deferred<Bool> in
+      guard case .failure(let problem) = result else {
+        return try claim(claims.dropFirst(), for: space)
+      }
+      guard problem.kind == .idempotencyMismatch else { throw problem }
+      return .now(false)
+    }
+  }
+
+  private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Deferred<
+    Imported
+  > {
+    guard backend.rules >= MemoryRestoration.rules || !batch.memories.contains(where: \.isLost)
+    else {
+      throw APIProblem(
+        .notReady,
+        "lost content can be reimported only after all nodes run version"
+          + " \(ProtocolVersion.version(knowing: MemoryRestoration.rules)) or later",
+        pauseSeconds: 5)
+    }
+    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max
+    return try replicating { library, isRenewing in
+      let staged = try library.stage(
+        batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,
+        renewingKey: isRenewing)
+      return (staged, staged?.kept.parcel ?? ReplicaBatch())
+    }.then { staged throws(APIProblem) in
+      guard let staged else {
+        throw writing.admit(room + 1).refusal
+          ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
+      }
+      let view = ImportView(space: space, counts: staged.counts)
+      guard !staged.kept.operations.isEmpty else {
+        return try confirmExisting(staged.existing).map { MergedResponse(view, $0) }
+      }
+      return try write(
+        staged.kept.operations.map { .memory($0) }, to: [.space(space)], releasesEarly: true,
+        result: view.recorded
+      ) { call throws(APIProblem) in
+        try call.store(batch, in: space)
+      } done: {
+        .now(MergedResponse(view, $0))
+      }
+    }
+  }
+
+  /// The receipt of a request that had nothing to write.
+  func confirmExisting(_ stamps: [OperationStamp]) throws(APIProblem) -> Deferred<
+    WriteReceipt
+  > {
+    guard stamps.isEmpty else { return try writing.confirm(stamps.map { OperationID($0) }) }
+    return .now(
+      WriteReceipt(
+        operations: [], requested: context.options.level, reached: context.options.level,
+        isReplayed: true,
+        position: context.position))
+  }
+}

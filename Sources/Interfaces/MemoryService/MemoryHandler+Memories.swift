@@ -1,0 +1,153 @@
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+struct UseRequest: Request {
+  var success = true
+  var reward = Millionths(0)
+  var latencyMs: UInt64 = 0
+  var tokensUsed: UInt64 = 0
+
+  static var title: String? { "MemoryUse" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<UseRequest>] = [
+    Field("success", .flag, \.success, isRequired: true, "Whether the memory helped."),
+    Field(
+      "reward", .signed(-1_000_000...1_000_000), \.reward, fallback: "0",
+      "The reward of this use, from -1 to 1."),
+    Field(
+      "latencyMs", .integer(0...(1 << 40)), \.latencyMs, fallback: "0",
+      "The duration of this use in milliseconds."),
+    Field(
+      "tokensUsed", .integer(0...(1 << 40)), \.tokensUsed, fallback: "0",
+      "The number of LLM tokens consumed."),
+  ]
+}
+
+private struct SupportRequest: Request {
+  var supports = true
+
+  static var title: String? { "InsightSupport" }
+  static let fields: [Field<SupportRequest>] = [
+    Field(
+      "supports", .flag, \.supports, isRequired: true, "Whether the agent endorses the insight.")
+  ]
+}
+
+/// What was written about a memory.
+struct MemoryNoted: DescribedObject {
+  let memory: MemoryID
+
+  static var title: String? { "MemoryNoted" }
+  static let properties: [Property<MemoryNoted>] = [Property("id") { $0.memory }]
+}
+
+private struct MemoryHistory: DescribedObject {
+  let memories: [MemoryView]
+
+  static var title: String? { "MemoryHistory" }
+  static let properties: [Property<MemoryHistory>] = [Property("memories") { $0.memories }]
+}
+
+extension Endpoint<MemoryHandler> {
+  static let memories: [Endpoint] =
+    [
+      Endpoint(
+        "getMemory", .init(.get, "/v1/memories/{memoryId}", sdk: "memories.get"),
+        "Returns a memory.", .agent, problems: [.notFound, .notReady, .overloaded, .storageFailed],
+        MemoryHandler.getMemory),
+      Endpoint(
+        "getMemoryHistory", .init(.get, "/v1/memories/{memoryId}/history", sdk: "memories.history"),
+        "Returns the memories that a memory replaced, newest first.", .agent,
+        problems: [.notFound, .notReady, .overloaded, .storageFailed],
+        MemoryHandler.getMemoryHistory),
+      Endpoint(
+        "countMemoryUse", .init(.post, "/v1/memories/{memoryId}/uses", sdk: "memories.count"),
+        "Records a use of a memory and its result.", .agent, .lane,
+        problems: [.notFound, .notReady, .idempotencyMismatch], MemoryHandler.countMemoryUse),
+      Endpoint(
+        "supportInsight", .init(.put, "/v1/memories/{memoryId}/support", sdk: "memories.support"),
+        "Endorses an insight, or withdraws the endorsement.", .agent, .lane,
+        problems: [.notFound, .notReady, .idempotencyMismatch], MemoryHandler.supportInsight),
+    ]
+}
+
+extension MemoryHandler {
+  typealias Noted = MergedResponse<MemoryNoted, WriteReceipt>
+
+  func getMemory() throws(APIProblem) -> Deferred<MemoryView> {
+    let (memory, agent) = (try context.memoryID(), agent.agent)
+    return try consult { try $0.memory(memory, for: agent) }.then { summary throws(APIProblem) in
+      try view(summary)
+    }
+  }
+
+  fileprivate func getMemoryHistory() throws(APIProblem) -> Deferred<MemoryHistory> {
+    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let found = try consult { library in
+      let card = try library.memory(memory, for: agent).card
+      return try library.reader(of: card.space).history(of: card, limit: 100)
+    }
+    return try found.then { summaries throws(APIProblem) in try view(summaries) }.map {
+      MemoryHistory(memories: $0)
+    }
+  }
+
+  // MARK: What is said of a memory
+
+  fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<Noted> {
+    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let count = countRequest(kind: 8)
+    return try note("use", about: memory) { library in
+      let use = MemoryUse(
+        agent: agent, space: try library.memory(memory, for: agent).card.space, memory: memory,
+        request: count, isSuccess: request.success, reward: SignedShare(request.reward.number),
+        milliseconds: request.latencyMs, tokens: request.tokensUsed)
+      return [.use(use)]
+    }
+  }
+
+  fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<Noted> {
+    let (memory, agent) = (try context.memoryID(), agent.agent)
+    return try note("support", about: memory) { library in
+      let card = try library.memory(memory, for: agent).card
+      guard card.form == .insight else { throw LibraryFault.noInsight(memory) }
+      let support = InsightSupport(
+        agent: agent, space: card.space, memory: memory, isSupporting: request.supports)
+      return [.support(support)]
+    }
+  }
+
+  /// Writes the operations about a memory that `make` returns, once for each idempotency key.
+  func note(
+    _ action: String, about memory: MemoryID,
+    _ make: @escaping @Sendable (MemoryEngine) throws -> [MemoryOperation]
+  ) throws(APIProblem) -> Deferred<Noted> {
+    try note(action, about: memory, finding: { call throws(APIProblem) in try call.consult(make) })
+  }
+
+  /// The same for operations that take several steps to find.
+  func note(
+    _ action: String, about memory: MemoryID,
+    finding make: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<[MemoryOperation]>
+  ) throws(APIProblem) -> Deferred<Noted> {
+    let noted = MemoryNoted(memory: memory)
+    return try once(action, about: memory.bytes) { call throws(APIProblem) in
+      try make(call).then { made throws(APIProblem) in
+        let operations = made.map { SwarmOperation.memory($0) }
+        for operation in operations { try Self.check(operation) }
+        return try call.write(operations, to: [.memory(memory)], releasesEarly: true) {
+          call throws(APIProblem) in
+          try call.note(action, about: memory, finding: make)
+        } done: {
+          .now(MergedResponse(noted, $0))
+        }
+      }
+    } replay: {
+      .now(MergedResponse(noted, $0.receipt))
+    }
+  }
+}

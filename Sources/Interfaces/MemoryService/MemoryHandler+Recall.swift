@@ -1,0 +1,215 @@
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+private struct RecallRequest: Request {
+  var query = ""
+  var limit = 8
+  var spaces: [String]?
+  var conditions = FilterRequest()
+  var minimumScore = Millionths(0)
+  var at: Int64?
+  var ignoreValidity = false
+  var ignoreContext = false
+  var recencyDays: UInt64?
+  var maxCharacters = 4_000
+
+  static var title: String? { "RecallRequest" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<RecallRequest>] =
+    [
+      Field(
+        "query", .output(1...2_000), \.query, isRequired: true,
+        "The search query, in natural language."),
+      Field("limit", .integer(1...50), \.limit, fallback: "8", "The maximum number of results."),
+      Field(
+        "spaces", .lines(each: 3...36, count: 1...8), \.spaces,
+        "The spaces to search: space IDs, own or common. Defaults to own."),
+    ] + Field.all(FilterRequest.fields, in: \.conditions) + ranking
+  private static let ranking: [Field<RecallRequest>] = [
+    Field(
+      "at", .date(.down), \.at,
+      "The time at which memories must be unexpired and valid. Defaults to now."),
+    Field(
+      "recencyDays", .integer(1...36_500), \.recencyDays,
+      "Boosts recent memories. The boost halves after this many days."),
+    Field(
+      "maxCharacters", .integer(200...100_000), \.maxCharacters, fallback: "4000",
+      "The character budget for all results. The last result is truncated to fit."),
+    Field(
+      "minimumScore", .decimal(0...1_000_000), \.minimumScore, fallback: "0",
+      "The minimum score, from 0 to 1. 0.2 excludes most unrelated memories."),
+    Field(
+      "ignoreValidity", .flag, \.ignoreValidity,
+      "Whether to include facts outside their validFrom to validUntil period."),
+    Field(
+      "ignoreContext", .flag, \.ignoreContext,
+      "Whether to rank each memory in isolation, for sessions that are not conversations."),
+  ]
+}
+
+private struct RecallView: DescribedObject {
+  let memories: [MemoryView]
+  let atMilliseconds: UInt64
+  let asOf: Digest
+  let searched: UInt64
+  let missing: UInt64
+  let omitted: UInt64
+  let unembedded: UInt64?
+  let isApproximate: Bool
+  let unreachable: [SpaceID]
+
+  static var title: String? { "Recollection" }
+  static let properties: [Property<RecallView>] = [
+    Property("memories") { $0.memories },
+    Property("at", note: "The time at which expiry and validity were evaluated.") {
+      Timestamp($0.atMilliseconds)
+    },
+    Property(
+      "asOf", note: "The root of all lanes. Nodes with the same root return the same results."
+    ) { $0.asOf }, Property("searched", note: "The number of memories searched.") { $0.searched },
+    Property("missing", note: "The number of memories whose content has not been replicated yet.") {
+      $0.missing
+    },
+    Property(
+      "omittedSimilar", note: "The number of older near-duplicates omitted from the results."
+    ) {
+      $0.omitted
+    },
+    Property(
+      optional: "unembedded",
+      note:
+        "With an embedding model, the number of memories searched with static embeddings instead."
+    ) { $0.unembedded },
+    Property(
+      optional: "approximate",
+      note:
+        "True while a large index loads. Results that share no word with the query may be missing."
+    ) { $0.isApproximate ? true : nil },
+    Property("unreachable", note: "The spaces with no reachable replica.") {
+      $0.unreachable
+    },
+  ]
+}
+
+extension Endpoint<MemoryHandler> {
+  static let recalling: [Endpoint] = [
+    Endpoint(
+      "recall", .init(.post, "/v1/memories/recall", sdk: "memories.recall"),
+      "Searches memories by keyword and semantic similarity, best match first.", .agent,
+      problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
+      MemoryHandler.recall)
+  ]
+}
+
+extension MemoryHandler {
+  fileprivate func recall(_ request: RecallRequest) throws(APIProblem) -> Deferred<RecallView> {
+    var names: [SpaceName] = []
+    for text in request.spaces ?? ["own"] {
+      guard let name = try SpaceName.read(text, field: "spaces"), !names.contains(name) else {
+        throw APIProblem(field: "spaces", rule: "repeated", "contains \(text) twice")
+      }
+      names.append(name)
+    }
+    guard request.at ?? 0 >= 0 else {
+      throw APIProblem(
+        field: "at", rule: "range",
+        "must not be before 1970; use ignoreValidity to find older facts")
+    }
+    let now = request.at.map { UInt64(clamping: $0) } ?? backend.wallMilliseconds
+    var filter = try request.conditions.filter()
+    filter.ignoresValidity = request.ignoreValidity
+    filter.ignoresNeighbours = request.ignoreContext
+    let (agent, wanted) = (agent.agent, names)
+    let spaces = try consult { library in
+      try wanted.map { name in
+        let space = name.space(of: agent, in: library.directory)
+        try library.require(.read, of: agent, in: space)
+        return space
+      }
+    }
+    return try spaces.then { spaces throws(APIProblem) in
+      try embed(request.query).then { embedding throws(APIProblem) in
+        let questions = spaces.map { space in
+          var question = SpaceQuery(
+            space, .recall(request.query, embedding), atMilliseconds: now)
+          question.filter = filter
+          return question
+        }
+        return try ask(questions)
+      }.then { answers throws(APIProblem) in
+        try show(answers, of: spaces, request, now)
+      }
+    }
+  }
+
+  /// The vector of the node's model; `nil` without a model, or when it does not answer in time.
+  private func embed(_ query: String) throws(APIProblem) -> Deferred<Embedding?> {
+    let memories = try memoryBackend()
+    guard memories.hasEmbeddingModel else { return .now(nil) }
+    return .later { done in memories.embed(query) { done(.success($0)) } }
+  }
+
+  private func show(
+    _ answers: [SpaceAnswer?], of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
+  ) throws(APIProblem) -> Deferred<RecallView> {
+    let found = answers.compactMap(\.self)
+    guard !found.isEmpty else { throw Self.nobodyHolds }
+    let halfLife = request.recencyDays.map { $0 * 86_400_000 }
+    let best = SpaceFinding.ranked(found, halfLifeMilliseconds: halfLife, atMilliseconds: now)
+      .prefix(request.limit).filter { $0.number >= request.minimumScore.number }
+    let scores = Dictionary(best.map { ($0.memory, $0.number) }) { first, _ in first }
+    let unreachable = zip(spaces, answers).filter { $0.1 == nil }.map(\.0)
+    let (asOf, hasModel) = (backend.lanesRoot, try memoryBackend().hasEmbeddingModel)
+    return try view(best, in: spaces).map { views in
+      var room = request.maxCharacters
+      var shown: [MemoryView] = []
+      for var view in views where room > 0 {
+        view.score = Millionths(Int64(scores[view.summary.textID] ?? 0))
+        view.isCut = view.words.cut(toCharacters: &room)
+        shown.append(view)
+      }
+      return RecallView(
+        memories: shown, atMilliseconds: now, asOf: asOf,
+        searched: found.reduce(0) { $0 + UInt64($1.searched) },
+        missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
+        omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
+        unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
+        isApproximate: found.contains(where: \.isApproximate), unreachable: unreachable)
+    }
+  }
+}
+
+extension MemoryContent {
+  /// The members that can be long, in the order in which they are given up last.
+  private static let long: [any WritableKeyPath<MemoryContent, String?> & Sendable] = [
+    \.name, \.task, \.text, \.description, \.critique, \.output, \.input, \.code,
+  ]
+
+  /// Characters of a word that is not cut.
+  private static let wordMax = 30
+
+  /// Takes the room that the texts need, and cuts what has none, at the end of a word; whether
+  /// anything was cut.
+  fileprivate mutating func cut(toCharacters room: inout Int) -> Bool {
+    var isCut = false
+    for path in Self.long {
+      guard let text = self[keyPath: path] else { continue }
+      let count = text.unicodeScalars.count
+      if count <= room {
+        room -= count
+        continue
+      }
+      isCut = true
+      let start = String(String.UnicodeScalarView(text.unicodeScalars.prefix(room)))
+      // Not all that is written has blanks, so only the last word is given up for one.
+      let end = start.suffix(Self.wordMax).lastIndex { $0 == " " || $0 == "\n" } ?? start.endIndex
+      self[keyPath: path] = room > 0 ? start[..<end] + "…" : nil
+      room = 0
+    }
+    return isCut
+  }
+}

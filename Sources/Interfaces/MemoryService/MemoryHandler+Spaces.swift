@@ -1,0 +1,423 @@
+internal import Crypto
+internal import JSONText
+internal import Memories
+internal import MemoryCore
+internal import OperationCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+extension SpaceReaders {
+  var name: String {
+    switch self {
+    case .owner: "owner"
+    case .admitted: "admitted"
+    case .swarm: "swarm"
+    }
+  }
+
+  fileprivate static let names = allCases.map(\.name)
+}
+
+extension SpaceRight {
+  fileprivate var name: String {
+    switch self {
+    case .nothing: "none"
+    case .read: "read"
+    case .write: "write"
+    }
+  }
+
+  fileprivate static let names = allCases.map(\.name)
+}
+
+private struct SpaceRequest: Request {
+  var name = ""
+  var readers = SpaceReaders.owner.name
+  var label = ""
+  var holders: UInt32 = 0
+  var lifetimeSeconds: UInt64 = 0
+
+  static var title: String? { "SpaceRequest" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<SpaceRequest>] = [
+    Field(
+      "name", .line(OperationLimits.spaceName), \.name, isRequired: true, "The name of the space."),
+    Field(
+      "readers", .word(SpaceReaders.names), \.readers, fallback: "owner",
+      "Who can read the space: its owner, admitted agents, or the whole swarm (which can also"
+        + " write)."),
+    Field(
+      "label", .line(OperationLimits.label), \.label, fallback: "\"\"",
+      "Restricts replicas to nodes with this label, if any node has it."),
+    Field(
+      "holders", .integer(0...15), \.holders, fallback: "0",
+      "The number of replicas. 0 means three."),
+    Field(
+      "lifetimeSeconds", .integer(0...Int64(OperationLimits.lifetimeSeconds.upperBound)),
+      \.lifetimeSeconds, fallback: "0",
+      "The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events."),
+  ]
+
+  func description(
+    of space: SpaceID, by agent: AgentID, key: Digest
+  ) throws(APIProblem) -> SpaceDescription {
+    let description = SpaceDescription(
+      agent: agent, space: space, name: name,
+      readers: SpaceReaders.allCases.first { $0.name == readers } ?? .owner, label: label,
+      holders: UInt8(holders), lifetimeSeconds: lifetimeSeconds, key: key)
+    try MemoryHandler.check(.memory(.describe(description)))
+    return description
+  }
+}
+
+private struct ReaderRequest: Request {
+  var right = SpaceRight.read.name
+
+  static var title: String? { "SpaceReaderRequest" }
+  static let fields: [Field<ReaderRequest>] = [
+    Field(
+      "right", .word(SpaceRight.names), \.right, isRequired: true,
+      "The agent's access to the space. none revokes it.")
+  ]
+}
+
+private struct ReaderView: DescribedObject {
+  let reader: AgentID
+  let right: SpaceRight
+
+  static var title: String? { "SpaceReader" }
+  static let properties: [Property<ReaderView>] = [
+    Property("agent") { $0.reader },
+    Property("right", as: .word(SpaceRight.names)) { $0.right.name },
+  ]
+}
+
+private struct SpaceView: DescribedObject {
+  let space: SpaceID
+  let summary: SpaceSummary
+  let admissions: [ReaderView]
+  let holders: [NodeID]
+  /// What a replica reports as lost, if one was asked and could tell.
+  var loss: SpaceAnswer?
+
+  var newName: String? { space.description }
+
+  static var title: String? { "SpaceEntry" }
+  static var titleAlone: String? { "Space" }
+  static let properties: [Property<SpaceView>] = [
+    Property("id") { $0.space }, Property("name") { $0.summary.description.name },
+    Property("owner") { $0.summary.owner },
+    Property(
+      "readers", as: .word(SpaceReaders.names),
+      note: "Who can read: the owner, admitted agents or the whole swarm."
+    ) { $0.summary.description.readers.name },
+    Property("admitted", note: "The agents that were granted access.") { $0.admissions },
+    Property("label", note: "Restricts replicas to nodes with this label, if any has it.") {
+      $0.summary.description.label
+    },
+    Property(
+      "lifetimeSeconds", note: "Default memory lifetime. 0 means unlimited, or 30 days for events."
+    ) { $0.summary.description.lifetimeSeconds },
+    Property("createdAt") { Timestamp($0.summary.createdMilliseconds) },
+    Property("holders", note: "The replicas: nodes that store the space's content and keys.") {
+      $0.holders
+    },
+    Property(
+      optional: "lost",
+      note:
+        "The number of memories whose content or key is lost on all nodes. Reported only when you"
+        + " read a single space and a replica can determine it."
+    ) { $0.loss.map { UInt64($0.missing) } },
+    Property(optional: "lostMemories", note: "The IDs of the first 1,000 lost memories.") { view in
+      view.loss.flatMap { $0.findings.isEmpty ? nil : $0.findings.map(\.memory) }
+    },
+  ]
+
+  /// Shows a space as it is, or as an earlier `directory` has it.
+  init?(_ space: SpaceID, in library: MemoryEngine, directory: SpaceDirectory? = nil) {
+    let directory = directory ?? library.directory
+    guard let summary = directory.space(space) else { return nil }
+    self.space = space
+    self.summary = summary
+    admissions = directory.admissions(to: space).map {
+      ReaderView(reader: $0.reader, right: $0.right)
+    }
+    holders = library.holders(of: space)
+  }
+}
+
+private struct SpacesView: DescribedObject {
+  let spaces: [SpaceView]
+
+  static var title: String? { "SpaceList" }
+  static let properties: [Property<SpacesView>] = [Property("spaces") { $0.spaces }]
+}
+
+private struct SpaceNoted: DescribedObject {
+  let spaces: [SpaceID]
+
+  static var title: String? { "SpacesNoted" }
+  static let properties: [Property<SpaceNoted>] = [Property("spaces") { $0.spaces }]
+}
+
+private struct ErasureView: DescribedObject {
+  let space: SpaceID
+  let confirmed: [NodeID]
+  let waiting: [NodeID]
+  let removed: [NodeID]
+
+  static var title: String? { "SpaceErasure" }
+  static let properties: [Property<ErasureView>] = [
+    Property("space") { $0.space },
+    Property(
+      "confirmed", note: "Nodes that have destroyed the space's keys and content, or had none."
+    ) {
+      $0.confirmed
+    },
+    Property("waiting", note: "Nodes that have not confirmed the erasure yet.") { $0.waiting },
+    Property("removed", note: "Nodes that were removed before they confirmed the erasure.") {
+      $0.removed
+    },
+    Property("complete", note: "Whether waiting and removed are both empty.") {
+      $0.waiting.isEmpty && $0.removed.isEmpty
+    },
+  ]
+}
+
+extension Endpoint<MemoryHandler> {
+  static let spaces: [Endpoint] = [
+    Endpoint(
+      "createSpace", .init(.post, "/v1/spaces", sdk: "spaces.create", location: "/v1/spaces/"),
+      "Creates a space: a namespace of memories with its own access list and key.", .agent, .lane,
+      problems: [.notReady, .limitReached, .idempotencyMismatch], MemoryHandler.createSpace),
+    Endpoint(
+      "listSpaces", .init(.get, "/v1/spaces", sdk: "spaces.list"),
+      "Lists the spaces that the agent owns or was admitted to, and the common space.", .agent,
+      problems: [.notReady, .overloaded, .storageFailed], MemoryHandler.listSpaces),
+    Endpoint(
+      "getSpace", .init(.get, "/v1/spaces/{spaceId}", sdk: "spaces.get"),
+      "Returns a space.", .agent, problems: [.notFound, .notReady, .overloaded, .storageFailed],
+      MemoryHandler.getSpace),
+    Endpoint(
+      "putSpace", .init(.put, "/v1/spaces/{spaceId}", sdk: "spaces.put"),
+      "Replaces a space's settings.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
+    Endpoint(
+      "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),
+      "Erases a space. Every node destroys its keys and content.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseSpace),
+    Endpoint(
+      "putSpaceReader", .init(.put, "/v1/spaces/{spaceId}/readers/{agentId}", sdk: "spaces.admit"),
+      "Grants or revokes an agent's access to a space.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
+      MemoryHandler.putSpaceReader),
+    Endpoint(
+      "getErasure", .init(.get, "/v1/spaces/{spaceId}/erasure", sdk: "spaces.erasure"),
+      "Returns which nodes have confirmed the erasure of a space.", .agent,
+      problems: [.notFound, .notReady, .overloaded, .storageFailed], MemoryHandler.getErasure),
+    Endpoint(
+      "eraseMemories", .init(.delete, "/v1/agents/{agentId}/memories", sdk: "memories.eraseAll"),
+      "Erases all spaces that an agent owns, with their memories.", .agent, .lane,
+      problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseMemories),
+  ]
+}
+
+extension MemoryHandler {
+  fileprivate typealias DescribedSpace = MergedResponse<SpaceView, WriteReceipt>
+  fileprivate typealias Spaces = MergedResponse<SpaceNoted, WriteReceipt>
+
+  fileprivate func createSpace(
+    _ request: SpaceRequest
+  ) throws(APIProblem) -> Deferred<DescribedSpace> {
+    try once(
+      "createSpace", first: { call throws(APIProblem) in try call.makeSpace(request) },
+      replay: described)
+  }
+
+  private func makeSpace(_ request: SpaceRequest) throws(APIProblem) -> Deferred<DescribedSpace> {
+    let creation = writing.creation(scope: agent.agent.bytes, kind: 10)
+    var call = self
+    call.context.creation = creation
+    let space = creation.identifier(SpaceKind.self)
+    let agent = agent.agent
+    let made = try consult { library in try library.makeKey(of: space, for: agent) }
+    return try made.then { key, parcel throws(APIProblem) in
+      let description = try request.description(of: space, by: agent, key: key)
+      return try call.spread(parcel).then { _ throws(APIProblem) in
+        try call.describe(description) { call throws(APIProblem) in
+          try call.makeSpace(request)
+        }
+      }
+    }
+  }
+
+  fileprivate func putSpace(_ request: SpaceRequest) throws(APIProblem) -> Deferred<DescribedSpace>
+  {
+    try once("putSpace", about: try spaceName().bytes) { call throws(APIProblem) in
+      try call.ownedSpace().then { space, key throws(APIProblem) in
+        let description = try request.description(of: space, by: agent.agent, key: key)
+        return try call.describe(description) { call throws(APIProblem) in
+          try call.putSpace(request)
+        }
+      }
+    } replay: { first throws(APIProblem) in
+      try described(first)
+    }
+  }
+
+  /// Shows a space as the first request left it, whatever has happened to it since.
+  private func described(_ first: FirstResult) throws(APIProblem) -> Deferred<DescribedSpace> {
+    let space = first.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
+    return try shown(space, asOf: first.stamp).map { MergedResponse($0, first.receipt) }
+  }
+
+  /// Writes what an agent says of a space, and shows what it is then.
+  private func describe(
+    _ description: SpaceDescription,
+    again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<DescribedSpace>
+  ) throws(APIProblem) -> Deferred<DescribedSpace> {
+    let space = description.space
+    return try write(
+      [.memory(.describe(description))], to: [.space(space)], releasesEarly: true,
+      result: [space.description], again: again
+    ) { receipt throws(APIProblem) in
+      try shown(space).map { MergedResponse($0, receipt) }
+    }
+  }
+
+  private func shown(
+    _ space: SpaceID, asOf stamp: OperationStamp? = nil
+  ) throws(APIProblem) -> Deferred<SpaceView> {
+    try consult { library in
+      let directory = try stamp.map { try library.directory(of: space, asOf: $0) }
+      guard let view = SpaceView(space, in: library, directory: directory) else {
+        throw LibraryFault.unknownSpace(space)
+      }
+      return view
+    }
+  }
+
+  /// The space that the request is about, with its key, if it is the agent's.
+  private func ownedSpace() throws(APIProblem) -> Deferred<(SpaceID, Digest)> {
+    let (name, agent) = (try spaceName(), agent.agent)
+    return try consult { library in
+      let space = name.space(of: agent, in: library.directory)
+      try library.require(.read, of: agent, in: space)
+      guard let summary = library.directory.space(space), summary.owner == agent,
+        let key = summary.keys.first
+      else { throw LibraryFault.notAllowed(space, needs: .write) }
+      return (space, key)
+    }
+  }
+
+  fileprivate func getSpace() throws(APIProblem) -> Deferred<SpaceView> {
+    let (name, agent) = (try spaceName(), agent.agent)
+    return try consult { library in
+      let space = name.space(of: agent, in: library.directory)
+      try library.require(.read, of: agent, in: space)
+      guard let view = SpaceView(space, in: library) else {
+        throw LibraryFault.unknownSpace(space)
+      }
+      return view
+    }.then { (view: SpaceView) throws(APIProblem) in
+      try loss(in: view.space).map { loss in
+        var view = view
+        view.loss = loss
+        return view
+      }
+    }
+  }
+
+  fileprivate func listSpaces() throws(APIProblem) -> Deferred<SpacesView> {
+    let agent = agent.agent
+    return try consult { library in
+      let spaces = library.directory.spaces(of: agent) + [.common]
+      return SpacesView(spaces: spaces.compactMap { SpaceView($0, in: library) })
+    }
+  }
+
+  fileprivate func putSpaceReader(_ request: ReaderRequest) throws(APIProblem) -> Deferred<Spaces> {
+    guard let reader = AgentID(text: context.names[1]), self.backend.agent(reader) != nil else {
+      throw APIProblem(.notFound, "agent \"\(context.names[1].prefix(80))\" not found on this node")
+    }
+    let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing
+    return try say("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
+      try ownedSpace().map { space, _ in
+        [.admit(SpaceAdmission(agent: agent.agent, space: space, reader: reader, right: right))]
+      }
+    }
+  }
+
+  // MARK: Erasing
+
+  fileprivate func eraseSpace() throws(APIProblem) -> Deferred<Spaces> {
+    try say("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
+      try ownedSpace().map { space, _ in
+        [.forget(Forgetting(agent: agent.agent, space: space, memory: nil))]
+      }
+    }
+  }
+
+  fileprivate func eraseMemories() throws(APIProblem) -> Deferred<Spaces> {
+    guard try context.agentID() == agent.agent else {
+      throw APIProblem(.forbidden, "an agent can erase only its own data")
+    }
+    let agent = agent.agent
+    return try say("eraseMemories") { () throws(APIProblem) in
+      try consult { library in
+        library.directory.spaces(of: agent).filter { library.directory.space($0)?.owner == agent }
+      }.map { spaces in
+        spaces.map { .forget(Forgetting(agent: agent, space: $0, memory: nil)) }
+      }
+    }
+  }
+
+  /// Writes the operations about spaces that `make` returns, once for each idempotency key.
+  private func say(
+    _ action: String, about subject: [UInt8] = [],
+    _ make: @escaping () throws(APIProblem) -> Deferred<[MemoryOperation]>
+  ) throws(APIProblem) -> Deferred<Spaces> {
+    try once(action, about: subject) { call throws(APIProblem) in
+      try make().then { operations throws(APIProblem) in
+        let spaces = operations.compactMap(\.space)
+        // Recorded all the same: a late retry must not erase what is written after this.
+        guard !spaces.isEmpty else { return try call.writing.recordRefusal(nothingToErase) }
+        return try call.write(
+          operations.map { .memory($0) }, to: spaces.map { .space($0) }, releasesEarly: true,
+          result: spaces.map(\.description)
+        ) { call throws(APIProblem) in
+          try call.say(action, about: subject, make)
+        } done: {
+          .now(MergedResponse(SpaceNoted(spaces: spaces), $0))
+        }
+      }
+    } replay: { first throws(APIProblem) in
+      let spaces = first.values.compactMap { SpaceID(text: $0) }
+      guard !spaces.isEmpty else { throw nothingToErase }
+      return .now(MergedResponse(SpaceNoted(spaces: spaces), first.receipt))
+    }
+  }
+
+  private var nothingToErase: APIProblem {
+    APIProblem(.notFound, "agent \(agent.agent) has no spaces or memories on this node")
+  }
+
+  fileprivate func getErasure() throws(APIProblem) -> Deferred<ErasureView> {
+    guard let space = SpaceID(text: context.names[0]) else {
+      throw APIProblem(.notFound, "\"\(context.names[0].prefix(80))\" is not an erased space")
+    }
+    let witnesses = try memoryBackend().witnesses
+    return try consult { library in
+      guard library.directory.isForgotten(space) else { throw LibraryFault.unknownSpace(space) }
+      return library.directory.erasures(of: space)
+    }.map { lanes in
+      func nodes(_ isWanted: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
+      { witnesses.filter(isWanted).map(\.node) }
+      return ErasureView(
+        space: space, confirmed: nodes { $0.lanes.contains(where: lanes.contains) },
+        waiting: nodes { !$0.isRemoved && !$0.lanes.contains(where: lanes.contains) },
+        removed: nodes { $0.isRemoved && !$0.lanes.contains(where: lanes.contains) })
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package import ControlCore
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// The operator's policy: settings, suspensions and ownership. Every protocol passes through here.
+extension AccessControl {
+  /// Whether a setting of access control is on, in the cluster or in this node's configuration.
+  package func isOn(_ setting: ControlSetting) -> Bool {
+    floor.contains(setting) || backend.settings.isOn(setting)
+  }
+
+  /// Why credentials that were accepted are no longer valid; `nil` while they are. Streams ask.
+  package func refusal(of credentials: Credentials) -> APIProblem? {
+    guard let agent = credentials.agent?.agent else {
+      return credentials.isOperator || !isOn(.reads) ? nil : AccessControl.closedReads
+    }
+    if backend.isSuspended(agent) { return .suspended }
+    if let session = credentials.session { return refusal(of: session) }
+    guard let digest = credentials.keyDigest, backend.agent(forTokenDigest: digest)?.agent != agent
+    else { return nil }
+    return APIProblem(.unauthenticated, "the API key was rotated")
+  }
+
+  /// Whether a caller may see the value of a key that belongs to an agent, or to the operator.
+  package func shows(keyOf owner: AgentID?, to credentials: Credentials) -> Bool {
+    credentials.isOperator || credentials.agent?.agent == owner || !isOn(.ownership)
+  }
+
+  static var closedReads: APIProblem {
+    APIProblem(
+      .unauthenticated,
+      "reads require authentication; send an API key, a session token or the operator token")
+  }
+
+}
+
+extension APIProblem {
+  /// The refusal of a suspended agent.
+  package static var suspended: APIProblem {
+    APIProblem(.forbidden, "the operator has suspended this agent")
+  }
+
+  /// The refusal to touch somebody else's key or lease.
+  package static var notOwner: APIProblem {
+    APIProblem(
+      .forbidden, "the key or lease belongs to another caller, and the keys setting is owned")
+  }
+}

@@ -1,0 +1,148 @@
+package import ControlCore
+internal import Crypto
+internal import OperationCore
+package import Primitives
+internal import Records
+
+/// Authentication of bearer tokens, and the operator's access policy, for every protocol.
+package final class AccessControl {
+  unowned let backend: any AccessBackend
+  /// The settings of access control that are on at this node, whatever the cluster's are.
+  package var floor: Set<ControlSetting> = []
+  /// Tokens of sessions that were checked.
+  var sessions = KnownSessions()
+  var sessionChecks: UInt64 = 0
+  /// Requests that wait for their token to be known.
+  private var tokenWaits = 0
+
+  package init(backend: any AccessBackend) { self.backend = backend }
+
+  /// Empties the cache of verified session tokens.
+  package func forgetSessions() { sessions = KnownSessions() }
+
+  /// Bytes of an API key; longer tokens are refused unread, unless they are those of sessions.
+  package static let tokenBytesMax = 200
+  /// How long a token that nobody has here is waited for.
+  private static let tokenMilliseconds: UInt64 = 250
+  /// Requests that wait for a token; more are refused at once, since anybody can send any token.
+  private static let tokenWaitsMax = 256
+
+  /// Whether a bearer token is short enough to be looked at.
+  package static func takes(_ token: [UInt8]) -> Bool {
+    token.count <= (SessionToken.isOne(token) ? SessionToken.bytesMax : tokenBytesMax)
+  }
+
+  /// Finds out who asks, and refuses whoever may not ask at all.
+  ///
+  /// A token may come a moment later than its bearer, who registered at another node: it is waited
+  /// for. `token` gives the token as the door found it, or says what is wrong with it.
+  package func identify(
+    _ token: () throws(APIProblem) -> [UInt8], for access: Access
+  ) throws(APIProblem) -> Deferred<Credentials> {
+    switch access {
+    case .always: return .now(Credentials())
+    case .open:
+      guard isOn(.reads) else { return .now(Credentials()) }
+      // Its own problem would say that the endpoint always needs a token.
+      guard let token = try? token() else { throw AccessControl.closedReads }
+      return try identify(bearer: token, takesOperator: true)
+    case .openOrOperator:
+      // Without a token, or with one of another scheme, the request is anybody's.
+      let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
+      let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
+      guard credentials.isOperator || !isOn(.registration) else {
+        throw APIProblem(
+          digest == nil ? .unauthenticated : .forbidden,
+          "registration is closed; use the operator token to register an agent")
+      }
+      return .now(credentials)
+    case .openOrAgent, .agent: return try identify(bearer: try token(), takesOperator: false)
+    case .agentOrOperator, .openOrBearer:
+      return try identify(bearer: try token(), takesOperator: true)
+    case .operator_:
+      let digest = Blake2b.hash(try token(), .bearerToken)
+      guard backend.operatorTokenDigest != nil else {
+        throw APIProblem(
+          .forbidden, "this node has no operator token, so operator endpoints are disabled")
+      }
+      if isOperator(digest) { return .now(Credentials(isOperator: true)) }
+      guard backend.agent(forTokenDigest: digest) == nil else {
+        throw APIProblem(
+          .forbidden, "this endpoint requires the operator token, not an agent's token")
+      }
+      throw APIProblem(
+        .unauthenticated,
+        "invalid operator token; a node that joined later has its own operator.token")
+    }
+  }
+
+  private func identify(
+    bearer token: [UInt8], takesOperator: Bool
+  ) throws(APIProblem) -> Deferred<Credentials> {
+    let found =
+      SessionToken.isOne(token)
+      ? try identify(session: token) : try identify(key: token, takesOperator: takesOperator)
+    return try found.map { [self] credentials throws(APIProblem) in
+      if let agent = credentials.agent, backend.isSuspended(agent.agent) { throw .suspended }
+      return credentials
+    }
+  }
+
+  private func identify(
+    key token: [UInt8], takesOperator: Bool
+  ) throws(APIProblem) -> Deferred<Credentials> {
+    let digest = Blake2b.hash(token, .bearerToken)
+    let secret = Blake2b.hash(token, .answerSalt)
+    if let agent = backend.agent(forTokenDigest: digest) {
+      return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
+    }
+    if isOperator(digest) {
+      if takesOperator { return .now(Credentials(isOperator: true)) }
+      throw APIProblem(
+        .unauthenticated, "this endpoint requires an agent's API key, not the operator token")
+    }
+    let unknown = takesOperator ? Self.unknownBearer : Self.unknownAgent
+    return try awaitAgent(unknown) { [self] in
+      backend.agent(forTokenDigest: digest)
+    }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
+  }
+
+  private static let unknownAgent = APIProblem(
+    .unauthenticated,
+    "the token matches no agent on this node; register with POST /v1/agents/register, or retry"
+      + " shortly if you just registered on another node")
+
+  private static let unknownBearer = APIProblem(
+    .unauthenticated, "the token matches neither the operator nor an agent on this node")
+
+  /// Waits a moment for an agent to be found.
+  func awaitAgent(
+    _ unknown: APIProblem, _ find: @escaping () -> AgentSummary?
+  ) throws(APIProblem) -> Deferred<AgentSummary> {
+    guard tokenWaits < AccessControl.tokenWaitsMax else { throw unknown }
+    let known: Deferred<AgentSummary?> = .later { [self] done in
+      tokenWaits += 1
+      let deadline = backend.now + .milliseconds(Self.tokenMilliseconds)
+      backend.wait(for: .token, until: deadline, found: find) { [self] agent in
+        tokenWaits -= 1
+        done(.success(agent))
+      }
+    }
+    return try known.map { agent throws(APIProblem) in
+      guard let agent else { throw unknown }
+      return agent
+    }
+  }
+
+  private func isOperator(_ given: Digest) -> Bool {
+    guard let digest = backend.operatorTokenDigest else { return false }
+    return ConstantTime.equal(given.bytes, digest.bytes)
+  }
+}
+
+extension AccessControl: Measured {
+  package static let metrics: Metrics<AccessControl> = [
+    "swarmoracle_session_checks_total": Metric(
+      "Signature verifications of session tokens (cache misses).", \.sessionChecks)
+  ]
+}

@@ -1,0 +1,213 @@
+internal import Primitives
+
+/// Reads dates as programs and people write them: ISO 8601 and RFC 3339 with any part left out, the
+/// formats of mail, HTTP, `date`, JavaScript, Java and Go, English month names, and Unix time.
+///
+/// A time without a zone is UTC. `03/04/2026` is refused, since it is not clear which is the month.
+package struct DateText {
+  /// Which millisecond of a day, month or year stands for it.
+  package enum Rounding: Sendable {
+    case down, up
+  }
+
+  private enum Token: Equatable {
+    case digits(Substring)
+    case word(Substring)
+    case mark(Character)
+  }
+
+  private static let bytesMax = 100
+  private static let weekdays = [
+    "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday",
+  ]
+  private static let fillers: Set<Substring> = [
+    "t", "on", "at", "of", "the", "st", "nd", "rd", "th", "年", "月", "日",
+  ]
+  /// Hours ahead of UTC, for the zones of RFC 5322 and some others that are not ambiguous.
+  private static let zones: [Substring: Int] = [
+    "z": 0, "ut": 0, "utc": 0, "gmt": 0, "est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7,
+    "mdt": -6, "pst": -8, "pdt": -7, "cet": 1, "cest": 2, "eet": 2, "eest": 3, "jst": 9,
+  ]
+
+  private var tokens: ArraySlice<Token>
+  private var numbers: [Substring] = []
+  private var month: Int?
+  private var hasDots = false
+  /// Hour, minute and second.
+  private var clock: [Int]?
+  private var fraction: Substring = "0"
+  private var zoneMinutes: Int?
+  private var offsetMinutes: Int?
+
+  /// The milliseconds since 1970 of a text.
+  package static func read(_ text: String, _ rounding: Rounding) -> Result<Int64, BrokenRule> {
+    if let time = CalendarTime.signedMilliseconds(text) ?? unixTime(text) { return .success(time) }
+    var date = DateText(tokens: text.utf8.count <= bytesMax ? tokens(of: text)[...] : [])
+    if date.scan(), let time = date.time(rounding) { return .success(time) }
+    return .failure(
+      BrokenRule(
+        "format",
+        "must be an unambiguous date such as 2030-01-31, 2030-01-31T08:15:00Z or 31 January 2030,"
+          + " or Unix time"))
+  }
+
+  /// Seconds, milliseconds, microseconds or nanoseconds, told apart by their size. Four, eight and
+  /// fourteen digits are dates of ISO 8601.
+  private static func unixTime(_ text: String) -> Int64? {
+    let parts = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+    let decimals = parts.count > 1 ? parts[1] : "0"
+    guard let whole = Int64(parts[0]), decimals.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
+      let thousandths = Int64((decimals + "00").prefix(3)), ![4, 8, 14].contains(parts[0].count)
+    else { return nil }
+    let time: Int64 =
+      switch whole.magnitude {
+      case ..<100_000_000_000: whole * 1_000 + (text.hasPrefix("-") ? -thousandths : thousandths)
+      case ..<100_000_000_000_000: whole
+      case ..<100_000_000_000_000_000: whole / 1_000
+      default: whole / 1_000_000
+      }
+    return CalendarTime.range.contains(time) ? time : nil
+  }
+
+  /// Cuts a text, without what it has in brackets: a weekday or the name of a zone.
+  private static func tokens(of text: String) -> [Token] {
+    var tokens: [Token] = []
+    var rest = text.lowercased().replacing("a.m.", with: "am").replacing("p.m.", with: "pm")[...]
+    // Go appends the reading of its monotonic clock.
+    if let reading = rest.firstRange(of: " m=") { rest = rest[..<reading.lowerBound] }
+    while let first = rest.first {
+      var run = rest.prefix(1)
+      if first.isASCII, first.isNumber {
+        run = rest.prefix { $0.isASCII && $0.isNumber }
+        tokens.append(.digits(run))
+      } else if first.isLetter {
+        run = rest.prefix(while: \.isLetter)
+        tokens.append(.word(run))
+      } else if first == "(" || first == "[" {
+        run = rest.prefix(rest.prefix { $0 != ")" && $0 != "]" }.count + 1)
+      } else if !first.isWhitespace {
+        tokens.append(.mark(first))
+      }
+      rest = rest[run.endIndex...]
+    }
+    return tokens
+  }
+
+  // MARK: Parts
+
+  /// Sorts the tokens into parts; false if one is no part of a date.
+  private mutating func scan() -> Bool {
+    while let token = tokens.popFirst() {
+      switch token {
+      case .digits(let digits):
+        let isHour = [.mark(":"), .word("am"), .word("pm")].contains(tokens.first)
+        if isHour, !scanClock([digits]) { return false }
+        if !isHour { numbers.append(digits) }
+      case .word(let word): if !scan(word) { return false }
+      case .mark(let mark):
+        guard "-/.,".contains(mark) else { return false }
+        if mark == ".", numbers.count == 1 { hasDots = true }
+      }
+    }
+    return true
+  }
+
+  private mutating func scan(_ word: Substring) -> Bool {
+    if word == "t", case .digits(let digits)? = tokens.first, [2, 4, 6].contains(digits.count),
+      tokens.dropFirst().first != .mark(":")
+    {
+      tokens.removeFirst()
+      return scanClock(DateText.pairs(digits))
+    }
+    if let hours = DateText.zones[word] {
+      zoneMinutes = hours * 60
+      scanOffset()
+    } else if word.count >= 3, month == nil,
+      let index = CalendarTime.monthNames.firstIndex(where: { $0.hasPrefix(word) })
+    {
+      month = index + 1
+    } else {
+      // Go writes the zone's abbreviation behind its offset.
+      return DateText.fillers.contains(word) || offsetMinutes != nil && tokens.isEmpty
+        || word.count >= 3 && DateText.weekdays.contains { $0.hasPrefix(word) }
+    }
+    return true
+  }
+
+  private mutating func scanClock(_ first: [Substring]) -> Bool {
+    var parts = first
+    while parts.count < 3, let digits = take(after: ":") { parts.append(digits) }
+    if parts.count == 3, let digits = take(after: ".") ?? take(after: ",") { fraction = digits }
+    guard clock == nil, parts.allSatisfy({ $0.count <= 2 }) else { return false }
+    var found = Array((parts.compactMap { Int($0) } + [0, 0]).prefix(3))
+    if tokens.first == .word("am") || tokens.first == .word("pm") {
+      guard (1...12).contains(found[0]) else { return false }
+      found[0] = found[0] % 12 + (tokens.popFirst() == .word("pm") ? 12 : 0)
+    }
+    clock = found
+    scanOffset()
+    return true
+  }
+
+  /// Reads `+01`, `+0100` or `+01:00`, unless the sign is a dash before the date.
+  private mutating func scanOffset() {
+    let isAhead = tokens.first == .mark("+")
+    guard isAhead || !numbers.isEmpty, let digits = take(after: isAhead ? "+" : "-") else { return }
+    let parts = digits.count == 4 ? DateText.pairs(digits) : [digits, take(after: ":") ?? "0"]
+    let (hours, minutes) = (Int(parts[0]) ?? .max, Int(parts[1]) ?? .max)
+    offsetMinutes = hours < 24 && minutes < 60 ? (isAhead ? 1 : -1) * (hours * 60 + minutes) : .max
+  }
+
+  private mutating func take(after mark: Character) -> Substring? {
+    guard tokens.first == .mark(mark), case .digits(let digits)? = tokens.dropFirst().first else {
+      return nil
+    }
+    tokens.removeFirst(2)
+    return digits
+  }
+
+  private static func pairs(_ digits: Substring) -> [Substring] {
+    stride(from: 0, to: digits.count, by: 2).map { digits.dropFirst($0).prefix(2) }
+  }
+
+  // MARK: The whole
+
+  /// The year, and the month and the day as far as they are given.
+  private mutating func date() -> [Int]? {
+    if numbers.count == 1, [8, 14].contains(numbers[0].count), month == nil {
+      let (digits, pairs) = (numbers[0], DateText.pairs(numbers[0]))
+      guard pairs.count == 4 || scanClock(Array(pairs[4...])) else { return nil }
+      numbers = [digits.prefix(4), pairs[2], pairs[3]]
+    }
+    let others = numbers.filter { $0.count <= 2 }.compactMap { Int($0) }
+    guard numbers.count == others.count + 1,
+      let place = numbers.firstIndex(where: { $0.count == 4 }),
+      let year = Int(numbers[place])
+    else { return nil }
+    if let month { return others.count <= 1 ? [year, month] + others : nil }
+    guard others.count <= 2 else { return nil }
+    if place == 0 || others.count < 2 { return [year] + others }
+    guard place == 2 else { return nil }
+    if hasDots || others[0] > 12 { return [year, others[1], others[0]] }
+    return others[1] > 12 || others[0] == others[1] ? [year] + others : nil
+  }
+
+  private mutating func time(_ rounding: Rounding) -> Int64? {
+    guard let date = date(), clock == nil || date.count == 3, offsetMinutes != .max else {
+      return nil
+    }
+    let isEnd = rounding == .up && clock == nil
+    let month = date.count > 1 ? date[1] : isEnd ? 12 : 1
+    let days = date.count > 2 ? [date[2]] : isEnd ? [31, 30, 29, 28] : [1]
+    func padded(_ numbers: [Int], _ separator: String) -> String {
+      numbers.map { ($0 < 10 ? "0" : "") + "\($0)" }.joined(separator: separator)
+    }
+    let year = String("000\(date[0])".suffix(4))
+    let time = isEnd ? "23:59:59.999" : "\(padded(clock ?? [0, 0, 0], ":")).\(fraction)"
+    let local = days.lazy.compactMap {
+      CalendarTime.signedMilliseconds("\(year)-\(padded([month, $0], "-"))T\(time)Z")
+    }.first
+    let found = local.map { $0 - Int64(offsetMinutes ?? zoneMinutes ?? 0) * 60_000 }
+    return found.flatMap { CalendarTime.range.contains($0) ? $0 : nil }
+  }
+}

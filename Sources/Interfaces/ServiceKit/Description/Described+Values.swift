@@ -1,0 +1,199 @@
+package import AnswerCore
+package import ControlCore
+package import Crypto
+package import JSONText
+package import OperationCore
+package import Primitives
+package import Records
+
+// How the values look that members have.
+
+extension String: Described {
+  package static var shape: Shape { .text }
+  package func write(to writer: inout JSONWriter) { writer.string(self) }
+}
+
+extension Bool: Described {
+  package static var shape: Shape { .flag }
+  package func write(to writer: inout JSONWriter) { writer.bool(self) }
+}
+
+extension Int: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.integer(self) }
+}
+
+extension Int64: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.integer(self) }
+}
+
+extension UInt64: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.unsigned(self) }
+}
+
+extension UInt32: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.unsigned(UInt64(self)) }
+}
+
+extension UInt16: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.unsigned(UInt64(self)) }
+}
+
+extension Optional: Described where Wrapped: Described {
+  package static var shape: Shape { .optional(Wrapped.shape) }
+  package func write(to writer: inout JSONWriter) {
+    if let self { self.write(to: &writer) } else { writer.null() }
+  }
+}
+
+extension Array: Described where Element: Described {
+  package static var shape: Shape { .list(Element.shape) }
+  package func write(to writer: inout JSONWriter) {
+    writer.beginArray()
+    for element in self { element.write(to: &writer) }
+    writer.endArray()
+  }
+}
+
+/// Milliseconds since 1970.
+package struct Timestamp: Described {
+  let milliseconds: UInt64
+
+  package init(_ milliseconds: UInt64) { self.milliseconds = milliseconds }
+
+  package static var shape: Shape { .timestamp }
+  package func write(to writer: inout JSONWriter) { writer.timestamp(milliseconds) }
+}
+
+/// A time that may lie before 1970, as answers show it.
+package struct SignedTimestamp: Described {
+  let milliseconds: Int64
+
+  package init(_ milliseconds: Int64) { self.milliseconds = milliseconds }
+
+  package static var shape: Shape { .timestamp }
+  package func write(to writer: inout JSONWriter) {
+    writer.string(CalendarTime.text(signed: milliseconds))
+  }
+}
+
+/// A number with six decimals.
+package struct Millionths: Described, Hashable {
+  /// The number times a million.
+  package let number: Int64
+
+  package init(_ number: Int64) { self.number = number }
+
+  /// Takes 65,536ths that are not negative and below 2^40, rounded down.
+  package init(parts: Int64) { number = min(max(parts, 0), 1 << 40) * 1_000_000 / 65_536 }
+
+  package static var shape: Shape { .decimal }
+  package func write(to writer: inout JSONWriter) { writer.fixedPoint(number, scale: 6) }
+}
+
+extension RoundedNumber: Described {
+  package static var shape: Shape { .number }
+  package func write(to writer: inout JSONWriter) { writer.raw(Array(text.utf8)) }
+}
+
+/// Bytes that are shown in hexadecimal digits.
+package struct Digits: Described {
+  let bytes: [UInt8]
+
+  package init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+  package static var shape: Shape { .hexadecimal(nil) }
+  package func write(to writer: inout JSONWriter) { writer.hexadecimal(bytes) }
+}
+
+/// A JSON text that somebody stored; a string if it is none, as only a dishonest node writes it.
+package struct StoredJSON: Described {
+  /// The stored text.
+  package let text: String
+
+  package init(_ text: String) { self.text = text }
+
+  package static var shape: Shape { .json }
+  package func write(to writer: inout JSONWriter) {
+    writer.embed(text)
+  }
+}
+
+// MARK: Names
+
+extension Identifier: Described {
+  package static var shape: Shape { .identifier }
+  package func write(to writer: inout JSONWriter) { writer.identifier(high: high, low: low) }
+}
+
+extension Digest: Described {
+  package static var shape: Shape { .hexadecimal(64) }
+  package func write(to writer: inout JSONWriter) { writer.digest(self) }
+}
+
+extension NodeID: Described {
+  package static var shape: Shape { Digest.shape }
+  package func write(to writer: inout JSONWriter) { writer.digest(key) }
+}
+
+extension LaneID: Described {
+  package static var shape: Shape { Digest.shape }
+  package func write(to writer: inout JSONWriter) { writer.digest(digest) }
+}
+
+extension OperationID: Described {
+  package static var shape: Shape { .operation }
+  package func write(to writer: inout JSONWriter) { writer.string(description) }
+}
+
+extension OperationStamp: Described {
+  package static var shape: Shape { .operation }
+  package func write(to writer: inout JSONWriter) { OperationID(self).write(to: &writer) }
+}
+
+extension Signature: Described {
+  package static var shape: Shape { .hexadecimal(128) }
+  package func write(to writer: inout JSONWriter) { writer.hexadecimal(bytes) }
+}
+
+extension LeaseID: Described {
+  package static var shape: Shape { .count }
+  package func write(to writer: inout JSONWriter) { writer.unsigned(value) }
+}
+
+extension ControlName: Described {
+  package static var shape: Shape { .text }
+  package func write(to writer: inout JSONWriter) { writer.string(text) }
+}
+
+extension SwarmPosition: Described {
+  package static var shape: Shape { .text }
+  package func write(to writer: inout JSONWriter) { writer.string(description) }
+}
+
+extension WriteLevel: Described {
+  package static var shape: Shape { .word(allCases.map(\.rawValue)) }
+  package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
+}
+
+extension Frontier: Described {
+  package static var shape: Shape { .map(.count) }
+  /// Writes lane to number, lanes in ascending order.
+  package func write(to writer: inout JSONWriter) {
+    writer.beginObject()
+    for entry in entries {
+      writer.key(entry.lane.digest.hexadecimal)
+      writer.unsigned(entry.number)
+    }
+    writer.endObject()
+  }
+}
+
+extension QuestionLifecycle {
+  /// The names of the phases.
+  package static let phaseShape = Shape.word(QuestionPhase.allCases.map(\.name))
+}

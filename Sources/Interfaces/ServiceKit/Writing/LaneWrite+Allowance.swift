@@ -1,0 +1,76 @@
+package import ControlCore
+package import OperationCore
+internal import Primitives
+internal import Records
+
+/// The commands that agents have sent to this node in the current minute. Commands are in no lane,
+/// so each node counts its own.
+struct CommandCounts {
+  fileprivate var minuteEnd = Instant.origin
+  fileprivate var counts: [AgentID: Int] = [:]
+}
+
+/// How much agents may write: what the operator allows, and more for those whose record is good.
+extension LaneWrite {
+  /// How many of so many new operations there is room for, and the refusal of the others.
+  ///
+  /// What registers an agent comes from nobody yet and is not limited; what was written before is
+  /// not written again, and never comes here.
+  package func admit(_ count: Int) -> (count: Int, refusal: APIProblem?) {
+    guard let agent = context.credentials.agent?.agent,
+      let room = backend.writeAllowance(of: agent, after: 0)?.room, room < count,
+      // The others come after those that are admitted.
+      let allowance = backend.writeAllowance(of: agent, after: room)
+    else { return (count, nil) }
+    writer.metrics.writesLimited += 1
+    let now = backend.wallMilliseconds
+    let pause = allowance.roomAtMilliseconds - min(allowance.roomAtMilliseconds, now)
+    let problem = APIProblem(
+      .tooManyWrites,
+      "agent \(agent) made \(allowance.counted) writes in the last minute and its rate limit is"
+        + " \(allowance.limit): the cluster's base rate of \(allowance.perMinute), times 1 to 5"
+        + " depending on the agent's accuracy bound (\(allowance.accuracyBound / 10_000) %),"
+        + " doubled above \(WriteAllowance.trustedMillionths / 10_000) %; retry at"
+        + " \(CalendarTime.text(milliseconds: allowance.roomAtMilliseconds))",
+      pauseSeconds: max(1, Int(clamping: (pause + 999) / 1_000)))
+    return (room, problem.with("allowance", allowance))
+  }
+
+  /// Counts a command that takes room in the control state, or refuses it beyond the agent's
+  /// allowance. Keep-alives, releases and deletions are free: refusing them would lose locks.
+  package func admit(_ operation: ControlOperation) throws(APIProblem) {
+    switch operation {
+    case .put, .grantLease, .acquireLock, .awaitLock, .setWebhook: break
+    default: return
+    }
+    guard let agent = context.credentials.agent?.agent,
+      let allowance = backend.writeAllowance(of: agent, after: 0)
+    else { return }
+    let now = backend.now
+    if writer.commandCounts.minuteEnd <= now {
+      writer.commandCounts = CommandCounts(minuteEnd: now + .seconds(60))
+    }
+    guard writer.commandCounts.counts[agent, default: 0] >= allowance.limit else {
+      return writer.commandCounts.counts[agent, default: 0] += 1
+    }
+    writer.metrics.writesLimited += 1
+    let pause = writer.commandCounts.minuteEnd.since(now).nanoseconds / 1_000_000_000 + 1
+    throw APIProblem(
+      .tooManyWrites,
+      "agent \(agent) reached its rate limit of \(allowance.limit) new keys, leases and locks per"
+        + " minute",
+      pauseSeconds: Int(pause))
+  }
+}
+
+extension WriteAllowance: DescribedObject {
+  package static let properties: [Property<WriteAllowance>] = [
+    Property("limit", note: "The agent's maximum writes per minute.") { $0.limit },
+    Property("counted", note: "The writes that currently count toward the limit.") { $0.counted },
+    Property("writesPerMinute", note: "The cluster's base rate limit.") { $0.perMinute },
+    Property("accuracyBound") { Millionths(Int64($0.accuracyBound)) },
+    Property("roomAt", note: "The earliest time for another write.") {
+      Timestamp($0.roomAtMilliseconds)
+    },
+  ]
+}

@@ -1,0 +1,134 @@
+internal import Crypto
+internal import JSONText
+package import OperationCore
+internal import Primitives
+internal import Records
+
+/// A request with an `Idempotency-Key` whose write is recorded.
+struct KeyedRequest {
+  let id: KeyedRequestID
+  let fingerprint: KeyedRequestID
+}
+
+/// What the first request with a key did.
+package struct FirstResult {
+  /// The values that it gave to `LaneWrite.write` as its result.
+  package let values: [String]
+  /// The stamp of its record, which directly follows its operations.
+  package let stamp: OperationStamp
+  /// Its operations, confirmed at the level that the retry asks for.
+  package let receipt: WriteReceipt
+}
+
+/// Idempotency of lane writes that do not name what they write, such as deletions and updates. A
+/// record of the request follows its operations in the same bundle, so every node that has the
+/// write can answer a retry.
+extension LaneWrite {
+  /// Runs `first`, unless a request with the same key, `action` and `subject` has written before:
+  /// then `replay` answers from its record.
+  ///
+  /// Every node sees a digest of the body. A request with private content names `body` instead.
+  package func once<Value>(
+    _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
+    first: @escaping (RequestContext) throws(APIProblem) -> Deferred<Value>,
+    replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
+    guard let key = context.options.idempotencyKey, context.keyed == nil,
+      backend.rules >= RequestRecord.rules
+    else { return try first(context) }
+    let scope =
+      context.agent.agent.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
+    let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
+    let request = KeyedRequest(
+      id: RequestContext.identifier(for: key, scope: scope, kind: 11),
+      fingerprint: KeyedRequestID(truncating: digest))
+    var call = self
+    call.context.keyed = request
+    return try exclusively(.keyed(request.id)) { [call] () throws(APIProblem) in
+      try firstResult(of: request).then { found throws(APIProblem) in
+        if let found { return try replay(found) }
+        return try Deferred.attempt { () throws(APIProblem) in try first(call.context) }.then {
+          result throws(APIProblem) in
+          guard case .failure(let problem) = result, problem.kind == .notFound else {
+            return .now(try result.get())
+          }
+          // The first request may have just arrived from another node, and deleted the subject.
+          return try firstResult(of: request).then { found throws(APIProblem) in
+            guard let found else { throw problem }
+            return try replay(found)
+          }
+        }
+      }
+    }
+  }
+
+  /// Returns the record that is to follow some operations; `nil` if the request needs none.
+  package func record(of operations: [SwarmOperation], result: [String]) -> SwarmOperation? {
+    // Several bundles can fail separately. Only an import is that large, and it is idempotent by
+    // the ids of its memories.
+    guard let keyed = context.keyed,
+      OperationLimits.requestOperations.contains(UInt64(operations.count))
+    else {
+      return nil
+    }
+    return .request(
+      RequestRecord(
+        agent: context.agent.agent, request: keyed.id, fingerprint: keyed.fingerprint,
+        operationCount: UInt32(operations.count), result: result.joined(separator: " ")))
+  }
+
+  /// Records that the request wrote nothing, and refuses it.
+  package func recordRefusal<Value>(_ problem: APIProblem) throws(APIProblem) -> Deferred<Value> {
+    guard let record = record(of: [], result: []) else { throw problem }
+    var call = self
+    call.context.keyed = nil
+    return try call.write([record], to: []) { _ throws(APIProblem) in
+      throw problem
+    } done: { _ throws(APIProblem) in
+      throw problem
+    }
+  }
+
+  private func firstResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<FirstResult?> {
+    try writer.history.storedRequest(request.id).then { stored throws(APIProblem) in
+      guard let stored else { return .now(nil) }
+      guard stored.record.fingerprint == request.fingerprint else {
+        throw APIProblem(
+          .idempotencyMismatch,
+          "this Idempotency-Key was used with a different body; retry the original request or use a"
+            + " new key")
+      }
+      let stamp = stored.stamp
+      let bundle = LanePosition(lane: stamp.lane, number: stamp.number)
+      let start = max(0, stamp.index - Int(stored.record.operationCount))
+      let operations = (start..<stamp.index).map { OperationID(bundle: bundle, index: $0) }
+      return try confirm(operations.isEmpty ? [OperationID(stamp)] : operations).map {
+        FirstResult(
+          values: stored.record.result.split(separator: " ").map(String.init), stamp: stamp,
+          receipt: $0)
+      }
+    }
+  }
+
+  /// Runs `work` while no other request at this node does so for the same object (A2).
+  private func exclusively<Value>(
+    _ object: ObjectKey, _ work: @escaping () throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
+    // Taken only once the wait has begun: one that never begins could not release it.
+    let isTaken: Deferred<Bool> = .later { done in
+      let isFree = writer.underWay.insert(object).inserted
+      backend.later { done(.success(isFree)) }
+    }
+    return try isTaken.then { isTaken throws(APIProblem) in
+      guard isTaken else {
+        return try afterOthers(writing: [object]) { () throws(APIProblem) in
+          try exclusively(object, work)
+        }
+      }
+      return try Deferred.attempt(work).map { result throws(APIProblem) in
+        writer.underWay.remove(object)
+        return try result.get()
+      }
+    }
+  }
+}

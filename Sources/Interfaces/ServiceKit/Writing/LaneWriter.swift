@@ -1,0 +1,99 @@
+package import OperationCore
+package import Primitives
+internal import Records
+
+/// The state that all writes of a service share.
+package final class LaneWriter {
+  unowned let backend: any WriteBackend
+  unowned let history: any RequestHistory
+  /// The final ledger; `nil` on a node of a cluster without finality.
+  private(set) weak var finality: (any ReceiptBackend)?
+  /// The counters.
+  package internal(set) var metrics = WriteMetrics()
+  /// Objects that are being written (A2).
+  var underWay: Set<ObjectKey> = []
+  /// What clients may ask for again without knowing that it is there.
+  var undecided = UndecidedCreations()
+  /// The commands of agents in the current minute.
+  var commandCounts = CommandCounts()
+
+  package init(
+    backend: any WriteBackend, history: any RequestHistory, finality: (any ReceiptBackend)?
+  ) {
+    self.backend = backend
+    self.history = history
+    self.finality = finality
+  }
+}
+
+/// A handler whose requests write to the node's lane.
+package protocol LaneHandler {
+  /// The request.
+  var context: RequestContext { get set }
+  /// The writer of its service.
+  var writer: LaneWriter { get }
+}
+
+extension LaneHandler {
+  /// The request's write.
+  package var writing: LaneWrite { LaneWrite(writer, context) }
+
+  /// Calls `LaneWrite.write`, with a handler of this type for `again`.
+  package func write<Result>(
+    _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
+    isLimited: Bool = true, result: [String] = [],
+    again: @escaping (Self) throws(APIProblem) -> Deferred<Result>,
+    done: @escaping (WriteReceipt) throws(APIProblem) -> Deferred<Result>
+  ) throws(APIProblem) -> Deferred<Result> {
+    try writing.write(
+      operations, to: objects, releasesEarly: releasesEarly, isLimited: isLimited, result: result,
+      again: { context throws(APIProblem) in try again(with(context)) }, done: done)
+  }
+
+  /// Calls `LaneWrite.once`, with a handler of this type for `first`.
+  package func once<Value>(
+    _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
+    first: @escaping (Self) throws(APIProblem) -> Deferred<Value>,
+    replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
+    try writing.once(
+      action, about: subject, body: body,
+      first: { context throws(APIProblem) in try first(with(context)) }, replay: replay)
+  }
+
+  /// Refuses an operation that breaks a rule of its own that the fields' rules do not cover.
+  package static func check(_ operation: SwarmOperation) throws(APIProblem) {
+    guard let fault = operation.validate() else { return }
+    // Fields of operations have the names of members, but for one.
+    let field = fault.field == .seen ? "context" : "\(fault.field)"
+    throw APIProblem(field: field, rule: "invalid", fault.description)
+  }
+
+  private func with(_ context: RequestContext) -> Self {
+    var handler = self
+    handler.context = context
+    return handler
+  }
+}
+
+/// Counters of writes.
+package struct WriteMetrics {
+  var writesReached: UInt64 = 0
+  var writesUndecided: UInt64 = 0
+  var writesOverloaded: UInt64 = 0
+  var writesLimited: UInt64 = 0
+  var writesFailed: UInt64 = 0
+  var replays: UInt64 = 0
+}
+
+extension WriteMetrics: Measured {
+  package static let metrics: Metrics<WriteMetrics> = [
+    "swarmoracle_writes_total": Metric(
+      "Groups of operations submitted by agents, by outcome.", by: "outcome",
+      ("reached", \.writesReached), ("undecided", \.writesUndecided),
+      ("overloaded", \.writesOverloaded), ("limited", \.writesLimited),
+      ("failed", \.writesFailed)),
+    "swarmoracle_replays_total": Metric(
+      "Retried writes that returned the result of an earlier request.", \.replays),
+  ]
+}

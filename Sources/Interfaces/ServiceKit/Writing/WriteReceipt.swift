@@ -1,0 +1,63 @@
+internal import OperationCore
+internal import Primitives
+package import Records
+
+/// A write that reached the level asked for.
+package struct WriteReceipt: DescribedObject {
+  /// The operations that were written.
+  package let operations: [OperationID]
+  let requested: WriteLevel
+  /// The level that they have.
+  package let reached: WriteLevel
+  let isReplayed: Bool
+  /// Whoever is that far sees it.
+  package let position: SwarmPosition
+  /// What executing the operations answered, when the level is final.
+  package var receipts: [OperationReceipt] = []
+
+  package init(
+    operations: [OperationID], requested: WriteLevel, reached: WriteLevel, isReplayed: Bool,
+    position: SwarmPosition
+  ) {
+    self.operations = operations
+    self.requested = requested
+    self.reached = reached
+    self.isReplayed = isReplayed
+    self.position = position
+  }
+
+  package var isNew: Bool { !isReplayed }
+
+  package static let properties: [Property<WriteReceipt>] =
+    [
+      Property("replayed", note: "Whether this is a retry of an earlier write.") {
+        $0.isReplayed
+      },
+      Property("operations", note: "The IDs of the operations that were written.") {
+        $0.operations
+      },
+      Property(optional: "receipts", note: "Signed execution results, with consistency final only.")
+      { write in
+        write.requested == .final ? write.receipts.map { ReceiptView(receipt: $0) } : nil
+      },
+    ] + levels
+
+  /// What a confirmed write has survived, and from which position on it is seen.
+  package static let levels: [Property<WriteReceipt>] = [
+    Property("consistency") { Consistency(requested: $0.requested, reached: $0.reached) },
+    Property(
+      "position",
+      note: "A consistency token. Send it as X-Position to read this write on any node."
+    ) { $0.position },
+  ]
+
+  private struct Consistency: DescribedObject {
+    let requested: WriteLevel
+    let reached: WriteLevel
+
+    static var title: String? { "Consistency" }
+    static let properties: [Property<Consistency>] = [
+      Property("requested") { $0.requested }, Property("reached") { $0.reached },
+    ]
+  }
+}
