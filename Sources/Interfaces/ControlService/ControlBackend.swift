@@ -2,10 +2,13 @@ package import ControlCore
 package import NodeCore
 package import Primitives
 package import Records
-package import ServiceKit
 
-/// The control plane of the node.
-package protocol ControlBackend: ClockBackend {
+/// The control plane of the node; called as `ClockBackend` is.
+package protocol ControlBackend: AnyObject {
+  /// The settings of the control state here.
+  var settings: ControlSettings { get }
+  /// Whether the control state here has an agent as suspended.
+  func isSuspended(_ agent: AgentID) -> Bool
   /// The members of the cluster in ascending order.
   var members: [MemberStatus] { get }
   /// Hands a command or a query to the control plane, under the name that it is given; completes

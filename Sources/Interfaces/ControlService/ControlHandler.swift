@@ -14,12 +14,12 @@ package struct ControlHandler {
     self.context = context
   }
 
-  var backend: any ControlBackend { plane.backend }
+  var backend: any ControlBackend & ClockBackend { plane.backend }
 }
 
 /// The state that the requests to the control plane share.
 package final class ControlPlaneState {
-  unowned let backend: any ControlBackend
+  unowned let backend: any ControlBackend & ClockBackend
   let access: AccessControl
   /// Counts commands against the rate limits.
   let writer: LaneWriter
@@ -28,7 +28,9 @@ package final class ControlPlaneState {
   /// The latest leadership transfers that came with an idempotency key.
   var transfers: [KeyedTransfer] = []
 
-  package init(backend: any ControlBackend, access: AccessControl, writer: LaneWriter) {
+  package init(
+    backend: any ControlBackend & ClockBackend, access: AccessControl, writer: LaneWriter
+  ) {
     self.backend = backend
     self.access = access
     self.writer = writer

@@ -37,8 +37,8 @@ extension AgentService {
           value: question?.offered.shown(resolution.value.trimmed) ?? resolution.value.trimmed))
     case .memory(let operation):
       return MemoryEvent(operation).map { Fact($0.type, stamp).event($0) }
-    case .register, .share, .close, .announce, .define, .change, .endSessions, .replaceKey,
-      .request:
+    // open set: other operations have no event.
+    default:
       return nil
     }
   }
