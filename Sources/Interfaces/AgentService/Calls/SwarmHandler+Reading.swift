@@ -76,7 +76,11 @@ extension SwarmHandler {
   func readRow<Value>(
     _ query: Query<Value>, writtenBy stamp: OperationStamp
   ) throws(APIProblem) -> Deferred<Value> {
-    try readRows([(query, stamp)]).map { $0[0] }
+    // The row is nearly always there, and then needs none of the lists of `readRows`.
+    try read(query).then { rows throws(APIProblem) in
+      if let row = rows.first { return .now(row) }
+      return try readRows([(query, stamp)]).map { $0[0] }
+    }
   }
 
   /// Reads one row per query, all known to exist, waiting until they are local when one is not

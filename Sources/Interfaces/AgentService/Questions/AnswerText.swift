@@ -109,9 +109,7 @@ extension AnswerRow {
     case .answer(let posting): text.isSame(as: AnswerText(posting))
     case .open(let answer):
       isHidden ? key == answer.sealed.key : text.isSame(as: AnswerText(answer.posting))
-    case .register, .ask, .seal, .speak, .resolve, .share, .close, .announce, .define, .change,
-      .endSessions, .replaceKey,
-      .memory, .request:
+    default:
       false
     }
   }
