@@ -18,7 +18,7 @@ package import Records
 /// Invariants:
 /// - **E1** An event is told only when it is on this node's disk.
 /// - **E2** A cursor stands between bundles, and at the last batch of what came together.
-/// - **E3** Each event comes once, causes first, also when a follower changes nodes: see `FeedReader`.
+/// - **E3** Each event comes once, causes first, also when a follower changes nodes (`FeedReader`).
 /// - **E4** Who begins behind `position`, taken before a read, lacks nothing of what it showed.
 /// - **E5** Who cannot go on behind its cursor is told so, and goes on from the present.
 /// - **E6** States come last, and of each only the latest.
