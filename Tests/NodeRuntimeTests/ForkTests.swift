@@ -75,6 +75,7 @@ struct ForkTests {
     defer { victim.crash() }
     #expect(victim.line(containing: "not the one that became final") != nil)
     #expect(victim.line(containing: "repaired the database", "withdrawn=1") != nil)
+    try swarm.waitUntilOpen(4)
     try swarm.eventually("node 4 serves again") {
       (try? swarm.get("/v1/status", from: 4)) != nil
     }

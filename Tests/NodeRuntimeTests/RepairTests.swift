@@ -58,7 +58,8 @@ struct RepairTests {
     #expect(nodes[1].line(containing: "a database is corrupt", file) != nil)
     let repaired = nodes[1].line(containing: "repaired the database")
     #expect(repaired != nil, "\(nodes[1].log)")
-    try swarm.eventually("the node serves again") {
+    try swarm.waitUntilOpen(2)
+    try swarm.eventually("the node has its rows again") {
       (try? swarm.get("/v1/status", from: 2))?["rowsDigest"]?.string == digest
     }
     #expect(try swarm.waitUntilEqual(apis) == digest)
@@ -107,9 +108,7 @@ struct RepairTests {
       #expect(nodes[1].line(containing: "the ledger is corrupt") != nil)
     }
     #expect(nodes[1].line(containing: "rebuilding it from peers' blocks") != nil)
-    try swarm.eventually("the node serves again") {
-      (try? swarm.get("/v1/status", from: 2)) != nil
-    }
+    try swarm.waitUntilOpen(2)
     _ = try swarm.ask("What comes after?", token: token, level: "final", at: 2)
     try swarm.eventually("both have executed the same") {
       let heads = try (1...2).map { try swarm.get("/v1/ledger/head", from: $0)["executed"] }
@@ -160,13 +159,11 @@ struct RepairTests {
     _ = try swarm.ask("What comes after a kill?", token: token, level: "final")
     try swarm.eventually("the damage is met, unless the next file just took its place") {
       try spoilLeaves(of: tree)
-      return (try? swarm.ask("What is damaged?", token: token, level: "final")) == nil
+      return try !swarm.tryAsking("What is damaged?", token: token, level: "final")
     }
     #expect(node.line(containing: "the ledger is corrupt") != nil)
     #expect(node.line(containing: "rebuilding it from the rows") != nil)
-    try swarm.eventually("the node serves again") {
-      (try? swarm.get("/v1/status")) != nil
-    }
+    try swarm.waitUntilOpen()
     _ = try swarm.ask("What comes after damage?", token: token, level: "final")
     let names = try FileManager.default.contentsOfDirectory(atPath: ledger)
     #expect(!names.contains { $0.contains("damaged") })
@@ -234,7 +231,7 @@ struct RepairTests {
     }
     try swarm.eventually("a snapshot is due") {
       guard !node.log.contains("the ledger is corrupt") else { return true }
-      _ = try? swarm.ask("What comes next?", token: asker)
+      _ = try swarm.tryAsking("What comes next?", token: asker)
       return false
     }
     #expect(node.line(containing: "the ledger is corrupt", "do not match their root") != nil)

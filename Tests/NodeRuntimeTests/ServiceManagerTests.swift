@@ -46,7 +46,7 @@ struct ServiceManagerTests {
     #expect(node.waitForEnd() == 0)
   }
 
-  @Test func `a node that replaces itself to repair its rows stays the same service`() throws {
+  @Test func `a node that repairs its rows at the start stays the same service`() throws {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     let token = try swarm.register("asker")
@@ -59,7 +59,7 @@ struct ServiceManagerTests {
     let again = try swarm.start(1, variables: variables(notices))
     defer { again.crash() }
     #expect(again.line(containing: "restarting to repair") != nil)
-    // Only the second process repairs.
+
     #expect(notices.notice(containing: "STATUS=\(Trouble.repairing.meaning)") != nil)
     #expect(notices.notice(containing: "READY=1") != nil)
     #expect(notices.notice(containing: "WATCHDOG=1") != nil)

@@ -178,4 +178,31 @@ struct SnapshotJoinTests {
     #expect(result.isEqual)
     #expect(result.rows > operations)
   }
+
+  @Test func `a node that was away for too long fetches a snapshot while it runs`() throws {
+    let swarm = try TestSwarm(voters: 4) {
+      $0.snapshotBlocks = 32
+    } settings: {
+      $0.historySeconds = 1
+      $0.absenceSeconds = 1
+    }
+    var nodes = try (1...4).map { try swarm.start($0) }
+    defer { for node in nodes { node.crash() } }
+    let token = try swarm.register("asker", level: "final", at: 4)
+    nodes[3].crash()
+    let missed = try swarm.ask("What was missed?", token: token, level: "final")
+    let hasPruned = {
+      try (1...3).allSatisfy { try swarm.metric("swarmoracle_bundles_pruned_total", of: $0) > 16 }
+    }
+    for _ in 0..<1_000 {
+      if try hasPruned() { break }
+      _ = try swarm.ask("What is next?", token: token, level: "final")
+    }
+    nodes[3] = try swarm.start(4)
+    #expect(nodes[3].line(containing: "joined by a snapshot") != nil, "\(nodes[3].log)")
+    #expect(nodes[3].line(containing: "the swarm is open again") != nil)
+    #expect(try swarm.get("/v1/questions/\(missed)", from: 4)["id"] != nil)
+    _ = try swarm.ask("What comes after?", token: token, level: "final", at: 4)
+    try swarm.waitUntilEqual((1...4).map { swarm.api($0) })
+  }
 }

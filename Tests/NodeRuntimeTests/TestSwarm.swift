@@ -153,6 +153,17 @@ final class TestSwarm {
     }
   }
 
+  /// Waits until the swarm of a voter is open; its status is served during a repair, too.
+  func waitUntilOpen(_ number: Int = 1) throws {
+    try eventually("the node serves again") { (try? get("/v1/questions", from: number)) != nil }
+  }
+
+  /// Asks a question at a node that may be under repair; whether it was accepted.
+  func tryAsking(_ text: String, token: String, level: String = "local") throws -> Bool {
+    let path = "/v1/questions?consistency=\(level)&\(TestSwarm.patiently)"
+    return try send("POST", path, token: token, #"{"text":"\#(text)"}"#).status == 201
+  }
+
   /// Waits until voters have the same lanes and rows, all of it durable, and returns the digest.
   @discardableResult
   func waitUntilEqual(_ apis: [String]) throws -> String {
