@@ -30,7 +30,7 @@ struct AccessMatrixTests {
     method: String, path: String, value: JSONValue
   ) {
     let found = try #require(
-      Door.contract.operations.first { $0.value["operationId"]?.string == name })
+      TestClient.contract.operations.first { $0.value["operationId"]?.string == name })
     return (found.method, found.template, found.value)
   }
 
@@ -61,7 +61,9 @@ struct AccessMatrixTests {
     }
   }
 
-  private static let names = Door.contract.operations.compactMap { $0.value["operationId"]?.string }
+  private static let names = TestClient.contract.operations.compactMap {
+    $0.value["operationId"]?.string
+  }
 
   @Test(arguments: names, [false, true])
   func `REST and WebSocket admit the callers that the description names`(
@@ -87,9 +89,9 @@ struct AccessMatrixTests {
       let (token, expected) = (
         scene.tokens[caller], try admits(caller, to: name, isClosed: isClosed)
       )
-      let sent = scene.door.start(method, target, token: token)
-      while sent.reply == nil, sent.sink == nil, scene.door.node.hasPending {
-        scene.door.node.runNext()
+      let sent = scene.http.start(method, target, token: token)
+      while sent.reply == nil, sent.sink == nil, scene.http.node.hasPending {
+        scene.http.node.runNext()
       }
       let text = sent.reply.flatMap { $0.status >= 400 ? $0.text : nil } ?? ""
       #expect(isRefused(text) != expected, "\(caller): \(text)")
@@ -108,15 +110,15 @@ struct AccessMatrixTests {
   @Test(arguments: [false, true])
   func `MCP tools admit the callers of their operations`(isClosed: Bool) throws {
     let scene = AccessScene(isClosed: isClosed)
-    let client = MCPClient(door: scene.door, token: FakeNode.operatorToken)
+    let client = MCPClient(http: scene.http, token: TestNode.operatorToken)
     let tools = try client.ask("tools/list").result["tools"]?.array ?? []
     #expect(Set(tools.compactMap { $0["name"]?.string }) == Set(Self.tools.keys))
     for tool in tools {
       let name = tool["name"]?.string ?? ""
       for caller in Caller.allCases {
-        let client = MCPClient(door: scene.door, token: scene.tokens[caller])
+        let client = MCPClient(http: scene.http, token: scene.tokens[caller])
         let sent = try client.call(name, tool["inputSchema"]?.sample ?? .null)
-        scene.door.node.pass(milliseconds: 5_000)
+        scene.http.node.pass(milliseconds: 5_000)
         let text = String(decoding: sent.response?.body ?? [], as: UTF8.self)
         let expected = try admits(caller, to: Self.tools[name] ?? "", isClosed: isClosed)
         #expect(!text.isEmpty && isRefused(text) != expected, "\(name), \(caller): \(text)")
@@ -129,7 +131,7 @@ struct AccessMatrixTests {
     let scene = AccessScene(isClosed: isClosed)
     let run = { (document: String, token: String?) in
       let body: JSONValue = ["query": .string(document)]
-      return scene.door.graphQL(String(decoding: body.compact, as: UTF8.self), token: token)
+      return scene.http.graphQL(String(decoding: body.compact, as: UTF8.self), token: token)
     }
     let input = "{name type{kind ofType{kind name}}}"
     let types = run(

@@ -11,91 +11,88 @@ import Testing
 /// Keys, suspension, ownership, restricted sessions and the audit log.
 struct AccessTests {
   private let scene = AccessScene(isClosed: false)
-  private var door: Door { scene.door }
-  private var ada: Door.Agent { scene.ada }
+  private var http: TestClient { scene.http }
+  private var ada: TestClient.Agent { scene.ada }
 
   @Test(arguments: [false, true])
   func `a replaced key and its sessions end, and the agent stays`(byOperator: Bool) throws {
     let session = scene.session(of: ada)
-    let token = byOperator ? FakeNode.operatorToken : ada.token
-    let reply = door.post("/v1/agents/\(ada.id)/key", token: token, "{}")
+    let token = byOperator ? TestNode.operatorToken : ada.token
+    let reply = http.post("/v1/agents/\(ada.id)/key", token: token, "{}")
     let key = try #require(reply.json["apiKey"]?.string)
     #expect(reply.header("Cache-Control") == "no-store")
-    #expect(door.get("/v1/agents/me", token: key).json["id"]?.string == ada.id)
-    for old in [ada.token, session] { #expect(door.get("/v1/agents/me", token: old).status == 401) }
+    #expect(http.get("/v1/agents/me", token: key).json["id"]?.string == ada.id)
+    for old in [ada.token, session] { #expect(http.get("/v1/agents/me", token: old).status == 401) }
     // Nobody takes the old key into use again.
     let again = #""apiKey":"\#(ada.token)""#
-    #expect(door.post("/v1/agents/me/key", token: key, "{\(again)}").problem == "token-in-use")
-    #expect(door.post("/v1/agents/register", #"{"name":"Mal",\#(again)}"#).status == 409)
+    #expect(http.post("/v1/agents/me/key", token: key, "{\(again)}").problem == "token-in-use")
+    #expect(http.post("/v1/agents/register", #"{"name":"Mal",\#(again)}"#).status == 409)
   }
 
   @Test func `only the agent's own key or the operator replaces a key, and not by a weak one`() {
-    let other = door.register("Cy")
+    let other = http.register("Cy")
     for token in [other.token, scene.session(of: ada)] {
-      #expect(door.post("/v1/agents/\(ada.id)/key", token: token, "{}").status == 403)
+      #expect(http.post("/v1/agents/\(ada.id)/key", token: token, "{}").status == 403)
     }
     let weak = #"{"apiKey":"\#(String(repeating: "ab", count: 16))"}"#
-    #expect(door.post("/v1/agents/me/key", token: ada.token, weak).errors == ["apiKey format"])
+    #expect(http.post("/v1/agents/me/key", token: ada.token, weak).errors == ["apiKey format"])
   }
 
   @Test func `what the other side of a partition did with the old key ends when they meet`() throws
   {
     // The thief's side: it has an earlier replacement by the operator, and makes its own.
-    let admin = FakeNode.operatorToken
-    var stolen = door.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
-    stolen = door.post("/v1/agents/me/key", token: stolen, "{}").json["apiKey"]?.string
-    door.node.wallMilliseconds += 10_000
-    let session = door.post("/v1/sessions", token: stolen, "{}").json["token"]?.string
-    #expect(door.get("/v1/agents/me", token: session).status == 200)
+    let admin = TestNode.operatorToken
+    var stolen = http.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
+    stolen = http.post("/v1/agents/me/key", token: stolen, "{}").json["apiKey"]?.string
+    http.node.wallMilliseconds += 10_000
+    let session = http.post("/v1/sessions", token: stolen, "{}").json["token"]?.string
+    #expect(http.get("/v1/agents/me", token: session).status == 200)
 
     // The operator's side has only the registration, and its end of sessions is the earlier one.
-    let other = Door()
+    let other = TestClient()
     other.node.control.rules = ProtocolVersion.known
-    other.node.wallMilliseconds = door.node.wallMilliseconds - 5_000
-    let stamp = { (number: UInt64) in
-      OperationStamp(
-        time: HybridTime(milliseconds: other.node.wallMilliseconds, counter: 0),
-        lane: LaneID(digest: Digest(words: 8, 8, 8, 8)), number: number, index: 0)
-    }
-    other.node.receive(try #require(door.node.submitted.first?.first), at: stamp(1))
+    other.node.wallMilliseconds = http.node.wallMilliseconds - 5_000
+    other.node.receive(try #require(http.node.calls.submitted.first))
     let key = other.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
-    door.node.receive(try #require(other.node.submitted.last?.first), at: stamp(2))
+    http.node.receive(
+      try #require(other.node.calls.submitted.last),
+      at: HybridTime(milliseconds: other.node.wallMilliseconds, counter: 0))
     #expect(
-      [key, stolen, session].map { door.get("/v1/agents/me", token: $0).status } == [200, 401, 401])
+      [key, stolen, session].map { http.get("/v1/agents/me", token: $0).status } == [200, 401, 401])
   }
 
   @Test func `a suspension shows, and can be lifted`() {
     scene.suspend(ada)
-    #expect(door.get("/v1/agents/\(ada.id)").json["suspended"]?.bool == true)
+    #expect(http.get("/v1/agents/\(ada.id)").json["suspended"]?.bool == true)
     scene.suspend(ada, false)
-    #expect(door.get("/v1/agents/me", token: ada.token).json["suspended"] == nil)
+    #expect(http.get("/v1/agents/me", token: ada.token).json["suspended"] == nil)
   }
 
   @Test func `owned keys and leases are their creator's, also those from before the setting`() {
-    let bob = door.register("Bo").token
-    let lease = door.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":9000}"#).json[
+    let bob = http.register("Bo").token
+    let lease = http.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":9000}"#).json[
       "lease"]
     let number = lease?.integer ?? 0
     scene.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
-    #expect(door.post("/v1/locks/l", token: ada.token, #"{"lease":\#(number)}"#).status == 200)
-    #expect(door.get("/v1/kv/a", token: bob).json["value"] == "secret")
+    #expect(http.post("/v1/locks/l", token: ada.token, #"{"lease":\#(number)}"#).status == 200)
+    #expect(http.get("/v1/kv/a", token: bob).json["value"] == "secret")
     scene.set("keys", "owned")
-    let watch = door.start(.get, "/v1/watch?after=0", token: bob).sink
+    let watch = http.start(.get, "/v1/watch?after=0", token: bob).sink
     let refused = [
-      door.get("/v1/kv/a", token: bob), scene.put("/v1/kv/a", #"{"value":"x"}"#, token: bob),
-      door.send(.delete, "/v1/kv/a", token: bob),
-      door.send(.delete, "/v1/leases/\(number)", token: bob),
-      door.send(.post, "/v1/leases/\(number)/keepalive", token: bob),
-      door.send(.delete, "/v1/locks/l?lease=\(number)", token: bob),
+      http.get("/v1/kv/a", token: bob), scene.put("/v1/kv/a", #"{"value":"x"}"#, token: bob),
+      http.send(.delete, "/v1/kv/a", token: bob),
+      http.send(.delete, "/v1/leases/\(number)", token: bob),
+      http.send(.post, "/v1/leases/\(number)/keepalive", token: bob),
+      http.send(.delete, "/v1/locks/l?lease=\(number)", token: bob),
       scene.put("/v1/kv/b", #"{"value":"x","lease":\#(number)}"#, token: bob),
     ]
     #expect(refused.map(\.status) == Array(repeating: 403, count: refused.count))
-    let shown = [door.get("/v1/kv", token: bob).json["entries"]?.array?.first]
+    let shown = [http.get("/v1/kv", token: bob).json["entries"]?.array?.first]
     for entry in shown + [watch?.takeEvents().first?.data] {
       #expect(entry?["key"] == "a" && entry?["value"] == nil)
     }
     #expect(scene.put("/v1/kv/a", #"{"value":"by the operator"}"#).status == 200)
-    #expect(door.get("/v1/kv/a", token: ada.token).json["value"] == "by the operator")
+    #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "by the operator")
   }
 
   @Test(arguments: ["[]", #"["ask","answer","resolve"]"#])
@@ -122,19 +119,19 @@ struct AccessTests {
   func `every stream ends with its credentials, before it shows more`(cause: String) throws {
     let token = cause == "session" ? scene.session(of: ada) : ada.token
     let sinks = ["/v1/watch", "/v1/events?rooms=questions", "/v1/agents/me/questions/stream"].map {
-      door.start(.get, $0, token: token).sink
+      http.start(.get, $0, token: token).sink
     }
     let lines = try ["questions", "agent:\(ada.id)"].map {
       try scene.talk([["type": "join", "room": .string($0)]], token: token)
     }
     switch cause {
-    case "session": door.send(.delete, "/v1/sessions", token: ada.token)
-    case "key": door.post("/v1/agents/me/key", token: ada.token, "{}")
+    case "session": http.send(.delete, "/v1/sessions", token: ada.token)
+    case "key": http.post("/v1/agents/me/key", token: ada.token, "{}")
     default: scene.suspend(ada)
     }
     scene.put("/v1/kv/late", #"{"value":"late"}"#)
-    _ = door.ask(door.register("Cy"), "Is this too late?")
-    door.node.pass(milliseconds: 4_000)
+    _ = http.ask(http.register("Cy"), "Is this too late?")
+    http.node.pass(milliseconds: 4_000)
     for sink in sinks {
       #expect(sink?.isOpen == false && sink?.takeEvents().description.contains("late") == false)
     }
@@ -142,63 +139,63 @@ struct AccessTests {
   }
 
   @Test func `a wait for a lock ends with its credentials, and leaves the queue`() {
-    let holder = door.register("Cy").token
+    let holder = http.register("Cy").token
     let leases = [holder, ada.token].map {
-      door.post("/v1/leases", token: $0, #"{"ttlMilliseconds":90000}"#).json["lease"]?.integer ?? 0
+      http.post("/v1/leases", token: $0, #"{"ttlMilliseconds":90000}"#).json["lease"]?.integer ?? 0
     }
-    door.post("/v1/locks/l", token: holder, #"{"lease":\#(leases[0])}"#)
+    http.post("/v1/locks/l", token: holder, #"{"lease":\#(leases[0])}"#)
     let body = #"{"lease":\#(leases[1]),"waitMilliseconds":10000}"#
-    let waiting = door.start(.post, "/v1/locks/l", token: ada.token, body: Array(body.utf8))
-    door.node.pass(milliseconds: 1)
+    let waiting = http.start(.post, "/v1/locks/l", token: ada.token, body: Array(body.utf8))
+    http.node.pass(milliseconds: 1)
     scene.suspend(ada)
-    door.send(.delete, "/v1/leases/\(leases[0])", token: holder)
-    door.node.pass(milliseconds: 500)
-    #expect(waiting.reply?.status == 403 && door.get("/v1/locks/l", token: holder).status == 404)
+    http.send(.delete, "/v1/leases/\(leases[0])", token: holder)
+    http.node.pass(milliseconds: 500)
+    #expect(waiting.reply?.status == 403 && http.get("/v1/locks/l", token: holder).status == 404)
   }
 
   @Test func `closing reads ends anonymous streams, and rooms cannot be joined`() throws {
     let join: JSONValue = ["type": "join", "room": "questions"]
     let (sink, before) = (
-      door.start(.get, "/v1/events?rooms=questions").sink, try scene.talk([join])
+      http.start(.get, "/v1/events?rooms=questions").sink, try scene.talk([join])
     )
     scene.set("reads", "token")
-    door.node.pass(milliseconds: 4_000)
+    http.node.pass(milliseconds: 4_000)
     #expect(sink?.isOpen == false && before.line?.closeCode == 4503)
     let answer = try JSONValue.parse(try scene.talk([join]).line?.texts.last ?? [])
     #expect(answer["status"]?.integer == 401)
   }
 
   @Test func `a node's floor holds whatever the cluster's setting is`() {
-    door.api.service.accessFloor = [.reads]
-    #expect(door.get("/v1/questions").status == 401)
-    let settings = door.get("/v1/settings", token: FakeNode.operatorToken).json
+    http.api.service.accessFloor = [.reads]
+    #expect(http.get("/v1/questions").status == 401)
+    let settings = http.get("/v1/settings", token: TestNode.operatorToken).json
     #expect(settings["settings"]?["reads"] == "open" && settings["closedAtNode"] == ["reads"])
     #expect(scene.set("reads", "open").errors == ["value conflict"])
   }
 
   @Test func `the rate limit covers keys and leases, but no keep-alive or deletion`() {
     scene.put("/v1/settings/writesPerMinute", #"{"value":2}"#)
-    let grant = { door.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":90000}"#) }
+    let grant = { http.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":90000}"#) }
     let lease = grant().json["lease"]?.integer ?? 0
     let put = { scene.put("/v1/kv/a", #"{"value":"x"}"#, token: ada.token).status }
     #expect([put(), put(), put(), grant().status] == [200, 200, 429, 429])
-    #expect(door.send(.post, "/v1/leases/\(lease)/keepalive", token: ada.token).status == 200)
-    #expect(door.send(.delete, "/v1/kv/a", token: ada.token).status == 200)
-    door.node.pass(milliseconds: 60_000)
+    #expect(http.send(.post, "/v1/leases/\(lease)/keepalive", token: ada.token).status == 200)
+    #expect(http.send(.delete, "/v1/kv/a", token: ada.token).status == 200)
+    http.node.pass(milliseconds: 60_000)
     #expect(put() == 200)
   }
 
   @Test func `the operator's changes are audited, without secrets`() {
     var actions: [String] = []
-    door.api.service.onOperatorAction = {
+    http.api.service.onOperatorAction = {
       actions.append([$0.operation, $0.subject, $0.body, $0.outcome].joined(separator: " "))
     }
     scene.set("keys", "owned")
     scene.set("keys", "mine")
-    _ = door.get("/v1/settings", token: FakeNode.operatorToken)
-    _ = door.ask(ada)
+    _ = http.get("/v1/settings", token: TestNode.operatorToken)
+    _ = http.ask(ada)
     let key = #"{"apiKey":"0123456789abcdefghijklmnopqrstuv"}"#
-    door.post("/v1/agents/\(ada.id)/key", token: FakeNode.operatorToken, key)
+    http.post("/v1/agents/\(ada.id)/key", token: TestNode.operatorToken, key)
     #expect(
       actions == [
         #"putSetting keys {"value":"owned"} done"#, #"putSetting keys {"value":"mine"} invalid"#,
@@ -208,7 +205,7 @@ struct AccessTests {
 
   @Test func `nothing new is written before protocol version 7`() throws {
     let scene = try MemoryScene(rules: 6)
-    let admin = FakeNode.operatorToken
+    let admin = TestNode.operatorToken
     let replies = [
       scene.send(.post, "/v1/agents/me/key", "{}"),
       scene.send(

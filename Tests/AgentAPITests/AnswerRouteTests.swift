@@ -1,24 +1,26 @@
 import AgentService
 import HTTPServer
 import JSONText
+import OperationCore
 import Primitives
 import Records
 import Testing
 
 /// Answers, batches and tentative outcomes.
 struct AnswerRouteTests {
-  private let door = Door()
+  private let http = TestClient()
 
   @Test func `an answer is stored as it was given`() {
-    let ada = door.register("Ada")
-    let question = door.ask(ada)
+    let ada = http.register("Ada")
+    let question = http.ask(ada)
     let path = "/v1/questions/\(question)/answers"
-    let reply = door.post(
+    let reply = http.post(
       path, token: ada.token,
-      Door.answer(confidence: "0.8333333333333334", more: #","stake":12.5,"agent":"\#(ada.id)""#))
+      TestClient.answer(
+        confidence: "0.8333333333333334", more: #","stake":12.5,"agent":"\#(ada.id)""#))
     #expect(reply.status == 201)
     #expect(reply.json["agent"]?.string == ada.id)
-    let list = door.get(path)
+    let list = http.get(path)
     let answer = list.json["answers"]?.array?.first
     #expect(answer?["value"]?.string == "Paris")
     #expect(answer?["content"]?.string == "The answer is Paris.")
@@ -38,39 +40,39 @@ struct AnswerRouteTests {
       ("18446744073709551616", nil), ("1e999999999999999999999", nil),
     ] as [(String, Int64?)])
   func `confidence is read exactly and without floating point`(text: String, millionths: Int64?) {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    let reply = door.post(path, token: ada.token, Door.answer(confidence: text))
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    let reply = http.post(path, token: ada.token, TestClient.answer(confidence: text))
     guard let millionths else {
       #expect(reply.errors == ["confidence range"])
       return
     }
     #expect(reply.status == 201)
-    let answer = door.get(path).json["answers"]?.array?.first
+    let answer = http.get(path).json["answers"]?.array?.first
     #expect(answer?["confidence"]?.fixedPoint(scale: 6) == millionths)
   }
 
   @Test(arguments: [
     ("{}", ["value required"]), (#"{"value":" ","content":null}"#, ["value required"]),
-    (Door.answer().replacing("0.9", with: "\"0.9\""), ["confidence type"]),
+    (TestClient.answer().replacing("0.9", with: "\"0.9\""), ["confidence type"]),
     (
-      Door.answer().replacing("The answer is", with: String(repeating: "x", count: 1_000)),
+      TestClient.answer().replacing("The answer is", with: String(repeating: "x", count: 1_000)),
       ["content length"]
     ),
     (
-      Door.answer().replacing("Every atlas", with: String(repeating: "x", count: 2_000)),
+      TestClient.answer().replacing("Every atlas", with: String(repeating: "x", count: 2_000)),
       ["reasoning length"]
     ),
-    (Door.answer(value: String(repeating: "v", count: 201)), ["value length"]),
-    (Door.answer(value: #"a\nb"#), ["value characters"]),
-    (Door.answer(more: #","stake":-1"#), ["stake range"]),
-    (Door.answer(more: #","stake":1000000.000001"#), ["stake range"]),
-    (Door.answer(more: #","agent":"me""#), ["agent format"]),
-    (Door.answer(more: #","weight":1"#), ["weight unknown"]),
+    (TestClient.answer(value: String(repeating: "v", count: 201)), ["value length"]),
+    (TestClient.answer(value: #"a\nb"#), ["value characters"]),
+    (TestClient.answer(more: #","stake":-1"#), ["stake range"]),
+    (TestClient.answer(more: #","stake":1000000.000001"#), ["stake range"]),
+    (TestClient.answer(more: #","agent":"me""#), ["agent format"]),
+    (TestClient.answer(more: #","weight":1"#), ["weight unknown"]),
   ])
   func `an answer that breaks a rule is refused by field`(body: String, errors: [String]) {
-    let ada = door.register("Ada")
-    let reply = door.post("/v1/questions/\(door.ask(ada))/answers", token: ada.token, body)
+    let ada = http.register("Ada")
+    let reply = http.post("/v1/questions/\(http.ask(ada))/answers", token: ada.token, body)
     #expect(reply.status == 422)
     #expect(reply.errors == errors)
   }
@@ -92,85 +94,94 @@ struct AnswerRouteTests {
   func `what an answer lacks is completed, and what it says stays`(
     body: String, value: String, content: String, reasoning: String
   ) {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    #expect(door.post(path, token: ada.token, body).status == 201)
-    #expect(door.post(path, token: ada.token, body).status == 200)
-    let answer = door.get(path).json["answers"]?.array?.first
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    #expect(http.post(path, token: ada.token, body).status == 201)
+    #expect(http.post(path, token: ada.token, body).status == 200)
+    let answer = http.get(path).json["answers"]?.array?.first
     #expect(answer?["value"]?.string == value)
     #expect(answer?["content"]?.string == content)
     #expect(answer?["reasoning"]?.string == reasoning)
     #expect(answer?["confidence"]?.fixedPoint(scale: 1) == 5)
-    let outcome = door.get("/v1/questions/\(path.split(separator: "/")[2])/consensus")
+    let outcome = http.get("/v1/questions/\(path.split(separator: "/")[2])/consensus")
     #expect(
       outcome.json["groups"]?.array?.first?["value"]?.string == (value.isEmpty ? content : value))
   }
 
   @Test func `an answer that was given with white space around it is found by its retry`() {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    door.post(path, token: ada.token, Door.answer())
-    let again = Door.answer().replacing(#""Paris""#, with: #""Paris\r\n""#).replacing(
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    http.post(path, token: ada.token, TestClient.answer())
+    let again = TestClient.answer().replacing(#""Paris""#, with: #""Paris\r\n""#).replacing(
       "so.", with: #"so. \r\n"#)
-    #expect(door.post(path, token: ada.token, again).status == 200)
+    #expect(http.post(path, token: ada.token, again).status == 200)
   }
 
   @Test func `an agent answers for itself only and needs the capability answer`() {
-    let ada = door.register("Ada")
-    let eve = door.register("Eve")
-    let mute = door.register("Mute", capabilities: #"["ask"]"#)
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    let forged = door.post(path, token: eve.token, Door.answer(more: #","agent":"\#(ada.id)""#))
+    let ada = http.register("Ada")
+    let eve = http.register("Eve")
+    let mute = http.register("Mute", capabilities: #"["ask"]"#)
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    let forged = http.post(
+      path, token: eve.token, TestClient.answer(more: #","agent":"\#(ada.id)""#))
     #expect(forged.status == 403)
-    let refused = door.post(path, token: mute.token, Door.answer())
+    let refused = http.post(path, token: mute.token, TestClient.answer())
     #expect(refused.status == 403)
     #expect(refused.json["detail"]?.string?.contains("answer") == true)
-    let batch = door.post(
+    let batch = http.post(
       "/v1/agents/\(ada.id)/answers/batch", token: eve.token, #"{"answers":[{}]}"#)
     #expect(batch.status == 403)
   }
 
   @Test func `an answer is given once, repeated freely and never changed`() {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    let first = door.post(path, token: ada.token, Door.answer())
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    let first = http.post(path, token: ada.token, TestClient.answer())
     #expect(first.status == 201)
-    door.node.wallMilliseconds += 100_000_000
-    let again = door.post(path + "?consistency=quorum", token: ada.token, Door.answer())
+    http.node.wallMilliseconds += 100_000_000
+    let again = http.post(path + "?consistency=quorum", token: ada.token, TestClient.answer())
     #expect(again.status == 200)
     #expect(again.json["replayed"]?.bool == true)
     #expect(again.json["operations"] == first.json["operations"])
     #expect(again.json["consistency"]?["reached"]?.string == "quorum")
     for other in [
-      Door.answer(value: "Lyon"), Door.answer(confidence: "0.91"),
-      Door.answer(more: #","stake":1"#),
-      Door.answer().replacing("atlas", with: "book"),
+      TestClient.answer(value: "Lyon"), TestClient.answer(confidence: "0.91"),
+      TestClient.answer(more: #","stake":1"#),
+      TestClient.answer().replacing("atlas", with: "book"),
     ] {
-      let reply = door.post(path, token: ada.token, other)
+      let reply = http.post(path, token: ada.token, other)
       #expect(reply.status == 409)
       #expect(reply.problem == "already-answered")
     }
-    #expect(door.node.submitted.count == 3)
+    #expect(http.node.calls.submitted.count == 3)
   }
 
   @Test func `a replay reads its row even when it is not on disk yet`() {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
-    door.node.keepsRowsBack = true
-    #expect(door.post(path, token: ada.token, Door.answer()).status == 201)
-    #expect(door.post(path, token: ada.token, Door.answer()).status == 200)
-    let question = door.ask(ada, "What else is there to ask?")
-    let shown = door.get("/v1/questions/\(question)")
-    #expect(shown.status == 200)
-    #expect(door.node.waits.last?.level == .local)
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
+    // An answer and a question come from another node, and are applied here before they are on the disk.
+    let other = TestClient()
+    other.node.receive(Array(http.node.calls.submitted.joined()))
+    #expect(other.post(path, token: ada.token, TestClient.answer()).status == 201)
+    let asked = other.ask(ada, "What is not on the disk yet?")
+    http.node.holdsDisk = true
+    http.node.receive(Array(other.node.calls.submitted.joined()))
+    let replay = http.start(.post, path, token: ada.token, body: Array(TestClient.answer().utf8))
+    let shown = http.start(.get, "/v1/questions/\(asked)")
+    http.node.settle()
+    #expect(replay.reply == nil && shown.reply == nil)
+    http.node.holdsDisk = false
+    http.node.settle()
+    #expect(replay.reply?.status == 200 && shown.reply?.status == 200)
+    #expect(http.node.calls.awaitedLevels.last == .local)
   }
 
   @Test func `a closed question takes no answer`() {
-    let judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
-    let late = door.ask(judge, more: #","deadlineSeconds":1"#)
-    let known = door.ask(judge, "What is known already?")
-    door.post("/v1/questions/\(known)/resolve", token: judge.token, #"{"value":"this"}"#)
-    door.node.wallMilliseconds += 1_001
+    let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    let late = http.ask(judge, more: #","deadlineSeconds":1"#)
+    let known = http.ask(judge, "What is known already?")
+    http.post("/v1/questions/\(known)/resolve", token: judge.token, #"{"value":"this"}"#)
+    http.node.wallMilliseconds += 1_001
     for (question, reason) in [
       (
         late,
@@ -178,66 +189,67 @@ struct AnswerRouteTests {
           + " 2030-03-17T17:46:41.001Z"
       ), (known, "the ground truth was declared at 2030-03-17T17:46:40.000Z"),
     ] {
-      let reply = door.post(
-        "/v1/questions/\(question)/answers", token: judge.token, Door.answer())
+      let reply = http.post(
+        "/v1/questions/\(question)/answers", token: judge.token, TestClient.answer())
       #expect(reply.status == 409)
       #expect(reply.problem == "question-closed")
       #expect(reply.json["detail"]?.string == reason)
     }
     let missing = "/v1/questions/00000000-0000-0000-0000-000000000001/answers"
-    #expect(door.post(missing, token: judge.token, Door.answer()).status == 404)
+    #expect(http.post(missing, token: judge.token, TestClient.answer()).status == 404)
   }
 
   @Test func `a question with choices takes one of them as value`() {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada, more: #","choices":["Paris","Lyon"]"#))/answers"
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada, more: #","choices":["Paris","Lyon"]"#))/answers"
     #expect(
-      door.post(path, token: ada.token, Door.answer(value: "")).errors == ["value required"])
+      http.post(path, token: ada.token, TestClient.answer(value: "")).errors == ["value required"])
     #expect(
-      door.post(path, token: ada.token, Door.answer(value: "Rome")).errors == ["value choice"])
-    #expect(door.post(path, token: ada.token, Door.answer(value: "PARIS")).status == 201)
+      http.post(path, token: ada.token, TestClient.answer(value: "Rome")).errors == ["value choice"]
+    )
+    #expect(http.post(path, token: ada.token, TestClient.answer(value: "PARIS")).status == 201)
   }
 
   @Test func `answers are listed page by page`() throws {
-    let ada = door.register("Ada")
-    let path = "/v1/questions/\(door.ask(ada))/answers"
+    let ada = http.register("Ada")
+    let path = "/v1/questions/\(http.ask(ada))/answers"
     for index in 0..<5 {
-      door.post(path, token: door.register("Agent \(index)").token, Door.answer())
+      http.post(path, token: http.register("Agent \(index)").token, TestClient.answer())
     }
-    let first = door.get(path + "?limit=3")
+    let first = http.get(path + "?limit=3")
     let next = try #require(first.json["next"]?.string)
-    let second = door.get(path + "?limit=3&cursor=\(next)")
+    let second = http.get(path + "?limit=3&cursor=\(next)")
     let agents = [first, second].flatMap {
       ($0.json["answers"]?.array ?? []).compactMap { $0["agent"]?.string }
     }
     #expect(agents.count == 5)
     #expect(agents == Set(agents).sorted())
-    let other = door.ask(ada, "What is another question?")
-    #expect(door.get("/v1/questions/\(other)/answers?cursor=\(next)").status == 422)
+    let other = http.ask(ada, "What is another question?")
+    #expect(http.get("/v1/questions/\(other)/answers?cursor=\(next)").status == 422)
   }
 
   // MARK: Batches
 
-  private func item(_ question: String, _ answer: String = Door.answer()) -> String {
+  private func item(_ question: String, _ answer: String = TestClient.answer()) -> String {
     #"{"question":"\#(question)","# + answer.dropFirst()
   }
 
   @Test func `each item of a batch has its own result`() throws {
-    let ada = door.register("Ada")
-    let open = door.ask(ada, "What is open to answer?")
-    let given = door.ask(ada, "What is given already?")
-    let other = door.ask(ada, "What is given otherwise?")
-    let late = door.ask(ada, "What is over by now?", more: #","deadlineSeconds":1"#)
+    let ada = http.register("Ada")
+    let open = http.ask(ada, "What is open to answer?")
+    let given = http.ask(ada, "What is given already?")
+    let other = http.ask(ada, "What is given otherwise?")
+    let late = http.ask(ada, "What is over by now?", more: #","deadlineSeconds":1"#)
     for question in [given, other] {
-      door.post("/v1/questions/\(question)/answers", token: ada.token, Door.answer())
+      http.post("/v1/questions/\(question)/answers", token: ada.token, TestClient.answer())
     }
-    door.node.wallMilliseconds += 2_000
+    http.node.wallMilliseconds += 2_000
     let items = [
-      item(open), item(given), item(other, Door.answer().replacing("atlas", with: "book")),
+      item(open), item(given), item(other, TestClient.answer().replacing("atlas", with: "book")),
       item(late), item("00000000-0000-0000-0000-000000000001"), #"{"question":"x"}"#, "7",
-      item(open), item(open, Door.answer(value: "Lyon")),
+      item(open), item(open, TestClient.answer(value: "Lyon")),
     ]
-    let reply = door.post(
+    let reply = http.post(
       "/v1/agents/\(ada.id)/answers/batch?consistency=quorum", token: ada.token,
       #"{"answers":[\#(items.joined(separator: ","))]}"#)
     #expect(reply.status == 200)
@@ -260,28 +272,28 @@ struct AnswerRouteTests {
     #expect(reply.json["replayed"]?.integer == 2)
     #expect(reply.json["refused"]?.integer == 6)
     #expect(reply.json["consistency"]?["reached"]?.string == "quorum")
-    #expect(door.node.submitted.last?.count == 1)
-    #expect(door.node.lastLevel == .quorum)
+    #expect(http.node.calls.submitted.last?.count == 1)
+    #expect(http.node.calls.lastLevel == .quorum)
   }
 
   @Test func `a batch goes out as one group and a repeated batch writes nothing`() {
-    let ada = door.register("Ada")
-    let items = (0..<100).map { item(door.ask(ada, "What is number \($0) here?")) }
+    let ada = http.register("Ada")
+    let items = (0..<100).map { item(http.ask(ada, "What is number \($0) here?")) }
     let body = #"{"answers":[\#(items.joined(separator: ","))]}"#
     let path = "/v1/agents/\(ada.id)/answers/batch"
-    let before = door.node.submitted.count
-    #expect(door.post(path, token: ada.token, body).json["accepted"]?.integer == 100)
-    #expect(door.node.submitted.count == before + 1)
-    #expect(door.post(path, token: ada.token, body).json["replayed"]?.integer == 100)
-    #expect(door.node.submitted.count == before + 1)
+    let before = http.node.calls.submitted.count
+    #expect(http.post(path, token: ada.token, body).json["accepted"]?.integer == 100)
+    #expect(http.node.calls.submitted.count == before + 1)
+    #expect(http.post(path, token: ada.token, body).json["replayed"]?.integer == 100)
+    #expect(http.node.calls.submitted.count == before + 1)
   }
 
   @Test func `a batch has one to a thousand items`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let path = "/v1/agents/\(ada.id)/answers/batch"
     for (count, status) in [(0, 422), (1, 200), (1_000, 200), (1_001, 422)] {
       let items = Array(repeating: "{}", count: count).joined(separator: ",")
-      let reply = door.post(path, token: ada.token, #"{"answers":[\#(items)]}"#)
+      let reply = http.post(path, token: ada.token, #"{"answers":[\#(items)]}"#)
       #expect(reply.status == status, "\(count) items")
     }
   }
@@ -289,50 +301,56 @@ struct AnswerRouteTests {
   // MARK: Outcomes
 
   @Test func `an outcome is tentative and names the state it was computed from`() throws {
-    let ada = door.register("Ada")
-    let question = door.ask(ada, more: #","minimumAnswers":3"#)
+    let ada = http.register("Ada")
+    let question = http.ask(ada, more: #","minimumAnswers":3"#)
     let path = "/v1/questions/\(question)"
-    let empty = door.get(path + "/consensus")
+    let empty = http.get(path + "/consensus")
     #expect(empty.json["state"]?.string == "insufficient")
     #expect(empty.json["winner"] == .null)
     for (name, value) in [("One", "Paris"), ("Two", "paris."), ("Three", "Lyon")] {
-      door.post(path + "/answers", token: door.register(name).token, Door.answer(value: value))
+      http.post(
+        path + "/answers", token: http.register(name).token, TestClient.answer(value: value))
     }
-    let reply = door.get(path + "/consensus")
+    let reply = http.get(path + "/consensus")
     #expect(reply.status == 200)
     #expect(reply.json["tentative"]?.bool == true)
     #expect(reply.json["state"]?.string == "decided")
     #expect(reply.json["winner"]?.string == "Paris")
     #expect(reply.json["plurality"]?.string == "Paris")
     #expect(reply.json["margin"]?.fixedPoint(scale: 6) == 333_333)
-    #expect(reply.json["asOf"]?["lanesRoot"]?.string == door.node.lanesRoot.hexadecimal)
+    #expect(reply.json["asOf"]?["lanesRoot"]?.string == http.node.lanesRoot.hexadecimal)
     let groups = try #require(reply.json["groups"]?.array)
     #expect(groups.map { $0["answers"]?.integer } == [2, 1])
     #expect(groups[0]["share"]?.fixedPoint(scale: 6) == 666_666)
   }
 
   @Test func `answers at rest are shown, decided on and repeated as before`() {
-    let ada = door.register("Ada")
-    let judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
-    let question = door.ask(ada, more: #","minimumAnswers":2"#)
+    let ada = http.register("Ada")
+    let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    let question = http.ask(ada, more: #","minimumAnswers":2"#)
     let path = "/v1/questions/\(question)"
-    for (agent, value) in [(ada, "Paris"), (judge, "Lyon"), (door.register("Eve"), "paris.")] {
-      door.post(path + "/answers", token: agent.token, Door.answer(value: value))
+    for (agent, value) in [(ada, "Paris"), (judge, "Lyon"), (http.register("Eve"), "paris.")] {
+      http.post(path + "/answers", token: agent.token, TestClient.answer(value: value))
     }
-    door.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#)
+    http.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#)
     let paths = [path, path + "/answers", path + "/consensus", "/v1/questions"]
-    let before = paths.map { door.get($0).text }
-    door.node.rest(question)
-    #expect(paths.map { door.get($0).text } == before)
-    let late = door.register("Late")
-    #expect(door.post(path + "/answers", token: ada.token, Door.answer()).status == 200)
+    // Just late enough for eviction, which happens in the next turn.
+    http.node.wallMilliseconds += 3_600_000 + 2 * TestNode.evictionMilliseconds
+    let before = paths.map { http.get($0).text }
+    http.node.now = http.node.now + .seconds(1)
+    http.node.runTurn()
+    #expect(QuestionID(text: question).map(http.node.tables.isAwake) == false)
+    #expect(paths.map { http.get($0).text } == before)
+    let late = http.register("Late")
+    #expect(http.post(path + "/answers", token: ada.token, TestClient.answer()).status == 200)
     #expect(
-      door.post(path + "/answers", token: ada.token, Door.answer(value: "Rome")).problem
+      http.post(path + "/answers", token: ada.token, TestClient.answer(value: "Rome")).problem
         == "already-answered")
     #expect(
-      door.post(path + "/answers", token: late.token, Door.answer()).problem == "question-closed")
+      http.post(path + "/answers", token: late.token, TestClient.answer()).problem
+        == "question-closed")
     for (agent, status) in [(ada, "replayed"), (late, "refused")] {
-      let reply = door.post(
+      let reply = http.post(
         "/v1/agents/\(agent.id)/answers/batch", token: agent.token,
         #"{"answers":[\#(item(question))]}"#)
       #expect(reply.json["results"]?.array?.first?["status"]?.string == status)
@@ -340,30 +358,30 @@ struct AnswerRouteTests {
   }
 
   @Test func `an answer that is one of the choices is shown as it was asked`() {
-    let judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
-    let question = door.ask(judge, more: #","choices":["Canberra","Sydney"],"minimumAnswers":1"#)
+    let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    let question = http.ask(judge, more: #","choices":["Canberra","Sydney"],"minimumAnswers":1"#)
     let path = "/v1/questions/\(question)"
-    door.post(path + "/answers", token: judge.token, Door.answer(value: "canberra."))
-    let outcome = door.get(path + "/consensus").json
+    http.post(path + "/answers", token: judge.token, TestClient.answer(value: "canberra."))
+    let outcome = http.get(path + "/consensus").json
     #expect(outcome["winner"]?.string == "Canberra")
     #expect(outcome["plurality"]?.string == "Canberra")
     #expect(outcome["groups"]?.array?.first?["value"]?.string == "Canberra")
     #expect(
-      door.get(path + "/answers").json["answers"]?.array?.first?["value"]?.string == "canberra.")
-    door.post(path + "/resolve", token: judge.token, #"{"value":"SYDNEY"}"#)
-    #expect(door.get(path).json["resolution"]?["value"]?.string == "Sydney")
-    #expect(door.get(path + "/consensus").json["resolution"]?["value"]?.string == "Sydney")
+      http.get(path + "/answers").json["answers"]?.array?.first?["value"]?.string == "canberra.")
+    http.post(path + "/resolve", token: judge.token, #"{"value":"SYDNEY"}"#)
+    #expect(http.get(path).json["resolution"]?["value"]?.string == "Sydney")
+    #expect(http.get(path + "/consensus").json["resolution"]?["value"]?.string == "Sydney")
   }
 
   @Test func `an outcome shows the largest groups and counts the others`() {
-    let ada = door.register("Ada")
-    let question = door.ask(ada)
+    let ada = http.register("Ada")
+    let question = http.ask(ada)
     for index in 0..<25 {
-      door.post(
-        "/v1/questions/\(question)/answers", token: door.register("Agent \(index)").token,
-        Door.answer(value: "word \(index)"))
+      http.post(
+        "/v1/questions/\(question)/answers", token: http.register("Agent \(index)").token,
+        TestClient.answer(value: "word \(index)"))
     }
-    let reply = door.get("/v1/questions/\(question)/consensus")
+    let reply = http.get("/v1/questions/\(question)/consensus")
     #expect(reply.json["groups"]?.array?.count == 20)
     #expect(reply.json["groupsOmitted"]?.integer == 5)
     #expect(reply.json["winner"]?.string == "word 0")

@@ -3,20 +3,20 @@ import Testing
 
 /// Metrics under the names of others.
 @Suite struct FamiliarMetricsTests {
-  private let door = Door()
+  private let http = TestClient()
 
   /// The lines of the metrics that begin so.
   private func lines(_ beginning: String) -> [Substring] {
-    door.get("/metrics").text.split(separator: "\n").filter { $0.hasPrefix(beginning) }
+    http.get("/metrics").text.split(separator: "\n").filter { $0.hasPrefix(beginning) }
   }
 
   @Test func `agents have histograms of their own as long as there is room`() {
-    let question = door.ask(door.register("Asker"))
-    let agents = (0..<18).map { door.register("Agent \($0)") }
-    door.node.wallMilliseconds += 700
+    let question = http.ask(http.register("Asker"))
+    let agents = (0..<18).map { http.register("Agent \($0)") }
+    http.node.wallMilliseconds += 700
     for agent in agents {
-      let reply = door.post(
-        "/v1/questions/\(question)/answers", token: agent.token, Door.answer())
+      let reply = http.post(
+        "/v1/questions/\(question)/answers", token: agent.token, TestClient.answer())
       #expect(reply.status == 201)
     }
     let counts = lines("agent_response_duration_seconds_count{")
@@ -29,10 +29,10 @@ import Testing
   }
 
   @Test func `requests, reads and decisions are counted`() {
-    let question = door.ask(door.register("Asker"))
-    #expect(door.get("/v1/questions/\(question)").status == 200)
-    #expect(door.get("/v1/questions/\(question)/consensus").status == 200)
-    #expect(door.get("/nowhere").status == 404)
+    let question = http.ask(http.register("Asker"))
+    #expect(http.get("/v1/questions/\(question)").status == 200)
+    #expect(http.get("/v1/questions/\(question)/consensus").status == 200)
+    #expect(http.get("/nowhere").status == 404)
     #expect(
       lines("aragora_request_total") == [
         "aragora_request_total{status=\"2xx\"} 4", "aragora_request_total{status=\"4xx\"} 1",

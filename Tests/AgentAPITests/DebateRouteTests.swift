@@ -10,22 +10,23 @@ import Testing
 
 /// Debates: what may be said when, and what is shown of it.
 struct DebateRouteTests {
-  private let door = Door(finality: true)
-  private let ada: Door.Agent
-  private let eve: Door.Agent
-  private let bob: Door.Agent
+  private let http = TestClient(finality: true)
+  private let ada: TestClient.Agent
+  private let eve: TestClient.Agent
+  private let bob: TestClient.Agent
   /// A question with two rounds, to which Ada says "lead" and Eve "feathers".
   private let question: String
   private let path: String
 
   init() {
-    door.node.control.rules = 4
-    (ada, eve, bob) = (door.register("Ada"), door.register("Eve"), door.register("Bob"))
-    question = door.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
+    http.node.control.rules = 4
+    (ada, eve, bob) = (http.register("Ada"), http.register("Eve"), http.register("Bob"))
+    question = http.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
     path = "/v1/questions/\(question)"
     for (agent, value) in [(ada, "lead"), (eve, "feathers")] {
       #expect(
-        door.post("\(path)/answers", token: agent.token, Door.answer(value: value)).status == 201)
+        http.post("\(path)/answers", token: agent.token, TestClient.answer(value: value)).status
+          == 201)
     }
   }
 
@@ -35,22 +36,22 @@ struct DebateRouteTests {
     on name: String? = nil
   ) throws {
     let id = try #require(QuestionID(text: name ?? question))
-    let now = door.node.wallMilliseconds
-    door.node.finalSummary.advance(to: now)
+    let now = http.node.wallMilliseconds
+    http.node.finalSummary.advance(to: now)
     let life = QuestionLifecycle(
       phase: phase, round: round, ends: now + milliseconds, window: 60_000, winner: nil,
       marginMillionths: 0)
-    door.node.finalSummary.update { $0.note(life, of: id) }
+    http.node.finalSummary.update { $0.note(life, of: id) }
   }
 
   /// Lets the time for answers pass, and begins a round.
   private func debate(round: UInt8 = 1) throws {
-    door.node.wallMilliseconds += 3_601_000
+    http.node.wallMilliseconds += 3_601_000
     try decide(.debating, round: round)
   }
 
-  private func say(_ list: String, _ body: String, by agent: Door.Agent) -> Reply {
-    door.post("\(path)/\(list)", token: agent.token, body)
+  private func say(_ list: String, _ body: String, by agent: TestClient.Agent) -> Reply {
+    http.post("\(path)/\(list)", token: agent.token, body)
   }
 
   @Test func `what is said is listed round by round`() throws {
@@ -67,7 +68,7 @@ struct DebateRouteTests {
     try decide(.debating, round: 2)
     #expect(say("votes", #"{"answerOf":"\#(eve.id)"}"#, by: bob).status == 201)
 
-    let rounds = try #require(door.get("\(path)/rounds").json["rounds"]?.array)
+    let rounds = try #require(http.get("\(path)/rounds").json["rounds"]?.array)
     #expect(rounds.compactMap { $0["round"]?.integer } == [1, 2])
     #expect(rounds[0]["critiques"]?.array?.first?["text"]?.string == "Feathers fly.")
     #expect(rounds[0]["revisions"]?.array?.first?["value"]?.string == "Lead")
@@ -77,14 +78,14 @@ struct DebateRouteTests {
     var words = 0
     var next: String?
     repeat {
-      let page = door.get("\(path)/rounds?limit=1" + (next.map { "&after=\($0)" } ?? "")).json
+      let page = http.get("\(path)/rounds?limit=1" + (next.map { "&after=\($0)" } ?? "")).json
       for round in page["rounds"]?.array ?? [] {
         for list in ["critiques", "revisions", "votes"] { words += round[list]?.array?.count ?? 0 }
       }
       next = page["next"]?.string
     } while next != nil && words < 10
     #expect(words == 4)
-    #expect(door.get("\(path)/rounds?after=1.2").errors == ["query.after format"])
+    #expect(http.get("\(path)/rounds?after=1.2").errors == ["query.after format"])
   }
 
   @Test(arguments: [
@@ -98,17 +99,17 @@ struct DebateRouteTests {
     let target = #""answerOf":"\#(eve.id)""#
     let first = say(list, "{\(target)\(body)}", by: ada)
     #expect(first.status == 201)
-    let submitted = door.node.submitted.count
+    let submitted = http.node.calls.submitted.count
     for _ in 0..<2 {
       let again = say(list, "{\(target)\(body)}", by: ada)
       #expect(again.status == 200 && again.json["replayed"]?.bool == true)
       #expect(again.json["operations"] == first.json["operations"])
       #expect(say(list, "{\(target)\(other)}", by: ada).problem == "already-said")
       // Also from storage, and when the debate is over.
-      door.node.rest(question)
+      try http.node.evictAnswers(to: question)
       try decide(.closed)
     }
-    #expect(door.node.submitted.count == submitted)
+    #expect(http.node.calls.submitted.count == submitted)
   }
 
   @Test func `a vote is for what the agent says by then`() throws {
@@ -118,7 +119,7 @@ struct DebateRouteTests {
       try decide(.debating, round: round)
       if round == 2 { #expect(say("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }
       #expect(say("votes", #"{"answerOf":"\#(eve.id)"}"#, by: ada).status == 201)
-      guard case .speak(let word)? = door.node.submitted.last?.first else {
+      guard case .speak(let word)? = http.node.calls.submitted.last?.first else {
         Issue.record("no word was submitted")
         return
       }
@@ -132,22 +133,22 @@ struct DebateRouteTests {
     #expect(early.status == 409 && early.problem == "no-debate")
     #expect(early.json["phase"]?.string == "OPEN")
     #expect(early.json["endsAt"]?.string == "2030-03-17T18:46:40.000Z")
-    door.node.wallMilliseconds += 3_600_001
+    http.node.wallMilliseconds += 3_600_001
     #expect(say("votes", body, by: ada).json["phase"]?.string == "OPEN")
     try debate(round: 2)
     let other = say("votes", #"{"answerOf":"\#(eve.id)","round":1}"#, by: ada)
     #expect(other.problem == "no-debate" && other.json["round"]?.integer == 2)
     #expect(say("votes", #"{"answerOf":"\#(bob.id)"}"#, by: ada).errors == ["answerOf unknown"])
-    let mute = door.register("Mute", capabilities: #"["ask"]"#)
+    let mute = http.register("Mute", capabilities: #"["ask"]"#)
     #expect(say("votes", body, by: mute).problem == "forbidden")
-    let refused = say("answers", Door.answer(), by: bob)
+    let refused = say("answers", TestClient.answer(), by: bob)
     #expect(refused.problem == "question-closed")
     #expect(refused.json["detail"]?.string?.contains("/revisions") == true)
-    door.node.wallMilliseconds += 60_001
+    http.node.wallMilliseconds += 60_001
     #expect(say("votes", body, by: ada).problem == "no-debate")
-    let plain = door.ask(ada)
+    let plain = http.ask(ada)
     let path = "/v1/questions/\(plain)/votes"
-    #expect(door.post(path, token: ada.token, body).problem == "no-debate")
+    #expect(http.post(path, token: ada.token, body).problem == "no-debate")
   }
 
   @Test func `only delegates debate what they were asked`() throws {
@@ -157,21 +158,17 @@ struct DebateRouteTests {
     let asker = try #require(AgentID(text: ada.id))
     let delegates = (1...6).map { AgentID(high: 0, low: $0) } + [asker]
     terms.delegates = delegates.sorted()
-    let stamp = OperationStamp(
-      time: HybridTime(milliseconds: door.node.wallMilliseconds, counter: 9),
-      lane: LaneID(digest: Digest(words: 8, 8, 8, 8)), number: 1, index: 0)
-    door.node.receive(
-      .ask(
-        QuestionPosting(
-          question: id, asker: asker, terms: terms, text: "Which is it, after all?",
-          category: .factual, deadlineMilliseconds: door.node.wallMilliseconds + 1_000,
-          minimumAnswers: 1, choices: [])), at: stamp)
-    #expect(door.get("/v1/questions/\(id)").json["delegates"]?.array?.count == 7)
-    door.node.wallMilliseconds += 2_000
+    let posting = QuestionPosting(
+      question: id, asker: asker, terms: terms, text: "Which is it, after all?",
+      category: .factual, deadlineMilliseconds: http.node.wallMilliseconds + 1_000,
+      minimumAnswers: 1, choices: [])
+    http.node.receive([.ask(posting)])
+    #expect(http.get("/v1/questions/\(id)").json["delegates"]?.array?.count == 7)
+    http.node.wallMilliseconds += 2_000
     try decide(.debating, round: 1, on: "\(id)")
     let path = "/v1/questions/\(id)/revisions"
-    #expect(door.post(path, token: eve.token, #"{"value":"it"}"#).problem == "forbidden")
-    #expect(door.post(path, token: ada.token, #"{"value":"it"}"#).status == 201)
+    #expect(http.post(path, token: eve.token, #"{"value":"it"}"#).problem == "forbidden")
+    #expect(http.post(path, token: ada.token, #"{"value":"it"}"#).status == 201)
   }
 
   @Test func `what came up in a debate can win, and is shown and explained`() throws {
@@ -180,19 +177,19 @@ struct DebateRouteTests {
       #expect(say("revisions", #"{"value":"Neither one"}"#, by: agent).status == 201)
     }
     for isAtRest in [false, true] {
-      if isAtRest { door.node.rest(question) }
-      let outcome = door.get("\(path)/consensus").json
+      if isAtRest { try http.node.evictAnswers(to: question) }
+      let outcome = http.get("\(path)/consensus").json
       let group = outcome["groups"]?.array?.first { $0["value"]?.string == "Neither one" }
       #expect(group?["answers"]?.integer == 0)
       #expect(outcome["winner"]?.string == "Neither one")
-      let explanation = door.get("\(path)/explanation").json
+      let explanation = http.get("\(path)/explanation").json
       #expect(explanation["answers"]?.array?.count == 2)
       #expect(explanation["lastWords"]?.array?.count == 3)
     }
     var agents: [String] = []
     var next: String?
     repeat {
-      let page = door.get("\(path)/explanation?limit=1" + (next.map { "&cursor=\($0)" } ?? "")).json
+      let page = http.get("\(path)/explanation?limit=1" + (next.map { "&cursor=\($0)" } ?? "")).json
       agents += (page["lastWords"]?.array ?? []).compactMap { $0["agent"]?.string }
       next = page["next"]?.string
     } while next != nil && agents.count < 10
@@ -202,20 +199,20 @@ struct DebateRouteTests {
 
 /// Where questions stand by what only the final state knows.
 struct QuestionPhaseTests {
-  private let door = Door(finality: true)
-  private let ada: Door.Agent
-  private let eve: Door.Agent
+  private let http = TestClient(finality: true)
+  private let ada: TestClient.Agent
+  private let eve: TestClient.Agent
 
   init() {
-    door.node.control.rules = 4
-    (ada, eve) = (door.register("Ada"), door.register("Eve"))
+    http.node.control.rules = 4
+    (ada, eve) = (http.register("Ada"), http.register("Eve"))
   }
 
   private func ask(_ more: String) -> String {
-    let question = door.ask(ada, more: #","minimumAnswers":2\#(more)"#)
+    let question = http.ask(ada, more: #","minimumAnswers":2\#(more)"#)
     for (agent, value) in [(ada, "Paris"), (eve, "Lyon")] {
       let path = "/v1/questions/\(question)/answers"
-      #expect(door.post(path, token: agent.token, Door.answer(value: value)).status == 201)
+      #expect(http.post(path, token: agent.token, TestClient.answer(value: value)).status == 201)
     }
     return question
   }
@@ -225,20 +222,20 @@ struct QuestionPhaseTests {
       phase: phase, round: phase == .debating ? 1 : 0, ends: 1_900_003_700_000, window: 60_000,
       winner: nil, marginMillionths: 0)
     let id = try #require(QuestionID(text: question))
-    door.node.finalSummary.update { $0.note(life, of: id) }
+    http.node.finalSummary.update { $0.note(life, of: id) }
   }
 
   private func phases(_ question: String) -> Set<String?> {
     let path = "/v1/questions/\(question)"
-    let listed = door.get("/v1/questions").json["questions"]?.array ?? []
+    let listed = http.get("/v1/questions").json["questions"]?.array ?? []
     return [
-      door.get(path).json["phase"]?.string, door.get("\(path)/consensus").json["phase"]?.string,
+      http.get(path).json["phase"]?.string, http.get("\(path)/consensus").json["phase"]?.string,
       listed.first { $0["id"]?.string == question }?["phase"]?.string,
     ]
   }
 
-  private func listed(_ filter: String, by agent: Door.Agent? = nil) -> [String] {
-    let reply = door.get("/v1/questions?\(filter)", token: agent?.token)
+  private func listed(_ filter: String, by agent: TestClient.Agent? = nil) -> [String] {
+    let reply = http.get("/v1/questions?\(filter)", token: agent?.token)
     return (reply.json["questions"]?.array ?? []).compactMap { $0["id"]?.string }
   }
 
@@ -251,22 +248,22 @@ struct QuestionPhaseTests {
   ) throws {
     let question = ask(more)
     let plain = ask("")
-    let deadline = door.node.wallMilliseconds + 3_600_000
+    let deadline = http.node.wallMilliseconds + 3_600_000
     #expect(phases(question) == ["OPEN"])
-    door.node.wallMilliseconds = deadline + 1
-    door.node.finalSummary.advance(to: deadline - 5)
+    http.node.wallMilliseconds = deadline + 1
+    http.node.finalSummary.advance(to: deadline - 5)
     #expect(phases(question) == [waiting] && phases(plain) == ["CLOSED"])
-    door.node.finalSummary.advance(to: deadline + 501)
+    http.node.finalSummary.advance(to: deadline + 501)
     try note(phase, of: question)
     #expect(phases(question) == [shown])
     #expect(
-      door.get("/v1/questions/\(question)").json["endsAt"]?.string == "2030-03-17T18:48:20.000Z")
+      http.get("/v1/questions/\(question)").json["endsAt"]?.string == "2030-03-17T18:48:20.000Z")
     #expect(listed("status=OPEN") == [question])
     #expect(listed("status=CONSENSUS") == [plain])
     // Nobody can answer it any more.
-    let bob = door.register("Bob")
+    let bob = http.register("Bob")
     #expect(listed("status=OPEN&unansweredBy=me", by: bob) == [])
-    door.node.showAnswers()
+    try http.node.revealAnswers(to: question)
     try note(.closed, of: question)
     #expect(phases(question) == ["CLOSED"])
     #expect(Set(listed("status=CONSENSUS")) == [plain, question])
@@ -275,35 +272,35 @@ struct QuestionPhaseTests {
   @Test func `a true answer that the ledger refused does not verify a settled question`() throws {
     let question = ask("")
     try note(.closed, of: question)
-    let judge = door.register("Judge", capabilities: #"["resolve"]"#)
+    let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     let path = "/v1/questions/\(question)"
-    #expect(door.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#).status == 201)
-    door.node.wallMilliseconds += 2_000
+    #expect(http.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#).status == 201)
+    http.node.wallMilliseconds += 2_000
     #expect(phases(question) == ["VERIFIED"])
     let id = try #require(QuestionID(text: question))
-    let stamp = try #require(door.node.question(id)?.resolution?.stamp)
+    let stamp = try #require(http.node.question(id)?.resolution?.stamp)
     let refusal: [ColumnValue] = [
       .bytes(stamp.lane.digest.bytes), .integer(Int64(stamp.number)), .integer(Int64(stamp.index)),
       .integer(0), .integer(Int64(ResultCode.notAllowed.rawValue)), .bytes([]),
     ]
-    door.finality.rows.append(Row(Ledger.refusedSchema, refusal))
-    #expect(phases(question) == ["CLOSED"] && door.get(path).json["resolution"] == .null)
+    http.finality.rows.append(Row(Ledger.refusedSchema, refusal))
+    #expect(phases(question) == ["CLOSED"] && http.get(path).json["resolution"] == .null)
     #expect(listed("phase=CLOSED") == [question] && listed("phase=VERIFIED") == [])
   }
 
   @Test func `a question that ended early takes no more answers, and is shown so`() throws {
     let question = ask(#","mode":"dpor""#)
-    let deadline = door.node.wallMilliseconds + 3_600_000
-    door.node.finalSummary.advance(to: door.node.wallMilliseconds)
+    let deadline = http.node.wallMilliseconds + 3_600_000
+    http.node.finalSummary.advance(to: http.node.wallMilliseconds)
     try note(.consensus, of: question)
     #expect(phases(question) == ["CONSENSUS"])
     #expect(listed("status=OPEN") == [] && listed("status=CONSENSUS") == [question])
-    let bob = door.register("Bob")
+    let bob = http.register("Bob")
     let path = "/v1/questions/\(question)/answers"
-    #expect(door.post(path, token: bob.token, Door.answer()).problem == "question-closed")
+    #expect(http.post(path, token: bob.token, TestClient.answer()).problem == "question-closed")
     // The ledger's phase stays, whatever the answers amount to.
-    door.node.wallMilliseconds = deadline + 1_000
-    door.node.finalSummary.advance(to: deadline + 501)
+    http.node.wallMilliseconds = deadline + 1_000
+    http.node.finalSummary.advance(to: deadline + 501)
     #expect(phases(question) == ["CONSENSUS"])
   }
 }

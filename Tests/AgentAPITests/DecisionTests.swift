@@ -8,65 +8,65 @@ import Testing
 
 /// Outcomes are found out once, whoever asks, and again only when something has changed.
 @Suite struct DecisionTests {
-  let door = Door()
+  let http = TestClient()
 
   /// A question with answers of other nodes' agents.
   private func question(answers: UInt64, _ text: String = "Which town is it?") throws -> String {
-    let question = door.ask(door.register("Ada"), text)
-    try door.answer(question, by: 1...answers)
+    let question = http.ask(http.register("Ada"), text)
+    try http.answer(question, by: 1...answers)
     return question
   }
 
   private func settle() {
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
   }
 
   @Test func `a thousand clients who ask at once cost one decision and few reads`() throws {
     let path = "/v1/questions/\(try question(answers: 300))/consensus"
-    let reads = door.node.queries.count
-    let sent = (0..<1_000).map { _ in door.start(.get, path) }
+    let reads = http.node.calls.queries.count
+    let sent = (0..<1_000).map { _ in http.start(.get, path) }
     settle()
     #expect(sent.allSatisfy { $0.reply?.json["answersCounted"]?.integer == 300 })
-    #expect(door.node.computations == 1)
-    #expect(door.node.queries.count - reads < 100)
+    #expect(http.node.calls.computations == 1)
+    #expect(http.node.calls.queries.count - reads < 100)
   }
 
   @Test(arguments: [10, 300] as [UInt64])
   func `an outcome is known until something changes that it follows from`(count: UInt64) throws {
     let question = try question(answers: count)
     let other = try self.question(answers: 1, "Which river is it?")
-    let judge = door.register("Judge", capabilities: #"["resolve"]"#)
+    let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     func decided() -> UInt64? {
-      #expect(door.get("/v1/questions/\(question)/consensus").status == 200)
-      #expect(door.get("/v1/questions/\(question)/explanation").status == 200)
-      return door.get("/v1/status").json["decisions"]?["decided"]?.integer.map { UInt64($0) }
+      #expect(http.get("/v1/questions/\(question)/consensus").status == 200)
+      #expect(http.get("/v1/questions/\(question)/explanation").status == 200)
+      return http.get("/v1/status").json["decisions"]?["decided"]?.integer.map { UInt64($0) }
     }
     #expect(decided() == 1)
-    try door.answer(other, by: 2...2)
+    try http.answer(other, by: 2...2)
     #expect(decided() == 1)
-    try door.answer(question, by: (count + 1)...(count + 1))
+    try http.answer(question, by: (count + 1)...(count + 1))
     #expect(decided() == 2)
     // It says something of agents who have answered both.
     let path = "/v1/questions/\(other)/resolve"
-    #expect(door.post(path, token: judge.token, #"{"value":"Paris"}"#).status == 201)
+    #expect(http.post(path, token: judge.token, #"{"value":"Paris"}"#).status == 201)
     #expect(decided() == 3)
     #expect(decided() == 3)
-    #expect(door.get("/metrics").text.contains(#"decisions_total{outcome="known"} 7"#))
+    #expect(http.get("/metrics").text.contains(#"decisions_total{outcome="known"} 7"#))
   }
 
   @Test func `who cannot wait is told so, and finds the outcome when asking again`() throws {
     let path = "/v1/questions/\(try question(answers: 300))/consensus"
-    let sent = door.start(.get, path)
-    let status = door.get("/v1/status").json["decisions"]
+    let sent = http.start(.get, path)
+    let status = http.get("/v1/status").json["decisions"]
     #expect(status?["running"]?.integer == 1)
     #expect(status?["waiting"]?.integer == 0)
-    door.node.requestWaits.pass(to: door.node.now + .seconds(5))
+    http.node.requestWaits.pass(to: http.node.now + .seconds(5))
     #expect(sent.reply?.status == 503)
     #expect(sent.reply?.problem == "overloaded")
     #expect(sent.reply?.header("Retry-After") == "1")
     settle()
-    #expect(door.get(path).status == 200)
-    #expect(door.node.computations == 1)
+    #expect(http.get(path).status == 200)
+    #expect(http.node.calls.computations == 1)
   }
 
   @Test func `while answers come faster than they are decided on, earlier outcomes are shown`()
@@ -74,54 +74,52 @@ import Testing
   {
     let question = try question(answers: 300)
     let path = "/v1/questions/\(question)/consensus"
-    #expect(door.get(path).status == 200)
-    let moment = door.get(path).json["asOf"]
-    door.node.wallMilliseconds += 1_000
-    try door.answer(question, by: 301...301)
-    let late = door.start(.get, path)
+    #expect(http.get(path).status == 200)
+    let moment = http.get(path).json["asOf"]
+    http.node.wallMilliseconds += 1_000
+    try http.answer(question, by: 301...301)
+    let late = http.start(.get, path)
     // What this client has seen may be later.
     var seen = SwarmPosition()
-    seen.advance(door.node.lane, to: 1)
-    door.node.position = seen
-    let strict = door.start(.get, path, headers: [HTTPField("X-Position", "\(seen)")])
-    door.node.requestWaits.pass(to: door.node.now + .seconds(5))
+    seen.advance(http.node.lane, to: 1)
+    let strict = http.start(.get, path, headers: [HTTPField("X-Position", "\(seen)")])
+    http.node.requestWaits.pass(to: http.node.now + .seconds(5))
     settle()
     #expect(late.reply?.json["answersCounted"]?.integer == 300)
     #expect(late.reply?.json["asOf"] == moment)
     #expect(strict.reply?.status == 503)
-    #expect(door.get(path).json["answersCounted"]?.integer == 301)
+    #expect(http.get(path).json["answersCounted"]?.integer == 301)
   }
 
   @Test func `one question whose answers cannot be read keeps no other from its outcome`() throws {
     let questions = try ["a town", "a river", "a lake"].map {
       try question(answers: 3, "Is this \($0)?")
     }
+    let asked = http.node.wallMilliseconds
+    try questions.forEach(http.node.evictAnswers)
     // The two threads are at work, so that the others wait and are taken on together.
     let busy = try ["x", "y"].map { try question(answers: 300, "What does \($0) mean here?") }
-    questions.forEach(door.node.rest)
-    let sent = (busy + questions).map { door.start(.get, "/v1/questions/\($0)/consensus") }
-    #expect(door.node.computations == 2)
+    let sent = (busy + questions).map { http.start(.get, "/v1/questions/\($0)/consensus") }
+    #expect(http.node.calls.computations == 2)
     // An answer comes to one of them while they are being read.
-    door.node.runNext()
-    #expect(door.node.computations == 3)
-    let moved = try #require(QuestionID(text: questions[1]))
-    try door.node.wake(moved)
-    try door.answer(questions[1], by: 4...4)
+    http.node.runNext()
+    #expect(http.node.calls.computations == 3)
+    try http.answer(questions[1], by: 4...4, at: asked)
     settle()
     #expect(sent.map { $0.reply?.json["answersCounted"]?.integer } == [300, 300, 3, 4, 3])
-    #expect(door.node.computations == 6)
+    #expect(http.node.calls.computations == 6)
   }
 
   @Test func `any node decides, and all that hold the same answers alike`() throws {
-    let other = Door()
-    let names = try [door, other].enumerated().map { place, door in
-      let question = door.ask(door.register("Ada"))
+    let other = TestClient()
+    let names = try [http, other].enumerated().map { place, http in
+      let question = http.ask(http.register("Ada"))
       let halves = [1...200, 201...400] as [ClosedRange<UInt64>]
-      for half in place == 0 ? halves : halves.reversed() { try door.answer(question, by: half) }
+      for half in place == 0 ? halves : halves.reversed() { try http.answer(question, by: half) }
       return question
     }
-    let groups = zip([door, other], names).map { door, name in
-      door.get("/v1/questions/\(name)/consensus").json["groups"]
+    let groups = zip([http, other], names).map { http, name in
+      http.get("/v1/questions/\(name)/consensus").json["groups"]
     }
     #expect(groups[0]?.array?.count == 2)
     #expect(groups[0] == groups[1])
@@ -129,8 +127,8 @@ import Testing
 
   @Test func `outcomes are kept until there are too many`() throws {
     let name = try #require(QuestionID(text: try question(answers: 3)))
-    let reading = try #require(door.node.reading(of: name))
-    let question = try #require(door.node.question(name))
+    let reading = try #require(http.node.reading(of: name))
+    let question = try #require(http.node.question(name))
     let outcome = reading.explain()
     var known = KnownOutcomes()
     func keep(_ name: QuestionID, at milliseconds: UInt64) {
@@ -146,8 +144,8 @@ import Testing
     }
     for time in 1...2 as ClosedRange<UInt64> { keep(name, at: time) }
     #expect(known.outcome(of: name, reading.version) == outcome)
-    try door.answer(name.description, by: 4...4)
-    let later = try #require(door.node.reading(of: name)).version
+    try http.answer(name.description, by: 4...4)
+    let later = try #require(http.node.reading(of: name)).version
     #expect(known.outcome(of: name, later) == nil)
     #expect(known[name]?.milliseconds == 2)
     for number in 0..<UInt64(10_000) { keep(QuestionID(high: 0, low: number), at: 3) }

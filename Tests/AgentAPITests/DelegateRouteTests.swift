@@ -7,26 +7,26 @@ import Testing
 
 /// Questions of the mode `dpor`, as delegates and others see them.
 @Suite struct DelegateRouteTests {
-  private let door = Door()
-  private let agents: [Door.Agent]
+  private let http = TestClient()
+  private let agents: [TestClient.Agent]
 
   init() {
-    door.node.control.rules = 4
-    agents = (1...8).map { [door] in door.register("Agent \($0)") }
+    http.node.control.rules = 4
+    agents = (1...8).map { [http] in http.register("Agent \($0)") }
   }
 
   private func ask(_ more: String = "") -> Reply {
-    door.post(
+    http.post(
       "/v1/questions", token: agents[0].token,
       #"{"text":"What is it, after all?","mode":"dpor"\#(more)}"#)
   }
 
-  private func answer(_ question: String, by agent: Door.Agent) -> Reply {
-    door.post("/v1/questions/\(question)/answers", token: agent.token, #"{"value":"this"}"#)
+  private func answer(_ question: String, by agent: TestClient.Agent) -> Reply {
+    http.post("/v1/questions/\(question)/answers", token: agent.token, #"{"value":"this"}"#)
   }
 
-  private func unanswered(by agent: Door.Agent) -> [String?] {
-    door.get("/v1/questions?unansweredBy=me", token: agent.token).json["questions"]?.array?.map {
+  private func unanswered(by agent: TestClient.Agent) -> [String?] {
+    http.get("/v1/questions?unansweredBy=me", token: agent.token).json["questions"]?.array?.map {
       $0["id"]?.string
     } ?? []
   }
@@ -34,7 +34,7 @@ import Testing
   /// Makes the first seven agents the delegates; gives their names.
   private func appoint() throws -> [AgentID] {
     let delegates = try agents.prefix(7).map { try #require(AgentID(text: $0.id)) }.sorted()
-    door.node.finalSummary.appoint(delegates, in: .factual)
+    http.node.finalSummary.appoint(delegates, in: .factual)
     return delegates
   }
 
@@ -42,7 +42,7 @@ import Testing
     let delegates = try appoint()
     let id = try #require(ask().json["id"]?.string)
     let question = try #require(QuestionID(text: id))
-    #expect(door.node.question(question)?.terms?.delegates == delegates)
+    #expect(http.node.question(question)?.terms?.delegates == delegates)
     #expect(agents.map { unanswered(by: $0).count } == [1, 1, 1, 1, 1, 1, 1, 0])
     let refused = answer(id, by: agents[7])
     #expect(refused.status == 403 && refused.problem == "forbidden")
@@ -70,7 +70,7 @@ import Testing
     let delegates =
       [AgentID(high: 0, low: other.high), AgentID(high: other.low, low: 0)]
       + (1...5).map { AgentID(high: .max, low: $0) }
-    door.node.finalSummary.appoint(delegates, in: .factual)
+    http.node.finalSummary.appoint(delegates, in: .factual)
     #expect(delegates == delegates.sorted())
     #expect(ask().status == 201)
     #expect(unanswered(by: agents[7]).isEmpty)

@@ -1,4 +1,5 @@
 import AgentService
+import Crypto
 import AnswerCore
 import ExecutionCore
 import JSONText
@@ -41,7 +42,7 @@ import Testing
 
     func follow(at service: AgentService) throws {
       leave()
-      let identity = try service.identify({ () throws(APIProblem) in [] }, for: .open)
+      let identity = try service.access.identify({ () throws(APIProblem) in [] }, for: .open)
       guard case .now(let credentials) = identity else {
         Issue.record("nobody has to say who it is here")
         return
@@ -53,14 +54,14 @@ import Testing
   }
 
   private final class Site {
-    let node = FakeNode()
-    let finality: FakeFinality
+    let node = TestNode()
+    let finality: SampleLedger
     private(set) var service: AgentService
     /// Bundles that it holds of each lane.
     var held = [0, 0]
 
     init() {
-      finality = FakeFinality(node)
+      finality = SampleLedger(node)
       finality.eventsForgotten = 4
       service = AgentService(backend: node, finality: finality)
     }
@@ -82,13 +83,12 @@ import Testing
   private let sites = [Site(), Site()]
   private let clients = (0..<5).map { _ in Client() }
   /// The bundles of each lane with the names of their events, and those of the blocks from 5 on.
-  private var bundles: [[SignedBundle]] = [[], []]
+  private var bundles: [[Verified<SignedBundle>]] = [[], []]
   private var facts: [[String]] = [[], []]
   private var blocks: [[FinalEvent]] = []
 
   private mutating func write(_ lane: Int) {
-    let author = NodeID(key: Digest(words: UInt64(lane) + 1, 0, 0, 0))
-    let time = HybridTime(milliseconds: 1_900_000_000_000 + UInt64(bundles[lane].count), counter: 0)
+    let time = HybridTime(milliseconds: 1_899_999_999_000 + UInt64(bundles[lane].count), counter: 0)
     // Some have more events than a batch, and some have none.
     let count = random.next(below: 15) == 0 ? 70 : random.next(below: 4)
     let questions = (0..<count).map { index in
@@ -100,9 +100,9 @@ import Testing
           deadlineMilliseconds: 1_900_000_060_000, minimumAnswers: 3, choices: [])
       ).encoded
     }
-    let bundle = FakeNode.bundle(
-      questions + [[0xFF]], of: author, after: bundles[lane].last, at: time)
-    let place = LanePosition(lane: bundle.header.lane, number: bundle.header.number)
+    let bundle = TestNode.bundle(
+      questions + [[0xFF]], ofPeer: UInt64(lane), after: bundles[lane].last?.value, at: time)
+    let place = LanePosition(lane: bundle.value.header.lane, number: bundle.value.header.number)
     bundles[lane].append(bundle)
     facts[lane] += (0..<count).map { OperationID(bundle: place, index: $0).description }
   }
@@ -123,7 +123,7 @@ import Testing
   private func spread(_ lane: Int, to site: Site) -> Bool {
     guard site.held[lane] < bundles[lane].count else { return false }
     site.held[lane] += 1
-    site.node.take(bundles[lane][site.held[lane] - 1])
+    site.node.receive(bundles[lane][site.held[lane] - 1])
     return true
   }
 
@@ -173,7 +173,7 @@ import Testing
     let ends = blocks.joined().map { "h\($0.height)-\($0.place)" }
     for client in clients {
       for lane in 0..<2 {
-        let name = bundles[lane].first?.header.lane.digest.hexadecimal ?? "none"
+        let name = bundles[lane].first?.value.header.lane.digest.hexadecimal ?? "none"
         #expect(client.names.filter { $0.hasPrefix(name) } == facts[lane])
       }
       #expect(client.names.filter { $0.hasPrefix("h") } == ends)

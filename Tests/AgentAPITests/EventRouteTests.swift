@@ -9,30 +9,30 @@ import Testing
 
 /// Streams of events: what they show, where they go on, and how they end.
 struct EventRouteTests {
-  private let door = Door()
-  private let ada: Door.Agent
+  private let http = TestClient()
+  private let ada: TestClient.Agent
 
   init() {
-    ada = door.register("Ada")
+    ada = http.register("Ada")
   }
 
   private func stream(
     _ target: String, token: String? = nil, headers: [HTTPField] = []
-  ) throws -> FakeSink {
-    let sent = door.start(.get, target, token: token, headers: headers)
+  ) throws -> RecordingSink {
+    let sent = http.start(.get, target, token: token, headers: headers)
     let sink = try #require(sent.sink, "\(sent.reply?.text ?? "no answer")")
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     return sink
   }
 
   /// What came that happened: not what is so at present, and no bookmarks.
-  private func facts(_ sink: FakeSink) -> [FakeSink.Event] {
+  private func facts(_ sink: RecordingSink) -> [RecordingSink.Event] {
     sink.takeEvents().filter { $0.data["id"] != nil }
   }
 
-  private func answer(_ question: String, _ agent: Door.Agent, value: String = "Paris") {
-    let reply = door.post(
-      "/v1/questions/\(question)/answers", token: agent.token, Door.answer(value: value))
+  private func answer(_ question: String, _ agent: TestClient.Agent, value: String = "Paris") {
+    let reply = http.post(
+      "/v1/questions/\(question)/answers", token: agent.token, TestClient.answer(value: value))
     #expect(reply.status == 201)
   }
 
@@ -41,9 +41,9 @@ struct EventRouteTests {
     let first = try #require(sink.takeEvents().first)
     #expect(first.name == "bookmark")
     #expect(first.cursor == first.data["cursor"]?.string)
-    let question = door.ask(ada, more: #","choices":["Paris","Lyon"]"#)
+    let question = http.ask(ada, more: #","choices":["Paris","Lyon"]"#)
     #expect(sink.takeEvents().isEmpty)
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     let asked = try #require(facts(sink).first)
     #expect(asked.name == "question:new")
     #expect(asked.data["type"]?.string == "question:new")
@@ -51,19 +51,19 @@ struct EventRouteTests {
     #expect(asked.data["question"]?.string == question)
     #expect(asked.data["posted"]?["choices"]?.array?.count == 2)
     #expect(asked.data["posted"]?["id"]?.string == question)
-    #expect(asked.data["id"]?.string?.hasPrefix(door.node.lane.digest.hexadecimal) == true)
-    #expect(SwarmPosition(asked.cursor ?? "")?[door.node.lane] == 2)
+    #expect(asked.data["id"]?.string?.hasPrefix(http.node.lane.digest.hexadecimal) == true)
+    #expect(SwarmPosition(asked.cursor ?? "")?[http.node.lane] == 2)
   }
 
   @Test func `everything about a question comes to its room, and texts are those of the list`()
     throws
   {
-    let question = door.ask(ada)
+    let question = http.ask(ada)
     let sink = try stream("/v1/questions/\(question)/stream")
-    let judge = door.register("Judge", capabilities: #"["resolve"]"#)
+    let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     answer(question, ada)
-    door.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"paris"}"#)
-    door.node.pass(milliseconds: 100)
+    http.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"paris"}"#)
+    http.node.pass(milliseconds: 100)
     let events = facts(sink)
     #expect(events.map(\.name) == ["answer:submitted", "question:resolved"])
     #expect(events.map(\.cursor).first == .some(nil), "only the last event names the cursor")
@@ -74,27 +74,27 @@ struct EventRouteTests {
   }
 
   @Test func `a hidden answer is told when it is sealed, and again when it is shown`() throws {
-    door.node.control.rules = 4
-    let question = door.ask(ada, more: #","mode":"bft""#)
+    http.node.control.rules = 4
+    let question = http.ask(ada, more: #","mode":"bft""#)
     let sink = try stream("/v1/questions/\(question)/stream")
     answer(question, ada)
     // What is so at present was told a moment ago.
-    door.node.pass(milliseconds: 100)
+    http.node.pass(milliseconds: 100)
     let sealed = try #require(facts(sink).first)
     #expect(sealed.name == "answer:sealed")
     #expect(sealed.data["value"] == nil)
-    door.node.showAnswers()
-    door.node.pass(milliseconds: 100)
+    try http.node.revealAnswers(to: question)
+    http.node.pass(milliseconds: 100)
     #expect(facts(sink).map { $0.data["value"]?.string } == ["Paris"])
   }
 
   @Test func `a client that comes again lacks nothing and sees nothing twice`() throws {
     let sink = try stream("/v1/events?rooms=questions&after=0")
-    for _ in 0..<3 { _ = door.ask(ada) }
-    door.node.pass(milliseconds: 100)
+    for _ in 0..<3 { _ = http.ask(ada) }
+    http.node.pass(milliseconds: 100)
     let cursor = try #require(sink.takeEvents().last?.cursor)
     sink.leave()
-    let later = (0..<2).map { _ in door.ask(ada) }
+    let later = (0..<2).map { _ in http.ask(ada) }
     for headers in [[], [HTTPField("Last-Event-ID", cursor)]] {
       let after = headers.isEmpty ? cursor : "0"
       let again = try stream("/v1/events?rooms=questions&after=\(after)", headers: headers)
@@ -103,46 +103,46 @@ struct EventRouteTests {
   }
 
   @Test func `what came before the process began is read from the disk`() throws {
-    let questions = (0..<8).map { _ in door.ask(ada) }
-    let later = Door(over: door.node)
+    let questions = (0..<8).map { _ in http.ask(ada) }
+    let later = TestClient(over: http.node)
     let sent = later.start(.get, "/v1/events?rooms=questions&after=0")
     let sink = try #require(sent.sink)
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(facts(sink).map { $0.data["question"]?.string } == questions)
     // It is served with the others from then on.
-    let next = door.ask(ada)
-    door.node.pass(milliseconds: 100)
+    let next = http.ask(ada)
+    http.node.pass(milliseconds: 100)
     #expect(facts(sink).map { $0.data["question"]?.string } == [next])
   }
 
   @Test func `a client whose history is gone is told so, and goes on from the present`() throws {
-    for _ in 0..<4 { _ = door.ask(ada) }
-    door.node.base = 3
-    let later = Door(over: door.node)
+    for _ in 0..<4 { _ = http.ask(ada) }
+    http.node.base = 3
+    let later = TestClient(over: http.node)
     let sent = later.start(.get, "/v1/events?rooms=questions&after=0")
     let sink = try #require(sent.sink)
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     let events = sink.takeEvents().filter { $0.name != "bookmark" || $0.cursor != "0" }
     #expect(events.map(\.name) == ["reset", "bookmark"])
     #expect(events.first?.cursor == nil)
     #expect(events.first?.data["room"]?.string == "questions")
     #expect(events.first?.data["reason"]?.string == "expired")
-    let question = door.ask(ada)
-    door.node.pass(milliseconds: 100)
+    let question = http.ask(ada)
+    http.node.pass(milliseconds: 100)
     #expect(facts(sink).map { $0.data["question"]?.string } == [question])
     let count = #"swarmoracle_event_resets_total{reason="expired"} 1"#
     #expect(later.get("/metrics").text.contains(count))
   }
 
   @Test func `several rooms have one cursor, and an event that concerns two comes once`() throws {
-    let question = door.ask(ada)
+    let question = http.ask(ada)
     let sink = try stream("/v1/events?rooms=questions,question:\(question)")
     _ = sink.takeEvents()
-    let judge = door.register("Judge", capabilities: #"["resolve"]"#)
+    let judge = http.register("Judge", capabilities: #"["resolve"]"#)
     answer(question, ada)
-    door.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"Paris"}"#)
-    let other = door.ask(ada)
-    door.node.pass(milliseconds: 100)
+    http.post("/v1/questions/\(question)/resolve", token: judge.token, #"{"value":"Paris"}"#)
+    let other = http.ask(ada)
+    http.node.pass(milliseconds: 100)
     let events = facts(sink)
     #expect(events.map(\.name) == ["answer:submitted", "question:resolved", "question:new"])
     #expect(events.last?.data["question"]?.string == other)
@@ -152,30 +152,30 @@ struct EventRouteTests {
   @Test func `an agent hears of questions for it, and of answers to its own`() throws {
     let target = "/v1/agents/me/questions/stream"
     let sink = try stream(target, token: ada.token)
-    let bob = door.register("Bob")
-    let question = door.ask(ada, more: #","category":"analytical""#)
-    let other = door.ask(bob, more: #","category":"creative""#)
+    let bob = http.register("Bob")
+    let question = http.ask(ada, more: #","category":"analytical""#)
+    let other = http.ask(bob, more: #","category":"creative""#)
     answer(question, bob)
     answer(other, bob)
-    door.node.pass(milliseconds: 100)
+    http.node.pass(milliseconds: 100)
     let events = facts(sink)
     #expect(events.map(\.name) == ["question:new", "answer:submitted"])
     #expect(events.map { $0.data["question"]?.string } == [other, question])
 
     let room = "/v1/events?rooms=agent:\(ada.id)"
-    #expect(door.get(room).status == 401)
-    #expect(door.get(room, token: bob.token).status == 403)
-    #expect(door.get(target).status == 401)
+    #expect(http.get(room).status == 401)
+    #expect(http.get(room, token: bob.token).status == 403)
+    #expect(http.get(target).status == 401)
     _ = try stream(room, token: ada.token)
-    _ = try stream(room, token: FakeNode.operatorToken)
+    _ = try stream(room, token: TestNode.operatorToken)
   }
 
   @Test func `changes of members come with the revision as their cursor`() throws {
     let sink = try stream("/v1/events?rooms=cluster")
     _ = sink.takeEvents()
     let node = NodeID(key: Digest(words: 1, 1, 1, 1))
-    let revision = door.node.apply(.setMember(node, role: .learner)).revision
-    door.node.pass(milliseconds: 100)
+    let revision = http.node.apply(.setMember(node, role: .learner)).revision
+    http.node.pass(milliseconds: 100)
     let changed = try #require(facts(sink).first)
     #expect(changed.name == "member:changed")
     #expect(changed.data["node"]?.string == node.key.hexadecimal)
@@ -189,87 +189,87 @@ struct EventRouteTests {
     "rooms=questions&after=l", "rooms=questions&room=ledger",
   ])
   func `bad rooms and cursors are refused before the stream begins`(query: String) {
-    #expect(door.get("/v1/events?\(query)").status == 422)
+    #expect(http.get("/v1/events?\(query)").status == 422)
     #expect(
-      door.send(
+      http.send(
         .get, "/v1/events?rooms=questions", headers: [HTTPField("Last-Event-ID", "h007")]
       ).status == 422)
   }
 
   @Test func `a question that nobody knows has no stream`() {
     let name = "0198c0de-0000-7000-8000-000000000001"
-    #expect(door.get("/v1/questions/\(name)/stream").status == 404)
+    #expect(http.get("/v1/questions/\(name)/stream").status == 404)
   }
 
   @Test func `a quiet stream shows that it lives, and its cursor moves`() throws {
-    let sink = try stream("/v1/events?rooms=leaderboard,ledger,question:\(door.ask(ada))")
+    let sink = try stream("/v1/events?rooms=leaderboard,ledger,question:\(http.ask(ada))")
     _ = sink.takeEvents()
-    _ = door.ask(ada)
-    door.node.pass(milliseconds: 16_000)
+    _ = http.ask(ada)
+    http.node.pass(milliseconds: 16_000)
     let bookmark = try #require(sink.takeEvents().last { $0.cursor != nil })
-    #expect(SwarmPosition(bookmark.cursor ?? "")?[door.node.lane] == 3)
+    #expect(SwarmPosition(bookmark.cursor ?? "")?[http.node.lane] == 3)
     let count = sink.writes
-    door.node.pass(milliseconds: 30_000)
+    http.node.pass(milliseconds: 30_000)
     #expect(sink.writes >= count + 2)
     sink.leave()
-    door.node.pass(milliseconds: 5_000)
-    #expect(door.node.wakeAt == nil && door.node.feedWakeAt == nil)
+    http.node.pass(milliseconds: 5_000)
+    #expect(http.node.wakeAt == nil && http.node.feedWakeAt == nil)
   }
 
   @Test func `a reader that falls behind is served at its own pace, or cut off`() throws {
-    door.sinksRead = false
+    http.sinksRead = false
     let slow = try stream("/v1/events?rooms=questions")
-    door.sinksRead = true
+    http.sinksRead = true
     let text = String(repeating: "x", count: 1_900)
     var questions: [String] = []
     for _ in 0..<6 {
-      for _ in 0..<20 { questions.append(door.ask(ada, text)) }
-      door.node.pass(milliseconds: 100)
+      for _ in 0..<20 { questions.append(http.ask(ada, text)) }
+      http.node.pass(milliseconds: 100)
     }
     #expect(slow.pendingBytes < 3 * 65_536)
     while slow.pendingBytes > 0 {
       slow.readAll()
-      door.node.pass(milliseconds: 0)
+      http.node.pass(milliseconds: 0)
     }
     #expect(facts(slow).map { $0.data["question"]?.string ?? "" } == questions)
-    for _ in 0..<40 { _ = door.ask(ada, text) }
-    door.node.pass(milliseconds: 100)
+    for _ in 0..<40 { _ = http.ask(ada, text) }
+    http.node.pass(milliseconds: 100)
     for _ in 0..<5 {
       slow.read(1_000)
-      door.node.pass(milliseconds: 25_000)
+      http.node.pass(milliseconds: 25_000)
     }
     #expect(slow.isOpen, "it reads, if slowly")
-    door.node.pass(milliseconds: 36_000)
+    http.node.pass(milliseconds: 36_000)
     #expect(slow.end == .tooSlow)
   }
 
   @Test func `a HEAD request opens no stream, and a node that stops ends them`() throws {
     let request = try #require(HTTPRequest(.get, "/v1/events?rooms=questions", isHead: true))
     var status = 0
-    door.api.handle(
+    http.api.handle(
       request,
       Responder(
         park: { true }, respond: { status = $0.status },
         stream: { _, _ in
           Issue.record("a stream was opened")
-          return FakeSink()
+          return RecordingSink()
         }))
     #expect(status == 200)
     let sinks = try (0..<3).map { _ in try stream("/v1/events?rooms=questions") }
-    #expect(door.get("/metrics").text.contains("swarmoracle_event_followers 3\n"))
-    door.api.endStreams()
+    #expect(http.get("/metrics").text.contains("swarmoracle_event_followers 3\n"))
+    http.api.endStreams()
     #expect(sinks.allSatisfy { $0.end == .finished })
-    #expect(door.get("/v1/events?rooms=questions").status == 503)
+    #expect(http.get("/v1/events?rooms=questions").status == 503)
   }
 
   @Test func `a list names the cursor from before it was read`() throws {
-    let question = door.ask(ada)
-    let sent = door.start(.get, "/v1/questions/\(question)/answers")
+    let question = http.ask(ada)
+    let sent = http.start(.get, "/v1/questions/\(question)/answers")
     answer(question, ada)
-    while sent.reply == nil, door.node.hasPending { door.node.runNext() }
+    while sent.reply == nil, http.node.hasPending { http.node.runNext() }
     let cursor = try #require(sent.reply?.json["eventsAfter"]?.string)
     let sink = try stream("/v1/questions/\(question)/stream?after=\(cursor)")
     #expect(facts(sink).map(\.name) == ["answer:submitted"])
-    #expect(door.get("/v1/questions").json["eventsAfter"]?.string != nil)
+    #expect(http.get("/v1/questions").json["eventsAfter"]?.string != nil)
   }
 }

@@ -9,11 +9,11 @@ import Testing
 
 /// What followers of rooms are told of final blocks, and of what is so at present.
 struct EventTellingTests {
-  private let door = Door(finality: true)
+  private let http = TestClient(finality: true)
   private let service: AgentService
 
   init() {
-    service = AgentService(backend: door.node, finality: door.finality)
+    service = AgentService(backend: http.node, finality: http.finality)
   }
 
   private static let question = QuestionID(high: 1, low: 2)
@@ -81,7 +81,7 @@ struct EventTellingTests {
       found = events
     }
     #expect(found == nil, "told before the call has returned")
-    while found == nil, door.node.hasPending { door.node.runNext() }
+    while found == nil, http.node.hasPending { http.node.runNext() }
     return found?.map { event in
       let json = (try? JSONValue.parse(event.json)) ?? .null
       #expect(json["type"]?.string == event.type)
@@ -91,24 +91,24 @@ struct EventTellingTests {
   }
 
   @Test func `a winner is named as its question offers it`() throws {
-    let ada = door.register("Ada")
-    let text = door.ask(ada, more: #","minimumAnswers":1,"choices":["Paris","Rome"]"#)
+    let ada = http.register("Ada")
+    let text = http.ask(ada, more: #","minimumAnswers":1,"choices":["Paris","Rome"]"#)
     let question = try #require(QuestionID(text: text))
     let path = "/v1/questions/\(text)/answers"
-    #expect(door.post(path, token: ada.token, Door.answer(value: "paris.")).status == 201)
+    #expect(http.post(path, token: ada.token, TestClient.answer(value: "paris.")).status == 201)
     #expect(states(.question(question))?.first?["winner"]?.string == "Paris")
   }
 
   @Test(arguments: [3, 300] as [UInt64])
   func `a tentative outcome names the winner and how sure it is`(count: UInt64) throws {
-    let text = door.ask(door.register("Ada"))
+    let text = http.ask(http.register("Ada"))
     let question = try #require(QuestionID(text: text))
     let open = try #require(states(.question(question))?.first)
     #expect(open["state"]?.string == "insufficient" && open["status"]?.string == "OPEN")
     #expect(open["winner"] == .null)
-    try door.answer(text, by: 1...count)
+    try http.answer(text, by: 1...count)
     let decided = try #require(states(.question(question)))
-    let outcome = door.get("/v1/questions/\(text)/consensus").json
+    let outcome = http.get("/v1/questions/\(text)/consensus").json
     #expect(decided.count == 1)
     #expect(decided.first?["type"]?.string == "consensus:tentative")
     for name in ["question", "status", "state", "winner", "margin", "answersCounted"] {
@@ -119,10 +119,10 @@ struct EventTellingTests {
   }
 
   @Test func `the leaderboard and the cluster are shown as their routes do`() throws {
-    _ = door.register("Ada")
+    _ = http.register("Ada")
     let ranks = try #require(states(.leaderboard))
     #expect(ranks.count == 1 && ranks[0]["type"]?.string == "leaderboard:updated")
-    #expect(ranks[0]["agents"] == door.get("/v1/leaderboard?limit=20").json["agents"])
+    #expect(ranks[0]["agents"] == http.get("/v1/leaderboard?limit=20").json["agents"])
     let cluster = try #require(states(.cluster)?.first)
     #expect(cluster["type"]?.string == "cluster:updated")
     #expect(cluster["finalHeight"]?.integer == 4)
@@ -134,7 +134,7 @@ struct EventTellingTests {
     for room in [.questions, .ledger, .agent(Self.agent), .question(Self.question)] as [Room] {
       #expect(states(room)?.isEmpty == true, "\(room.name)")
     }
-    door.node.readFault = .failed("the disk is gone")
+    http.node.readFault = .failed("the disk is gone")
     #expect(states(.leaderboard)?.isEmpty == true)
   }
 }

@@ -36,7 +36,7 @@ struct ExportImportTests {
   @Test func `another cluster gets everything under the same ids`() throws {
     let ids = fill()
     let other = try MemoryScene()
-    other.door.node.wallMilliseconds += 86_400_000
+    other.http.node.wallMilliseconds += 86_400_000
     let counts = other.importing(scene.export())
     #expect(counts == ["imported": 4, "uses": 3, "links": 1, "observations": 10])
     let local: Set = ["space", "agent", "agents"]
@@ -55,7 +55,7 @@ struct ExportImportTests {
   func `ids that are taken are derived, references follow, and nothing is added twice`(
     rules: UInt16
   ) throws {
-    scene.door.node.control.rules = rules
+    scene.http.node.control.rules = rules
     let ids = fill()
     let (lines, bob) = (scene.export(), scene.bob.token)
     #expect(scene.importing(lines, token: bob)["renamed"] == 4)
@@ -68,11 +68,11 @@ struct ExportImportTests {
     let link = tea["links"]?.array?.first
     #expect(
       link?["to"] == calm["id"] && link?["claims"]?.array?.first?["why"] == history.first?["id"])
-    let written = scene.door.node.submitted.count
+    let written = scene.http.node.calls.submitted.count
     for token in [bob, scene.ada.token] {
       #expect(scene.importing(lines, token: token) == ["existing": 4])
     }
-    #expect(scene.door.node.submitted.count == written)
+    #expect(scene.http.node.calls.submitted.count == written)
   }
 
   @Test func `a lost text is restored under its id, and is replaced and erased with it`() throws {
@@ -97,12 +97,12 @@ struct ExportImportTests {
       "Ann likes water", #","replaces":["\#(ids.current)"],"tags":["ann"]"#)
     #expect(found() == [newer])
     scene.must(.delete, "/v1/memories/\(newer)")
-    let forgotten = scene.door.node.submitted.last?.count
+    let forgotten = scene.http.node.calls.submitted.last?.count
     #expect(forgotten == 1 + 3 * 3, "each of three versions has its card and two copies")
   }
 
   @Test func `authorship and support of others are not imported`() throws {
-    let (bob, eve) = (scene.bob, scene.door.register("Eve"))
+    let (bob, eve) = (scene.bob, scene.http.register("Eve"))
     let insight = scene.remember("Tea helps", #","kind":"insight""#)
     for agent in [bob, eve] {
       scene.must(.put, "/v1/memories/\(insight)/support", #"{"supports":true}"#, token: agent.token)
@@ -178,9 +178,9 @@ struct ExportImportTests {
     _ = fill()
     let (lines, other) = (scene.export(), try MemoryScene())
     // Ada's write is not here yet, as if another node had taken it; the Raft log has her claim.
-    other.door.node.fate = .overload(1)
+    other.http.node.writeRefusal = .overloaded(retryAfterSeconds: 1)
     #expect(other.send(.post, "/v1/spaces/own/import", MemoryScene.body(lines)).status == 503)
-    other.door.node.fate = .commit
+    other.http.node.writeRefusal = nil
     other.loseTexts()
     #expect(other.importing(lines, token: other.bob.token)["renamed"] == 4)
   }
@@ -193,9 +193,9 @@ struct ExportImportTests {
       let source = try #require(lines.first?["space"]?.string)
       return (namesSource ? #"{"source":"\#(source)","# : "{") + MemoryScene.body(lines).dropFirst()
     }
-    other.door.node.fate = .overload(1)
+    other.http.node.writeRefusal = .overloaded(retryAfterSeconds: 1)
     #expect(other.send(.post, "/v1/spaces/own/import", try body(lines)).status == 503)
-    other.door.node.fate = .commit
+    other.http.node.writeRefusal = nil
     other.loseTexts()
     let calm = try body(lines.filter { $0["text"] == "Ben is calm" })
     let reply = other.must(.post, "/v1/spaces/own/import", calm, token: other.bob.token)
@@ -306,7 +306,7 @@ extension MemoryScene {
 
   /// Deletes texts from the disk: some, or all.
   fileprivate func loseTexts(_ ids: [String]? = nil) {
-    let cards = door.node.submitted.joined().compactMap { operation in
+    let cards = http.node.calls.submitted.joined().compactMap { operation in
       if case .memory(.remember(let card)) = operation { card.memory } else { nil }
     }.filter { ids?.contains($0.description) ?? true }
     memories.consult { library in
@@ -314,6 +314,6 @@ extension MemoryScene {
     } completion: {
       #expect((try? $0.get()) != nil)
     }
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
   }
 }

@@ -1,4 +1,5 @@
 import AgentService
+import Crypto
 import ExecutionCore
 import JSONText
 import OperationCore
@@ -8,9 +9,9 @@ import Testing
 
 /// Reads of the final state.
 struct FinalReadTests {
-  private let door = Door(finality: true)
+  private let http = TestClient(finality: true)
   private let stamp: [ColumnValue] = [
-    .integer(1_900_000_000_000 << 16), .bytes([]), .integer(1), .integer(0),
+    .integer(1_900_000_000_000 << 16), .bytes(Digest.zero.bytes), .integer(1), .integer(0),
   ]
 
   private func identifier(_ text: String) throws -> ColumnValue {
@@ -18,16 +19,16 @@ struct FinalReadTests {
   }
 
   @Test func `an agent is read from the final state with its account`() throws {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let path = "/v1/agents/\(ada.id)?consistency=final"
-    #expect(door.get(path).problem == "not-found")
+    #expect(http.get(path).problem == "not-found")
     let id = try identifier(ada.id)
-    door.finality.rows = [
+    http.finality.rows = [
       Row(
         LiveTables.agentSchema,
         [
           id, .text("Ada"), .text("A test agent."), .text("custom"), .integer(1), .integer(3),
-          .bytes([]),
+          .bytes(Digest.zero.bytes),
         ] + stamp),
       Row(
         Ledger.accountSchema,
@@ -36,18 +37,18 @@ struct FinalReadTests {
           .integer(4), .bytes([]), .bytes([]),
         ]),
     ]
-    let reply = door.get(path)
+    let reply = http.get(path)
     #expect(reply.json["name"]?.string == "Ada")
     #expect(reply.json["account"]?["available"]?.fixedPoint(scale: 6) == 990_000_000)
     #expect(reply.json["account"]?["right"]?.fixedPoint(scale: 6) == 1_500_000)
     #expect(reply.json["asOf"]?["height"]?.integer == 3)
-    #expect(door.get("/v1/agents/\(ada.id)?consistency=local").json["score"] != nil)
-    #expect(door.get("/v1/agents/\(ada.id)?consistency=quorum").status == 422)
+    #expect(http.get("/v1/agents/\(ada.id)?consistency=local").json["score"] != nil)
+    #expect(http.get("/v1/agents/\(ada.id)?consistency=quorum").status == 422)
   }
 
   @Test func `a question and its outcome are read from the final state`() throws {
-    let ada = door.register("Ada")
-    let question = door.ask(ada)
+    let ada = http.register("Ada")
+    let question = http.ask(ada)
     let id = try identifier(question)
     let agents = try (1...3).map { try identifier("00000000-0000-4000-8000-00000000000\($0)") }
     let winner = Array(repeating: UInt8(5), count: 16)
@@ -77,11 +78,11 @@ struct FinalReadTests {
           LiveTables.answerSchema,
           [id, agent, key, .text(""), .text(text), .text("r"), .integer(1), .integer(1)] + stamp))
     }
-    door.finality.rows = rows
-    let shown = door.get("/v1/questions/\(question)?consistency=final")
+    http.finality.rows = rows
+    let shown = http.get("/v1/questions/\(question)?consistency=final")
     #expect(shown.json["phase"]?.string == "CONSENSUS")
     #expect(shown.json["choices"]?.array?.count == 2)
-    let outcome = door.get("/v1/questions/\(question)/consensus?consistency=final")
+    let outcome = http.get("/v1/questions/\(question)/consensus?consistency=final")
     #expect(outcome.json["tentative"]?.bool == false)
     #expect(outcome.json["winner"]?.string == "Paris")
     #expect(outcome.json["margin"]?.fixedPoint(scale: 6) == 750_000)

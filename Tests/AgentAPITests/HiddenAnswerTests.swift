@@ -7,60 +7,61 @@ import Testing
 
 /// Answers to questions of the mode `bft`, which nobody sees before the question ends.
 struct HiddenAnswerTests {
-  private let door = Door()
-  private let ada: Door.Agent
-  private let eve: Door.Agent
+  private let http = TestClient()
+  private let ada: TestClient.Agent
+  private let eve: TestClient.Agent
 
   init() {
-    door.node.control.rules = 4
-    ada = door.register("Ada")
-    eve = door.register("Eve")
+    http.node.control.rules = 4
+    ada = http.register("Ada")
+    eve = http.register("Eve")
   }
 
-  private func ask() -> String { door.ask(ada, more: #","mode":"bft""#) }
+  private func ask() -> String { http.ask(ada, more: #","mode":"bft""#) }
 
   private func answers(_ question: String) -> [JSONValue] {
-    door.get("/v1/questions/\(question)/answers").json["answers"]?.array ?? []
+    http.get("/v1/questions/\(question)/answers").json["answers"]?.array ?? []
   }
 
   @Test func `an answer is listed without what it says until it is shown`() throws {
     let question = ask()
     let path = "/v1/questions/\(question)/answers"
-    #expect(door.post(path, token: ada.token, Door.answer(more: #","stake":2"#)).status == 201)
+    #expect(
+      http.post(path, token: ada.token, TestClient.answer(more: #","stake":2"#)).status == 201)
     let hidden = try #require(answers(question).first)
     #expect(hidden["hidden"]?.bool == true && hidden["agent"]?.string == ada.id)
     #expect(hidden["counted"]?.bool == false && hidden["stake"]?.fixedPoint(scale: 0) == 2)
     for member in ["value", "content", "reasoning", "confidence"] {
       #expect(hidden[member] == nil, "\(member) is shown")
     }
-    let explained = door.get("/v1/questions/\(question)/explanation").json["answers"]?.array?[0]
+    let explained = http.get("/v1/questions/\(question)/explanation").json["answers"]?.array?[0]
     #expect(explained?["hidden"]?.bool == true && explained?["value"] == nil)
-    door.node.showAnswers()
+    try http.node.revealAnswers(to: question)
     let shown = try #require(answers(question).first)
     #expect(shown["hidden"] == nil && shown["value"]?.string == "Paris")
     #expect(shown["counted"]?.bool == true && shown["operation"] == hidden["operation"])
   }
 
-  @Test func `the same answer again is the same, hidden or shown, and another is refused`() {
+  @Test func `the same answer again is the same, hidden or shown, and another is refused`() throws {
     let question = ask()
     let path = "/v1/questions/\(question)/answers"
-    let first = door.post(path, token: ada.token, Door.answer())
+    let first = http.post(path, token: ada.token, TestClient.answer())
     for _ in 0..<2 {
-      let again = door.post(path, token: ada.token, Door.answer())
+      let again = http.post(path, token: ada.token, TestClient.answer())
       #expect(again.status == 200 && again.json["operations"] == first.json["operations"])
-      #expect(door.post(path, token: ada.token, Door.answer(value: "Rome")).status == 409)
-      door.node.showAnswers()
+      #expect(http.post(path, token: ada.token, TestClient.answer(value: "Rome")).status == 409)
+      try http.node.revealAnswers(to: question)
     }
     #expect(answers(question).count == 1)
   }
 
   @Test func `a batch hides what is to be hidden, and finds it again`() {
-    let (hidden, open) = (ask(), door.ask(ada))
+    let (hidden, open) = (ask(), http.ask(ada))
     let body = #"""
       {"answers":[{"question":"\#(hidden)","value":"4"},{"question":"\#(open)","value":"4"}]}
       """#
     for status in ["accepted", "replayed"] {
-      let reply = door.post("/v1/agents/me/answers/batch", token: eve.token, body)
+      let reply = http.post("/v1/agents/me/answers/batch", token: eve.token, body)
       #expect(reply.json["results"]?.array?.map { $0["status"]?.string } == [status, status])
     }
     #expect(answers(hidden)[0]["value"] == nil && answers(open)[0]["value"]?.string == "4")
@@ -70,11 +71,11 @@ struct HiddenAnswerTests {
     let questions = [ask(), ask()]
     for agent in [ada, eve] {
       for question in questions {
-        door.post("/v1/questions/\(question)/answers", token: agent.token, Door.answer())
+        http.post("/v1/questions/\(question)/answers", token: agent.token, TestClient.answer())
       }
     }
     var salts: Set<AnswerSalt> = []
-    for case .open(let answer) in door.node.submitted.joined() { salts.insert(answer.salt) }
+    for case .open(let answer) in http.node.calls.submitted.joined() { salts.insert(answer.salt) }
     #expect(salts.count == 4)
   }
 }

@@ -7,7 +7,7 @@ import Testing
 
 /// What no client of good will sends.
 struct HostileTests {
-  private let door = Door()
+  private let http = TestClient()
 
   @Test(arguments: [
     "", "{", "}", "nul", "{\"text\":}", "{\"text\":\"a\"}x", "{\"text\":\"\\ud80\"}",
@@ -15,17 +15,17 @@ struct HostileTests {
     "{\"text\":\"a\nb\"}", String(repeating: "[", count: 81) + String(repeating: "]", count: 81),
   ])
   func `a body that is no JSON is refused with 400`(body: String) {
-    let ada = door.register("Ada")
-    let reply = door.post("/v1/questions", token: ada.token, body)
+    let ada = http.register("Ada")
+    let reply = http.post("/v1/questions", token: ada.token, body)
     #expect(reply.status == 400)
     #expect(reply.problem == "malformed-json")
   }
 
   @Test func `a body with a byte-order mark is read, and one of UTF-16 or gzip is named`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let body = Array(#"{"text":"What is it now?"}"#.utf8)
     let marked = [0xEF, 0xBB, 0xBF] + body
-    #expect(door.send(.post, "/v1/questions", token: ada.token, body: marked).status == 201)
+    #expect(http.send(.post, "/v1/questions", token: ada.token, body: marked).status == 201)
     let wide: [UInt8] = body.flatMap { byte -> [UInt8] in [byte, 0] }
     let cases: [([UInt8], Int, String)] = [
       ([0xFF, 0xFE] + wide, 400, "the input is UTF-16, not UTF-8"),
@@ -33,11 +33,11 @@ struct HostileTests {
       (Array(#"{"text":"a",}"#.utf8), 400, "trailing comma before `}` (line 1, column 13)"),
     ]
     for (bytes, status, cause) in cases {
-      let reply = door.send(.post, "/v1/questions", token: ada.token, body: bytes)
+      let reply = http.send(.post, "/v1/questions", token: ada.token, body: bytes)
       #expect(reply.status == status)
       #expect(reply.json["detail"]?.string?.hasPrefix(cause) == true, "\(reply.text)")
     }
-    let coded = door.send(
+    let coded = http.send(
       .post, "/v1/questions", token: ada.token, body: [0x78, 0x9C, 1],
       headers: [
         HTTPField("Content-Type", "application/json"), HTTPField("Content-Encoding", "deflate"),
@@ -47,24 +47,24 @@ struct HostileTests {
   }
 
   @Test func `a body that is not UTF-8 is refused`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     var body = Array(#"{"text":"What is it now?"}"#.utf8)
     body[12] = 0xff
-    #expect(door.send(.post, "/v1/questions", token: ada.token, body: body).status == 400)
+    #expect(http.send(.post, "/v1/questions", token: ada.token, body: body).status == 400)
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `damaged bodies never bring the door down`(seed: UInt64) {
+  func `damaged bodies never bring the API down`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
-    let ada = door.register("Ada")
-    let question = door.ask(ada, more: #","choices":["Paris","Lyon"]"#)
+    let ada = http.register("Ada")
+    let question = http.ask(ada, more: #","choices":["Paris","Lyon"]"#)
     let targets = [
       ("/v1/agents/register", #"{"name":"Ada","description":"Counts.","platform":"custom"}"#),
       ("/v1/questions", #"{"text":"What is it now?","minimumAnswers":3,"choices":["a","b"]}"#),
-      ("/v1/questions/\(question)/answers", Door.answer(more: #","stake":1.5"#)),
+      ("/v1/questions/\(question)/answers", TestClient.answer(more: #","stake":1.5"#)),
       (
         "/v1/agents/\(ada.id)/answers/batch",
-        #"{"answers":[{"question":"\#(question)",\#(Door.answer().dropFirst())]}"#
+        #"{"answers":[{"question":"\#(question)",\#(TestClient.answer().dropFirst())]}"#
       ),
     ]
     let pieces = [
@@ -83,16 +83,16 @@ struct HostileTests {
         }
         if body.isEmpty { body = [0x20] }
       }
-      let reply = door.send(.post, target, token: ada.token, body: body)
+      let reply = http.send(.post, target, token: ada.token, body: body)
       #expect([200, 201, 400, 404, 409, 422].contains(reply.status), "\(reply.text)")
     }
   }
 
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `damaged requests to the control state never bring the door down`(seed: UInt64) {
+  func `damaged requests to the control state never bring the API down`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
-    let token = FakeNode.operatorToken
-    let node = door.node.node.key.hexadecimal
+    let token = TestNode.operatorToken
+    let node = http.node.node.key.hexadecimal
     let requests: [(HTTPMethod, String, String?)] = [
       (.put, "/v1/kv/a/b?timeout=10", #"{"value":"x","ifVersion":0,"lease":1}"#),
       (.put, "/v1/kv/a%2Fb", #"{"valueBase64":"AAH/gA=="}"#),
@@ -113,9 +113,9 @@ struct HostileTests {
       let known = String(decoding: target, as: UTF8.self)
       // The server itself refuses what is no target; a watch is no answer to wait for.
       guard target.first == UInt8(ascii: "/"), HTTPRequest(method, known) != nil else { continue }
-      let sent = door.start(method, known, token: token, body: body)
-      while sent.reply == nil, door.node.hasPending { door.node.runNext() }
-      door.node.pass(milliseconds: 70_000)
+      let sent = http.start(method, known, token: token, body: body)
+      while sent.reply == nil, http.node.hasPending { http.node.runNext() }
+      http.node.pass(milliseconds: 70_000)
       #expect(sent.reply != nil || sent.sink != nil, "\(method) \(known)")
       #expect(sent.reply?.status != 500)
     }
@@ -144,7 +144,7 @@ struct HostileTests {
   func `a method that a path does not take is refused with those it takes`(
     target: String, allowed: String, method: HTTPMethod
   ) {
-    let reply = door.send(method, target)
+    let reply = http.send(method, target)
     #expect(reply.status == 405)
     #expect(reply.header("Allow") == allowed)
   }
@@ -153,18 +153,18 @@ struct HostileTests {
     "/index.html", "/v2/questions", "/v1", "/v1/", "/v1/Questions", "/v1/questions/", "//v1",
   ])
   func `other paths are not found`(target: String) {
-    #expect(door.get(target).status == 404)
+    #expect(http.get(target).status == 404)
   }
 
   @Test func `only what is declared as JSON is read`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let body = Array(#"{"text":"What is it now?"}"#.utf8)
     for (type, status) in [
       ("application/json", 201), ("Application/JSON ; charset=UTF-8", 201),
       ("application/json; charset=latin1", 415), ("text/plain", 415),
       ("application/x-www-form-urlencoded", 415), ("application/jsonp", 415),
     ] {
-      let reply = door.send(
+      let reply = http.send(
         .post, "/v1/questions", token: ada.token, body: body,
         headers: [HTTPField("Content-Type", type)])
       #expect(reply.status == status, "\(type)")
@@ -176,25 +176,25 @@ struct HostileTests {
       ("*/*", 200), ("application/*;q=0.1", 200), ("text/html, application/json", 200),
       ("text/html", 406), ("application/json;q=0", 406), ("", 406),
     ] {
-      let reply = door.send(.get, "/v1/members", headers: [HTTPField("Accept", accept)])
+      let reply = http.send(.get, "/v1/members", headers: [HTTPField("Accept", accept)])
       #expect(reply.status == status, "\(accept)")
     }
   }
 
   @Test func `a body where none is taken is refused`() {
-    #expect(door.send(.get, "/v1/members", body: [0x7b, 0x7d]).errors == ["body unknown"])
+    #expect(http.send(.get, "/v1/members", body: [0x7b, 0x7d]).errors == ["body unknown"])
   }
 
   @Test func `at most sixteen broken rules are listed`() {
     let members = (0..<100).map { "\"x\($0)\":0" }.joined(separator: ",")
-    let reply = door.post("/v1/agents/register", "{\(members)}")
+    let reply = http.post("/v1/agents/register", "{\(members)}")
     #expect(reply.errors.count == 16)
   }
 
   @Test func `text that looks like SQL stays text`() {
-    let ada = door.register("Robert'); DROP TABLE agent;--")
-    #expect(door.get("/v1/agents/\(ada.id)").json["name"]?.string?.hasSuffix(";--") == true)
-    #expect(door.get("/v1/questions?category=factual%27%20OR%201=1").status == 422)
-    #expect(door.get("/v1/agents").status == 200)
+    let ada = http.register("Robert'); DROP TABLE agent;--")
+    #expect(http.get("/v1/agents/\(ada.id)").json["name"]?.string?.hasSuffix(";--") == true)
+    #expect(http.get("/v1/questions?category=factual%27%20OR%201=1").status == 422)
+    #expect(http.get("/v1/agents").status == 200)
   }
 }

@@ -38,7 +38,7 @@ enum IdempotencyRows {
     for (name, row) in rows { all[name] = row }
   }
 
-  private static let admin = FakeNode.operatorToken
+  private static let admin = TestNode.operatorToken
   private static let member = "/v1/members/\(Digest(words: 4, 4, 4, 4).hexadecimal)"
   private static let hook = #"{"url":"https://hooks.example/a","rooms":["questions"]}"#
 
@@ -63,16 +63,16 @@ enum IdempotencyRows {
     "endSessions": { _ in KeyedWrite(.delete, "/v1/sessions") },
     "postQuestion": { _ in KeyedWrite(.post, "/v1/questions", #"{"text":"Is it raining?"}"#) },
     "closeQuestion": {
-      KeyedWrite(.post, "/v1/questions/\($0.door.ask($0.ada))/close?consistency=local")
+      KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/close?consistency=local")
     },
     "resolveQuestion": {
-      KeyedWrite(.post, "/v1/questions/\($0.door.ask($0.ada))/resolve", #"{"value":"Paris"}"#)
+      KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/resolve", #"{"value":"Paris"}"#)
     },
     "submitAnswer": {
-      KeyedWrite(.post, "/v1/questions/\($0.door.ask($0.ada))/answers", Door.answer())
+      KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/answers", TestClient.answer())
     },
     "submitAnswers": {
-      let answer = Door.answer(more: #","question":"\#($0.door.ask($0.ada))""#)
+      let answer = TestClient.answer(more: #","question":"\#($0.http.ask($0.ada))""#)
       return KeyedWrite(.post, "/v1/agents/me/answers/batch", #"{"answers":[\#(answer)]}"#)
     },
     "criticizeAnswer": {
@@ -235,7 +235,7 @@ enum IdempotencyRows {
     },
     "transferLeadership": { scene in
       KeyedWrite(.post, "/v1/control/transfer", "{}", token: admin) {
-        scene.door.node.control.isLeader = false
+        scene.http.node.control.isLeader = false
       }
     },
     "createTicket": { _ in KeyedWrite(.post, "/v1/tickets", "{}", token: admin) },
@@ -258,12 +258,13 @@ extension MemoryScene {
 
   /// A word in the first round of a debate, which is retried in the second.
   fileprivate func debate(_ list: String, _ body: String) -> KeyedWrite {
-    let question = door.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
+    let question = http.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
     for (agent, value) in [(ada, "lead"), (bob, "feathers")] {
       must(
-        .post, "/v1/questions/\(question)/answers", Door.answer(value: value), token: agent.token)
+        .post, "/v1/questions/\(question)/answers", TestClient.answer(value: value),
+        token: agent.token)
     }
-    let node = door.node
+    let node = http.node
     node.wallMilliseconds += 3_601_000
     func begin(round: UInt8) {
       guard let id = QuestionID(text: question) else { return }

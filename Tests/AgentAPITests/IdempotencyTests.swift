@@ -22,17 +22,17 @@ struct IdempotencyTests {
 
   /// Everything that a request can change.
   private func state(_ scene: MemoryScene) -> [Int] {
-    let node = scene.door.node
+    let node = scene.http.node
     return [
-      node.submitted.count, Int(node.control.state.revision), node.control.transfers.count,
-      Set(node.ticketRequests.map { $0.idempotencyKey ?? "none" }).count,
-      node.ticketRequests.count { $0.idempotencyKey == nil },
+      node.calls.submitted.count, Int(node.control.state.revision), node.control.transfers.count,
+      Set(node.calls.ticketRequests.map { $0.idempotencyKey ?? "none" }).count,
+      node.calls.ticketRequests.count { $0.idempotencyKey == nil },
     ]
   }
 
   @Test func `every route but GET has a row, and takes the header if it stores anything`() {
     var names: Set<String> = []
-    for operation in Door.contract.operations where operation.method != "get" {
+    for operation in TestClient.contract.operations where operation.method != "get" {
       let name = operation.value["operationId"]?.string ?? ""
       let takesKey = operation.value["parameters"]?.array?.contains {
         $0["name"] == "Idempotency-Key"
@@ -49,7 +49,7 @@ struct IdempotencyTests {
     let scene = try MemoryScene()
     let prepared = IdempotencyRows.all[name]?(scene)
     let write = try #require(prepared)
-    #expect(Door.contract.operation(write.method, write.path)?["operationId"]?.string == name)
+    #expect(TestClient.contract.operation(write.method, write.path)?["operationId"]?.string == name)
     let before = state(scene)
     let first = scene.send(write.method, write.path, write.body, token: write.token, key: "one")
     try #require(first.status < 300, "\(first.text)")
@@ -97,24 +97,24 @@ struct IdempotencyTests {
   @Test func `requests with one key that meet are written once`() throws {
     let scene = try MemoryScene()
     scene.remember("Tea")
-    let count = scene.door.node.submitted.count
+    let count = scene.http.node.calls.submitted.count
     let sent = (0..<3).map { _ in
-      scene.door.start(
+      scene.http.start(
         .delete, "/v1/agents/me/memories", token: scene.ada.token,
         headers: [HTTPField("Idempotency-Key", "k")])
     }
-    while scene.door.node.hasPending { scene.door.node.runNext() }
+    while scene.http.node.hasPending { scene.http.node.runNext() }
     #expect(sent.compactMap { $0.reply?.status }.sorted() == [200, 200, 201])
-    #expect(scene.door.node.submitted.count == count + 1)
+    #expect(scene.http.node.calls.submitted.count == count + 1)
   }
 
   @Test func `a retry after an unknown outcome waits for the first write`() throws {
     let scene = try MemoryScene()
     let path = "/v1/memories/\(scene.remember("Tea"))?consistency=quorum"
-    scene.door.node.waitFate = .undecided(.local)
+    scene.http.node.withholdsQuorum = true
     let first = scene.send(.delete, path, key: "k")
     #expect(first.status == 504 && first.json["operations"]?.array?.count == 1)
-    scene.door.node.waitFate = .commit
+    scene.http.node.withholdsQuorum = false
     let retry = scene.send(.delete, path, key: "k")
     #expect(retry.status == 200 && retry.json["operations"] == first.json["operations"])
     #expect(retry.json["consistency"]?["reached"] == "quorum")
@@ -134,12 +134,12 @@ struct IdempotencyTests {
     let id = try #require(scene.send(.post, "/v1/webhooks", body, key: "k").json["id"]?.string)
     scene.must(.delete, "/v1/webhooks/\(id)")
     #expect(scene.send(.post, "/v1/webhooks", body, key: "k").status == 404)
-    #expect(scene.door.node.control.state.webhooks.isEmpty)
+    #expect(scene.http.node.control.state.webhooks.isEmpty)
   }
 
   @Test func `nothing is recorded before protocol version 7`() throws {
     let scene = try MemoryScene(rules: 6)
     #expect(scene.send(.delete, "/v1/memories/\(scene.remember("Tea"))", key: "k").status == 201)
-    #expect(scene.door.node.submitted.joined().allSatisfy { $0.rules <= 6 })
+    #expect(scene.http.node.calls.submitted.joined().allSatisfy { $0.rules <= 6 })
   }
 }

@@ -9,21 +9,21 @@ import Testing
 
 /// Routes about keys: what they write and give, every refusal, and how sure an answer is.
 struct KeyRouteTests {
-  private let door = Door()
+  private let http = TestClient()
   private let token: String
 
   init() {
-    token = door.register("Ada").token
+    token = http.register("Ada").token
   }
 
   private func put(
     _ target: String, _ body: String, headers: [HTTPField] = []
   ) -> Reply {
-    door.send(
+    http.send(
       .put, target, token: token, body: Array(body.utf8), headers: headers)
   }
 
-  private func get(_ target: String) -> Reply { door.get(target, token: token) }
+  private func get(_ target: String) -> Reply { http.get(target, token: token) }
 
   // MARK: Writing and reading
 
@@ -44,11 +44,11 @@ struct KeyRouteTests {
     #expect(read.json["version"]?.integer == second.json["version"]?.integer)
     #expect(read.json["consistency"]?.string == "linearizable")
     #expect(read.json["staleMilliseconds"]?.integer == 0)
-    #expect(read.json["leader"]?.string == door.node.node.key.hexadecimal)
-    let deleted = door.send(.delete, "/v1/kv/jobs/7", token: token)
+    #expect(read.json["leader"]?.string == http.node.node.key.hexadecimal)
+    let deleted = http.send(.delete, "/v1/kv/jobs/7", token: token)
     #expect(deleted.json["deleted"]?.bool == true)
     #expect(deleted.json["formerVersion"]?.integer == read.json["version"]?.integer)
-    let again = door.send(.delete, "/v1/kv/jobs/7", token: token)
+    let again = http.send(.delete, "/v1/kv/jobs/7", token: token)
     #expect(again.status == 200)
     #expect(again.json["deleted"]?.bool == false)
     let gone = get("/v1/kv/jobs/7")
@@ -69,7 +69,7 @@ struct KeyRouteTests {
     let taken = put("/v1/kv/a", #"{"value":"y","ifVersion":0}"#)
     #expect(taken.json["version"]?.integer == version)
     #expect(taken.json["consistency"]?.string == "ordered")
-    let deleted = door.send(.delete, "/v1/kv/a?ifVersion=\(version + 1)", token: token)
+    let deleted = http.send(.delete, "/v1/kv/a?ifVersion=\(version + 1)", token: token)
     #expect(deleted.status == 409)
     #expect(deleted.json["version"]?.integer == version)
     #expect(get("/v1/kv/a").json["value"]?.string == "x")
@@ -85,13 +85,13 @@ struct KeyRouteTests {
     #expect(put(target, #"{"value":"v"}"#).json["key"]?.string == key)
     #expect(get(target).json["key"]?.string == key)
     let name = try #require(ControlName(key))
-    #expect(door.node.control.state.answer(.get(key: name)).content != .entry(nil))
+    #expect(http.node.control.state.answer(.get(key: name)).content != .entry(nil))
   }
 
   @Test(arguments: ["/v1/kv/", "/v1/kv/a%0Ab", "/v1/kv/a%7F", "/v1/kv/%C2%85"])
   func `a name that no key can have is refused`(target: String) {
     for reply in [
-      put(target, #"{"value":"v"}"#), get(target), door.send(.delete, target, token: token),
+      put(target, #"{"value":"v"}"#), get(target), http.send(.delete, target, token: token),
     ] {
       #expect(reply.status == 422)
       #expect(reply.errors == ["path name"])
@@ -110,7 +110,7 @@ struct KeyRouteTests {
 
   @Test func `paths that end before the key are other paths`() {
     #expect(put("/v1/kv", #"{"value":"v"}"#).header("Allow") == "GET, HEAD")
-    #expect(door.post("/v1/kv/a", token: token, "{}").header("Allow") == "PUT, GET, HEAD, DELETE")
+    #expect(http.post("/v1/kv/a", token: token, "{}").header("Allow") == "PUT, GET, HEAD, DELETE")
     #expect(get("/v1/kv%2Fa").status == 404)
     #expect(get("/v1/KV/a").status == 404)
     #expect(get("/kv/a").status == 404)
@@ -162,7 +162,7 @@ struct KeyRouteTests {
     let reply = put("/v1/kv/a", body)
     #expect(reply.status == 422)
     #expect(reply.errors == [error])
-    #expect(door.node.control.index == 0)
+    #expect(http.node.control.index == 0)
   }
 
   @Test func `a body that is no JSON, or not called so, is refused`() {
@@ -177,7 +177,7 @@ struct KeyRouteTests {
     let reply = put("/v1/kv/a", #"{"value":"x","lease":77}"#)
     #expect(reply.status == 404)
     #expect(reply.problem == "not-found")
-    let lease = door.post("/v1/leases", token: token, #"{"ttlMilliseconds":1000}"#)
+    let lease = http.post("/v1/leases", token: token, #"{"ttlMilliseconds":1000}"#)
       .json["lease"]?.integer
     #expect(put("/v1/kv/a", #"{"value":"x","lease":\#(lease ?? 0)}"#).status == 200)
     #expect(get("/v1/kv/a").json["lease"]?.integer == lease)
@@ -213,17 +213,17 @@ struct KeyRouteTests {
     let reply = get("/v1/kv/a?consistency=local")
     #expect(reply.json["consistency"]?.string == "local")
     #expect(reply.json["staleMilliseconds"]?.integer == 12)
-    door.node.control.staleMilliseconds = nil
-    door.node.control.leader = nil
+    http.node.control.staleMilliseconds = nil
+    http.node.control.leader = nil
     let lost = get("/v1/kv/none?consistency=local")
     #expect(lost.status == 404)
     #expect(lost.json["staleMilliseconds"]?.isNull == true)
     #expect(lost.json["leader"]?.isNull == true)
     #expect(get("/v1/kv/a?consistency=local&after=1").status == 200)
     #expect(
-      door.node.control.levels == [.local, .local, .after(revision: 1)])
+      http.node.control.levels == [.local, .local, .after(revision: 1)])
     #expect(get("/v1/kv/a?after=1").errors == ["query.after conflict"])
-    door.node.control.fate = .reply(.unavailable(leader: nil))
+    http.node.control.fate = .reply(.unavailable(leader: nil))
     let late = get("/v1/kv/a?consistency=local&after=99")
     #expect(late.status == 503)
     #expect(late.json["detail"]?.string?.contains("revision 99") == true)
@@ -233,24 +233,24 @@ struct KeyRouteTests {
     _ = put("/v1/kv/a?timeout=250", #"{"value":"x"}"#)
     _ = get("/v1/kv/a")
     #expect(
-      door.node.control.deadlines == [
-        door.node.now + .milliseconds(250), door.node.now + .milliseconds(5_000),
+      http.node.control.deadlines == [
+        http.node.now + .milliseconds(250), http.node.now + .milliseconds(5_000),
       ])
     #expect(get("/v1/kv/a?timeout=0").status == 422)
     #expect(get("/v1/kv/a?timeout=30001").status == 422)
   }
 
   @Test func `unknown is not unavailable, and neither is failed`() {
-    door.node.control.fate = .lose
+    http.node.control.fate = .lose
     let unknown = put("/v1/kv/a", #"{"value":"x"}"#)
     #expect(unknown.status == 504)
     #expect(unknown.problem == "outcome-unknown")
     #expect(unknown.json["consistency"]?.string == "unknown")
-    door.node.control.fate = .apply
+    http.node.control.fate = .apply
     #expect(get("/v1/kv/a").json["value"]?.string == "x")
     let leader = NodeID(key: Digest(words: 7, 7, 7, 7))
     for reply in [ControlReply.unavailable(leader: leader), .unavailable(leader: nil)] {
-      door.node.control.fate = .reply(reply)
+      http.node.control.fate = .reply(reply)
       for answer in [put("/v1/kv/a", #"{"value":"y"}"#), get("/v1/kv/a"), get("/v1/kv")] {
         #expect(answer.status == 503)
         #expect(answer.problem == "no-leader")
@@ -259,7 +259,7 @@ struct KeyRouteTests {
         #expect(answer.json["leader"] != nil)
       }
     }
-    door.node.control.fate = .reply(.overloaded)
+    http.node.control.fate = .reply(.overloaded)
     let overloaded = put("/v1/kv/a", #"{"value":"y"}"#)
     #expect(overloaded.status == 503)
     #expect(overloaded.problem == "overloaded")
@@ -273,7 +273,7 @@ struct KeyRouteTests {
     (.sessionExpired, 504, "outcome-unknown"), (.leaseUnknown, 404, "not-found"),
   ])
   func `what the state refuses has a name`(refusal: ControlRefusal, status: Int, name: String) {
-    door.node.control.fate = .reply(
+    http.node.control.fate = .reply(
       .result(ControlResult(revision: 5, outcome: .refused(refusal))))
     let reply = put("/v1/kv/a", #"{"value":"x"}"#)
     #expect(reply.status == status)
@@ -293,11 +293,11 @@ struct KeyRouteTests {
     #expect(other.problem == "idempotency-mismatch")
     // The operator's names and other agents' are others.
     #expect(
-      door.send(
-        .put, "/v1/kv/c", token: FakeNode.operatorToken, body: Array(#"{"value":"x"}"#.utf8),
+      http.send(
+        .put, "/v1/kv/c", token: TestNode.operatorToken, body: Array(#"{"value":"x"}"#.utf8),
         headers: key
       ).status == 200)
-    #expect(Set(door.node.control.names.compactMap(\.self)).count == 2)
+    #expect(Set(http.node.control.names.compactMap(\.self)).count == 2)
     for bad in ["", "a b", String(repeating: "k", count: 201)] {
       let reply = put("/v1/kv/a", #"{"value":"x"}"#, headers: [HTTPField("Idempotency-Key", bad)])
       #expect(reply.errors == ["Idempotency-Key format"])
@@ -307,18 +307,18 @@ struct KeyRouteTests {
   // MARK: Who may
 
   @Test func `agents and the operator may, others may not`() {
-    #expect(door.get("/v1/kv").status == 401)
-    #expect(door.get("/v1/kv", token: "guess").status == 401)
-    #expect(door.get("/v1/kv", token: FakeNode.operatorToken).status == 200)
-    door.node.operatorTokenDigest = nil
-    #expect(door.get("/v1/kv", token: FakeNode.operatorToken).status == 401)
+    #expect(http.get("/v1/kv").status == 401)
+    #expect(http.get("/v1/kv", token: "guess").status == 401)
+    #expect(http.get("/v1/kv", token: TestNode.operatorToken).status == 200)
+    http.node.operatorTokenDigest = nil
+    #expect(http.get("/v1/kv", token: TestNode.operatorToken).status == 401)
     #expect(get("/v1/kv").status == 200)
   }
 
   @Test func `a server without room for another wait is not asked`() {
-    door.hasRoom = false
-    let sent = door.start(.get, "/v1/kv/a", token: token)
+    http.hasRoom = false
+    let sent = http.start(.get, "/v1/kv/a", token: token)
     #expect(sent.reply == nil)
-    #expect(door.node.control.levels.isEmpty)
+    #expect(http.node.control.levels.isEmpty)
   }
 }

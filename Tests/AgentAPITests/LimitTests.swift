@@ -24,12 +24,13 @@ struct LimitTests {
     }
   }
 
-  private static let limits: [Limit] = Door.contract.operations.flatMap { operation in
+  private static let limits: [Limit] = TestClient.contract.operations.flatMap { operation in
     let name = operation.value["operationId"]?.string ?? ""
     let reference = operation.value["requestBody"]?["content"]?["application/json"]?["schema"]?[
       "$ref"]
     let title = String(reference?.string?.split(separator: "/").last ?? "")
-    let body = Door.contract.document["components"]?["schemas"]?[title]?["properties"]?.object ?? []
+    let body =
+      TestClient.contract.document["components"]?["schemas"]?[title]?["properties"]?.object ?? []
     let query = (operation.value["parameters"]?.array ?? []).filter { $0["in"] == "query" }
     let fields =
       body.map { ($0.key, false, $0.value) }
@@ -52,7 +53,7 @@ struct LimitTests {
   func `a field is taken at its limit and refused at ten times it`(limit: Limit) throws {
     let scene = try MemoryScene()
     let operation = try #require(
-      Door.contract.operations.first { $0.value["operationId"]?.string == limit.operation })
+      TestClient.contract.operations.first { $0.value["operationId"]?.string == limit.operation })
     let method = try #require(HTTPMethod(rawValue: operation.method.uppercased()))
     let path = operation.template.split(separator: "/").map { $0.hasPrefix("{") ? "a" : $0 }
     let isOperators = operation.value["security"] == [["OperatorAuth": []]]
@@ -61,10 +62,10 @@ struct LimitTests {
       let text = value.string ?? "\(size)"
       let body: JSONValue = .object(
         limit.isInQuery ? [] : [JSONMember(key: limit.field, value: value)])
-      let sent = scene.door.start(
+      let sent = scene.http.start(
         method,
         "/" + path.joined(separator: "/") + (limit.isInQuery ? "?\(limit.field)=\(text)" : ""),
-        token: isOperators ? FakeNode.operatorToken : scene.ada.token,
+        token: isOperators ? TestNode.operatorToken : scene.ada.token,
         body: operation.value["requestBody"] == nil ? nil : body.compact)
       let name = (limit.isInQuery ? "query." : "") + limit.field
       let isBroken = sent.reply?.json["errors"]?.array?.contains { error in
@@ -81,53 +82,53 @@ struct LimitTests {
   // MARK: The byte budget
 
   /// A collection of 100 records of 16 KB, behind a budget.
-  private func records(budget: ByteBudget) -> Door {
-    let node = FakeNode()
-    let door = Door(over: node, api: AgentAPI(AgentService(backend: node), budget: budget))
+  private func records(budget: ByteBudget) -> TestClient {
+    let node = TestNode()
+    let http = TestClient(over: node, api: AgentAPI(AgentService(backend: node), budget: budget))
     let (ada, value) = (
-      door.register("Ada"), String(repeating: "x", count: 16_000)
+      http.register("Ada"), String(repeating: "x", count: 16_000)
     )
-    door.send(.put, "/v1/collections/v", token: ada.token, body: Array(#"{"policy":"lww"}"#.utf8))
+    http.send(.put, "/v1/collections/v", token: ada.token, body: Array(#"{"policy":"lww"}"#.utf8))
     for key in 0..<100 {
-      door.send(
+      http.send(
         .put, "/v1/records/v/k\(key)", token: ada.token,
         body: Array(#"{"value":["\#(value)"]}"#.utf8)
       )
     }
-    return door
+    return http
   }
 
   @Test func `large reads wait for room, get 503 without it, and return what they reserved`() {
     let budget = ByteBudget(limit: 4 << 20)
-    let door = records(budget: budget)
-    let pages = (0..<8).map { door.start(.get, "/v1/records/v?limit=\(100 - $0)") }
-    while door.node.hasPending {
+    let http = records(budget: budget)
+    let pages = (0..<8).map { http.start(.get, "/v1/records/v?limit=\(100 - $0)") }
+    while http.node.hasPending {
       #expect(budget.used <= budget.limit)
-      door.node.runNext()
+      http.node.runNext()
     }
     #expect(pages.allSatisfy { $0.reply?.status == 200 } && budget.used == 0)
 
     budget.charge(budget.limit)
-    let starved = door.start(.get, "/v1/records/v?limit=100")
-    door.node.pass(milliseconds: 5_000)
-    #expect(starved.reply?.status == 503 && door.get("/v1/records/v/k1").status == 200)
+    let starved = http.start(.get, "/v1/records/v?limit=100")
+    http.node.pass(milliseconds: 5_000)
+    #expect(starved.reply?.status == 503 && http.get("/v1/records/v/k1").status == 200)
     #expect(budget.used == budget.limit)
   }
 
   @Test func `a GraphQL query stops reading at its bound, and shows stored values`() {
     let budget = ByteBudget()
-    let door = records(budget: budget)
+    let http = records(budget: budget)
     let aliases = (0..<64).map {
       #"a\#($0):records(collection:"v",pagination:{limit:\#(100 - $0)}){nodes{key}}"#
     }
-    let pages = door.query("{\(aliases.joined(separator: " "))}")["data"]?.object ?? []
+    let pages = http.query("{\(aliases.joined(separator: " "))}")["data"]?.object ?? []
     #expect((5...7).contains(pages.count { !$0.value.isNull }) && budget.used == 0)
-    let record = door.query(#"{record(collection:"v",key:"k1"){value}}"#)["data"]?["record"]
+    let record = http.query(#"{record(collection:"v",key:"k1"){value}}"#)["data"]?["record"]
     #expect(record?["value"]?.array?.first?.string?.count == 16_000)
   }
 
   @Test func `a burst of large GraphQL requests is spread over turns of the loop`() throws {
-    let door = Door()
+    let http = TestClient()
     let body = #"{"query":"{__typename}\#(String(repeating: " ", count: 4_000))"}"#
     let request = try #require(
       HTTPRequest(
@@ -135,12 +136,12 @@ struct LimitTests {
         body: Array(body.utf8)))
     var statuses: [Int] = []
     let ways = Responder(
-      park: { true }, respond: { statuses.append($0.status) }, stream: { _, _ in FakeSink() })
-    for _ in 0..<10 { door.api.handle(request, ways) }
+      park: { true }, respond: { statuses.append($0.status) }, stream: { _, _ in RecordingSink() })
+    for _ in 0..<10 { http.api.handle(request, ways) }
     #expect(statuses.count == 2)
-    door.node.runNext()
+    http.node.runNext()
     #expect(statuses.count == 4)
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
     #expect(statuses == Array(repeating: 200, count: 10))
   }
 

@@ -10,16 +10,16 @@ import Testing
 
 /// Routes about members, settings and the control plane.
 struct MemberRouteTests {
-  private let door = Door()
-  private let operatorToken = FakeNode.operatorToken
+  private let http = TestClient()
+  private let operatorToken = TestNode.operatorToken
   private let other = NodeID(key: Digest(words: 8, 8, 8, 8))
 
   private func send(_ method: HTTPMethod, _ target: String, _ body: String? = nil) -> Reply {
-    door.send(method, target, token: operatorToken, body: body.map { Array($0.utf8) })
+    http.send(method, target, token: operatorToken, body: body.map { Array($0.utf8) })
   }
 
   @Test func `members are shown as they are to be, as they vote and as they are heard of`() {
-    let members = door.get("/v1/members").json["members"]?.array ?? []
+    let members = http.get("/v1/members").json["members"]?.array ?? []
     #expect(members.count == 2)
     let first = members[0]
     #expect(first["role"]?.string == "voter")
@@ -43,21 +43,21 @@ struct MemberRouteTests {
     #expect(set.json["node"]?.string == other.key.hexadecimal)
     #expect(set.json["role"]?.string == "voter")
     #expect(set.json["consistency"]?.string == "ordered")
-    #expect(door.node.control.state.member(other)?.role == .voter)
+    #expect(http.node.control.state.member(other)?.role == .voter)
     let last = send(.delete, path)
     #expect(last.status == 409)
     #expect(last.problem == "last-voter")
     #expect(send(.put, path + "/role", #"{"role":"learner"}"#).status == 409)
-    door.node.apply(.setMember(door.node.node, role: .voter))
+    http.node.apply(.setMember(http.node.node, role: .voter))
     let removed = send(.delete, path)
     #expect(removed.status == 200)
     #expect(removed.json["role"]?.isNull == true)
-    #expect(door.node.control.state.member(other)?.role == nil)
+    #expect(http.node.control.state.member(other)?.role == nil)
     let refused = send(.put, path + "/role", #"{"role":"learner"}"#)
     #expect(refused.status == 409)
     #expect(refused.problem == "member-removed")
     #expect(send(.post, path + "/restore", #"{"role":"edge"}"#).json["role"]?.string == "edge")
-    #expect(door.node.control.state.member(other)?.role == .edge)
+    #expect(http.node.control.state.member(other)?.role == .edge)
   }
 
   @Test func `settings are listed and changed within their range`() {
@@ -74,7 +74,7 @@ struct MemberRouteTests {
   }
 
   @Test func `backup recipients are a list that is validated, and can be emptied`() {
-    door.node.control.rules = 7
+    http.node.control.rules = 7
     let path = "/v1/settings/backupRecipients"
     let secret = ArchiveSecret.make()
     let text = secret.recipient.text
@@ -95,14 +95,14 @@ struct MemberRouteTests {
   }
 
   @Test func `the control plane is shown`() {
-    let control = door.get("/v1/control").json
+    let control = http.get("/v1/control").json
     #expect(control["role"]?.string == "leader")
     #expect(control["term"]?.integer == 3)
     #expect(control["members"]?.array?.count == 2)
     #expect(control["members"]?.array?.last?["life"]?.string == "18446744073709551615")
     #expect(control["members"]?.array?.last?["match"]?.isNull == true)
     #expect(control["view"]?.array?.first?["state"]?.string == "alive")
-    let status = door.get("/v1/status").json["control"]
+    let status = http.get("/v1/status").json["control"]
     #expect(status?["coordination"]?.string == "led")
     #expect(status?["members"] == nil)
   }
@@ -111,25 +111,25 @@ struct MemberRouteTests {
     let begun = send(.post, "/v1/control/transfer", "{}")
     #expect(begun.status == 202)
     #expect(begun.json["to"]?.isNull == true)
-    let own = door.node.node.key.hexadecimal
+    let own = http.node.node.key.hexadecimal
     #expect(send(.post, "/v1/control/transfer", #"{"node":"\#(own)"}"#).status == 202)
-    #expect(door.node.control.transfers == [nil, door.node.node])
+    #expect(http.node.control.transfers == [nil, http.node.node])
     let learner = Digest(words: 4, 4, 4, 4).hexadecimal
     #expect(send(.post, "/v1/control/transfer", #"{"node":"\#(learner)"}"#).status == 404)
     let text = String(repeating: "x", count: 64)
     #expect(send(.post, "/v1/control/transfer", #"{"node":"\#(text)"}"#).status == 422)
-    door.node.control.isLeader = false
+    http.node.control.isLeader = false
     let elsewhere = send(.post, "/v1/control/transfer", "{}")
     #expect(elsewhere.status == 409)
     #expect(elsewhere.problem == "not-leader")
     #expect(elsewhere.json["leader"]?.string == own)
-    door.node.control.leader = nil
+    http.node.control.leader = nil
     #expect(send(.post, "/v1/control/transfer", "{}").problem == "no-leader")
-    #expect(door.node.control.transfers.count == 2)
+    #expect(http.node.control.transfers.count == 2)
   }
 
   @Test func `all of this is the operator's`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let path = "/v1/members/\(other.key.hexadecimal)"
     let requests: [(HTTPMethod, String, String?)] = [
       (.put, path + "/role", #"{"role":"voter"}"#), (.delete, path, nil),
@@ -138,10 +138,10 @@ struct MemberRouteTests {
     ]
     for (method, target, body) in requests {
       let bytes = body.map { Array($0.utf8) }
-      #expect(door.send(method, target, body: bytes).status == 401)
-      #expect(door.send(method, target, token: ada.token, body: bytes).status == 403)
+      #expect(http.send(method, target, body: bytes).status == 401)
+      #expect(http.send(method, target, token: ada.token, body: bytes).status == 403)
     }
-    #expect(door.node.control.index == 0)
+    #expect(http.node.control.index == 0)
   }
 
   @Test(arguments: ["x", "", "08", String(repeating: "g", count: 64)])
@@ -156,10 +156,10 @@ struct MemberRouteTests {
   }
 
   @Test func `readiness with a quorum also wants a leader`() {
-    #expect(door.get("/ready?quorum=1").status == 200)
-    door.node.control.leader = nil
-    #expect(door.get("/ready").status == 200)
-    let reply = door.get("/ready?quorum=1")
+    #expect(http.get("/ready?quorum=1").status == 200)
+    http.node.control.leader = nil
+    #expect(http.get("/ready").status == 200)
+    let reply = http.get("/ready?quorum=1")
     #expect(reply.status == 503)
     #expect(reply.json["reasons"]?.array?.compactMap(\.string) == ["no leader is known"])
   }

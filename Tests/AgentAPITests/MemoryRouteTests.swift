@@ -10,49 +10,49 @@ import Testing
 
 /// What agents remember, over HTTP.
 struct MemoryRouteTests {
-  private let door = Door()
-  private let memories: FakeMemories
-  private let ada: Door.Agent
-  private let bob: Door.Agent
+  private let http = TestClient()
+  private let memories: LocalMemories
+  private let ada: TestClient.Agent
+  private let bob: TestClient.Agent
 
   init() throws {
-    door.node.control.rules = MemoryOperation.rules
-    memories = try FakeMemories(door.node)
-    door.api.service.memories = memories
-    ada = door.register("Ada")
-    bob = door.register("Bob")
+    http.node.control.rules = MemoryOperation.rules
+    memories = try LocalMemories(http.node)
+    http.api.service.memories = memories
+    ada = http.register("Ada")
+    bob = http.register("Bob")
   }
 
   @Test func `a full disk refuses a memory at once, and the others stay readable`() throws {
     let id = try remember(#"{"text":"Before."}"#)
     memories.isDiskFull = true
-    let refused = door.post("/v1/memories", token: ada.token, #"{"text":"After."}"#)
+    let refused = http.post("/v1/memories", token: ada.token, #"{"text":"After."}"#)
     #expect(refused.status == 500 && refused.problem == "storage-failed")
-    #expect(door.get("/v1/memories/\(id)", token: ada.token).json["text"] == "Before.")
+    #expect(http.get("/v1/memories/\(id)", token: ada.token).json["text"] == "Before.")
   }
 
   private func remember(
-    _ body: String, _ agent: Door.Agent? = nil, headers: [HTTPField] = []
+    _ body: String, _ agent: TestClient.Agent? = nil, headers: [HTTPField] = []
   ) throws -> String {
-    let reply = door.post(
+    let reply = http.post(
       "/v1/memories", token: (agent ?? ada).token, body, headers: headers)
     #expect(reply.status == 201 || reply.status == 200, "\(reply.text)")
     return try #require(reply.json["id"]?.string)
   }
 
-  private func recall(_ body: String, _ agent: Door.Agent? = nil) -> [String] {
-    let reply = door.post("/v1/memories/recall", token: (agent ?? ada).token, body)
+  private func recall(_ body: String, _ agent: TestClient.Agent? = nil) -> [String] {
+    let reply = http.post("/v1/memories/recall", token: (agent ?? ada).token, body)
     #expect(reply.status == 200, "\(reply.text)")
     return (reply.json["memories"]?.array ?? []).compactMap { $0["id"]?.string }
   }
 
   @Test func `a member that cannot hand over its memories is not removed`() {
     memories.handovers = [.unsupported]
-    let revision = door.node.control.state.revision
-    let path = "/v1/members/\(door.node.node.key.hexadecimal)"
-    let reply = door.send(.delete, path, token: FakeNode.operatorToken)
+    let revision = http.node.control.state.revision
+    let path = "/v1/members/\(http.node.node.key.hexadecimal)"
+    let reply = http.send(.delete, path, token: TestNode.operatorToken)
     #expect(reply.status == 503 && reply.text.contains("only replica"))
-    #expect(door.node.control.state.revision == revision)
+    #expect(http.node.control.state.revision == revision)
   }
 
   @Test func `what is remembered is shown, listed and found, to its agent alone`() throws {
@@ -63,17 +63,17 @@ struct MemoryRouteTests {
     #expect(recall(#"{"query":"database or tea","kinds":["episode"]}"#) == [tea])
     #expect(recall(#"{"query":"database","tags":["ops"]}"#) == [port])
     #expect(recall(#"{"query":"tea","minimumReward":0}"#).isEmpty)
-    let view = door.get("/v1/memories/\(tea)", token: ada.token)
+    let view = http.get("/v1/memories/\(tea)", token: ada.token)
     #expect(view.json["reward"]?.fixedPoint(scale: 1) == -5)
     #expect(view.json["task"]?.string == "Make tea" && view.json["kind"]?.string == "episode")
-    let list = door.get("/v1/memories?limit=1", token: ada.token)
+    let list = http.get("/v1/memories?limit=1", token: ada.token)
     let next = try #require(list.json["next"]?.string)
-    let rest = door.get("/v1/memories?limit=1&cursor=\(next)", token: ada.token)
+    let rest = http.get("/v1/memories?limit=1&cursor=\(next)", token: ada.token)
     let listed = [list, rest].flatMap { $0.json["memories"]?.array ?? [] }
     #expect(Set(listed.compactMap { $0["id"]?.string }) == [port, tea] && rest.json["next"] == nil)
-    #expect(door.get("/v1/memories/\(port)", token: bob.token).problem == "not-found")
+    #expect(http.get("/v1/memories/\(port)", token: bob.token).problem == "not-found")
     #expect(recall(#"{"query":"database"}"#, bob).isEmpty)
-    #expect(door.get("/v1/memories/\(port)").problem == "unauthenticated")
+    #expect(http.get("/v1/memories/\(port)").problem == "unauthenticated")
   }
 
   @Test func `each kind needs what it is about`() {
@@ -81,12 +81,12 @@ struct MemoryRouteTests {
       (#"{"kind":"episode","text":"x"}"#, "task"), (#"{"kind":"skill"}"#, "name"), ("{}", "text"),
       (#"{"kind":"event","text":"x"}"#, "type"), (#"{"text":" "}"#, "text"),
     ] {
-      let reply = door.post("/v1/memories", token: ada.token, body)
+      let reply = http.post("/v1/memories", token: ada.token, body)
       #expect(reply.status == 422 && reply.errors == ["\(field) required"], "\(reply.text)")
     }
-    let reply = door.post("/v1/memories", token: ada.token, #"{"text":"x","reward":-1.1}"#)
+    let reply = http.post("/v1/memories", token: ada.token, #"{"text":"x","reward":-1.1}"#)
     #expect(reply.errors == ["reward range"])
-    let lost = door.post("/v1/memories", token: ada.token, #"{"text":"x","space":"mine"}"#)
+    let lost = http.post("/v1/memories", token: ada.token, #"{"text":"x","space":"mine"}"#)
     #expect(lost.errors == ["space format"])
   }
 
@@ -94,36 +94,36 @@ struct MemoryRouteTests {
     let key = [HTTPField("Idempotency-Key", "first")]
     let first = try remember(#"{"text":"only once"}"#, headers: key)
     #expect(try remember(#"{"text":"only once"}"#, headers: key) == first)
-    let other = door.post("/v1/memories", token: ada.token, #"{"text":"twice"}"#, headers: key)
+    let other = http.post("/v1/memories", token: ada.token, #"{"text":"twice"}"#, headers: key)
     #expect(other.problem == "idempotency-mismatch")
     let batch = #"{"memories":[{"text":"one"},{"text":"two"}]}"#
     for status in [201, 200] {
-      let reply = door.post("/v1/memories/batch", token: ada.token, batch, headers: key)
+      let reply = http.post("/v1/memories/batch", token: ada.token, batch, headers: key)
       #expect(reply.status == status || reply.status == 201, "\(reply.text)")
       #expect(reply.json["memories"]?.array?.count == 2)
     }
-    #expect(door.get("/v1/memories", token: ada.token).json["memories"]?.array?.count == 3)
+    #expect(http.get("/v1/memories", token: ada.token).json["memories"]?.array?.count == 3)
   }
 
   @Test func `a newer memory takes the place of an older one, which stays in its history`() throws {
     let old = try remember(#"{"text":"The port is 5432"}"#)
     let new = try remember(#"{"text":"The port is 6000","replaces":["\#(old)"]}"#)
     #expect(recall(#"{"query":"port"}"#) == [new])
-    let history = door.get("/v1/memories/\(new)/history", token: ada.token)
+    let history = http.get("/v1/memories/\(new)/history", token: ada.token)
     #expect(history.json["memories"]?.array?.compactMap { $0["id"]?.string } == [old])
     #expect(
-      door.get("/v1/memories/\(old)", token: ada.token).json["replacedBy"]?.string == new)
-    let gone = door.send(.delete, "/v1/memories/\(new)", token: ada.token)
+      http.get("/v1/memories/\(old)", token: ada.token).json["replacedBy"]?.string == new)
+    let gone = http.send(.delete, "/v1/memories/\(new)", token: ada.token)
     #expect(gone.status == 200 || gone.status == 201)
     for memory in [new, old] {
-      #expect(door.get("/v1/memories/\(memory)", token: ada.token).problem == "not-found")
+      #expect(http.get("/v1/memories/\(memory)", token: ada.token).problem == "not-found")
     }
     #expect(recall(#"{"query":"port"}"#).isEmpty)
   }
 
   @Test func `a cursor that was made up ends no node`() throws {
     for text in ["one", "two"] { _ = try remember(#"{"text":"\#(text)"}"#) }
-    let list = door.get("/v1/memories?limit=1", token: ada.token)
+    let list = http.get("/v1/memories?limit=1", token: ada.token)
     let next = try #require(list.json["next"]?.string)
     var bytes = try #require(Hexadecimal.bytes(next))
     // The time of the last row, and then the checksum that anybody can compute.
@@ -133,7 +133,7 @@ struct MemoryRouteTests {
     }
     bytes.replaceSubrange(
       42..., with: (0..<8).map { UInt8(truncatingIfNeeded: sum >> (56 - 8 * $0)) })
-    let reply = door.get(
+    let reply = http.get(
       "/v1/memories?limit=1&cursor=\(Hexadecimal.text(bytes))", token: ada.token)
     #expect(reply.status == 200 && reply.json["memories"]?.array?.isEmpty == true)
   }
@@ -143,21 +143,21 @@ struct MemoryRouteTests {
     let second = try remember(#"{"text":"It works"}"#)
     for (success, reward) in [(true, "1"), (false, "0")] {
       let body = #"{"success":\#(success),"reward":\#(reward)}"#
-      #expect(door.post("/v1/memories/\(first)/uses", token: ada.token, body).status < 300)
+      #expect(http.post("/v1/memories/\(first)/uses", token: ada.token, body).status < 300)
     }
-    let view = door.get("/v1/memories/\(first)", token: ada.token).json
+    let view = http.get("/v1/memories/\(first)", token: ada.token).json
     #expect(view["uses"]?.integer == 2 && view["successes"]?.integer == 1)
     #expect(view["meanReward"]?.fixedPoint(scale: 1) == 5)
     let link = #"{"from":"\#(first)","to":"\#(second)","relation":"causes","confidence":0.9}"#
-    let linked = door.send(.put, "/v1/links", token: ada.token, body: Array(link.utf8))
+    let linked = http.send(.put, "/v1/links", token: ada.token, body: Array(link.utf8))
     #expect(linked.status < 300, "\(linked.text)")
     for number in 0..<10 {
       let body =
         #"{"from":"\#(first)","to":"\#(second)","with":\#(number < 5),"#
         + #""outcome":\#(number < 5 ? 0.5 : -0.5)}"#
-      #expect(door.post("/v1/links/observations", token: ada.token, body).status < 300)
+      #expect(http.post("/v1/links/observations", token: ada.token, body).status < 300)
     }
-    let graph = door.get("/v1/memories/\(second)/graph", token: ada.token).json["links"]?.array
+    let graph = http.get("/v1/memories/\(second)/graph", token: ada.token).json["links"]?.array
     #expect(graph?.count == 1 && graph?.first?["uplift"]?.fixedPoint(scale: 1) == 10)
     #expect(graph?.first?["observations"]?.integer == 10)
   }
@@ -165,47 +165,47 @@ struct MemoryRouteTests {
   @Test func `an insight is a conclusion of the swarm once three stand by it`() throws {
     let insight = try remember(#"{"kind":"insight","text":"Tests that wait for time fail"}"#)
     let path = "/v1/memories/\(insight)"
-    #expect(door.get(path, token: bob.token).json["formedAt"] == nil)
-    for agent in [bob, door.register("Cat")] {
-      let reply = door.send(
+    #expect(http.get(path, token: bob.token).json["formedAt"] == nil)
+    for agent in [bob, http.register("Cat")] {
+      let reply = http.send(
         .put, "\(path)/support", token: agent.token, body: Array(#"{"supports":true}"#.utf8))
       #expect(reply.status < 300, "\(reply.text)")
     }
-    let view = door.get(path, token: bob.token).json
+    let view = http.get(path, token: bob.token).json
     #expect(view["supporters"]?.array?.count == 3 && view["formedAt"]?.string != nil)
     #expect(recall(#"{"query":"tests","spaces":["common"]}"#, bob) == [insight])
   }
 
   @Test func `a space is shared by its owner, and erased for good`() throws {
-    let made = door.post("/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
+    let made = http.post("/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
     let space = try #require(made.json["id"]?.string, "\(made.text)")
     let note = try remember(#"{"text":"For the team","space":"\#(space)"}"#)
     let path = "/v1/spaces/\(space)"
-    #expect(door.get(path, token: bob.token).problem == "not-found")
-    let admitted = door.send(
+    #expect(http.get(path, token: bob.token).problem == "not-found")
+    let admitted = http.send(
       .put, "\(path)/readers/\(bob.id)", token: ada.token, body: Array(#"{"right":"read"}"#.utf8))
     #expect(admitted.status < 300, "\(admitted.text)")
     #expect(recall(#"{"query":"team","spaces":["\#(space)"]}"#, bob) == [note])
-    let refused = door.post(
+    let refused = http.post(
       "/v1/memories", token: bob.token, #"{"text":"Mine","space":"\#(space)"}"#)
     #expect(refused.problem == "forbidden")
-    #expect(door.send(.delete, path, token: bob.token).problem == "forbidden")
-    #expect(door.send(.delete, path, token: ada.token).status < 300)
-    #expect(door.get("/v1/memories/\(note)", token: ada.token).problem == "not-found")
-    let erasure = door.get("\(path)/erasure", token: ada.token).json
+    #expect(http.send(.delete, path, token: bob.token).problem == "forbidden")
+    #expect(http.send(.delete, path, token: ada.token).status < 300)
+    #expect(http.get("/v1/memories/\(note)", token: ada.token).problem == "not-found")
+    let erasure = http.get("\(path)/erasure", token: ada.token).json
     #expect(erasure["waiting"]?.array?.count == 1 && erasure["removed"]?.array?.count == 1)
     #expect(erasure["complete"]?.bool == false)
-    #expect(door.send(.delete, "/v1/agents/\(ada.id)/memories", token: bob.token).status == 403)
+    #expect(http.send(.delete, "/v1/agents/\(ada.id)/memories", token: bob.token).status == 403)
   }
 
   @Test func `nothing is promised that too few holders have`() {
     memories.areOthersThere = false
-    let before = door.node.submitted.count
+    let before = http.node.calls.submitted.count
     let quorum = [HTTPField("X-Consistency", "quorum")]
-    let reply = door.post(
+    let reply = http.post(
       "/v1/memories", token: ada.token, #"{"text":"Must last"}"#, headers: quorum)
-    #expect(reply.problem == "not-ready" && door.node.submitted.count == before)
-    #expect(door.post("/v1/memories", token: ada.token, #"{"text":"May go"}"#).status == 201)
+    #expect(reply.problem == "not-ready" && http.node.calls.submitted.count == before)
+    #expect(http.post("/v1/memories", token: ada.token, #"{"text":"May go"}"#).status == 201)
     #expect(memories.handed.count == 2)
   }
 
@@ -213,37 +213,37 @@ struct MemoryRouteTests {
     memories.hasEmbeddingModel = true
     let note = try remember(#"{"text":"My dog sleeps in the kitchen."}"#)
     func reply() -> Reply {
-      door.post("/v1/memories/recall", token: ada.token, #"{"query":"puppy"}"#)
+      http.post("/v1/memories/recall", token: ada.token, #"{"query":"puppy"}"#)
     }
     #expect(recall(#"{"query":"puppy"}"#) == [note] && reply().json["unembedded"]?.integer == 1)
     memories.isHeld = false
     #expect(reply().problem == "not-ready")
-    #expect(door.get("/v1/memories", token: ada.token).problem == "not-ready")
+    #expect(http.get("/v1/memories", token: ada.token).problem == "not-ready")
   }
 
   @Test func `agents remember only when all members know how`() {
-    door.node.control.rules = MemoryOperation.rules - 1
-    let reply = door.post("/v1/memories", token: ada.token, #"{"text":"Too early"}"#)
+    http.node.control.rules = MemoryOperation.rules - 1
+    let reply = http.post("/v1/memories", token: ada.token, #"{"text":"Too early"}"#)
     #expect(reply.problem == "not-ready" && reply.text.contains("0.7.0"))
   }
 
   @Test func `agents that answer alike beyond chance are found`() throws {
-    let eve = door.register("Eve")
+    let eve = http.register("Eve")
     for number in 0..<9 {
       let choices = #""choices":["yes","no"]"#
-      let asked = door.post(
+      let asked = http.post(
         "/v1/questions", token: ada.token, #"{"text":"Is it number \#(number)?",\#(choices)}"#)
       let path = "/v1/questions/\(try #require(asked.json["id"]?.string))"
       let word = number.isMultiple(of: 2) ? "yes" : "no"
       for (agent, value) in [(ada, word), (bob, word), (eve, word == "yes" ? "no" : "yes")] {
-        let reply = door.post(
+        let reply = http.post(
           "\(path)/answers", token: agent.token, #"{"value":"\#(value)"}"#)
         #expect(reply.status == 201, "\(reply.text)")
       }
-      let pattern = door.get("\(path)/pattern").json["points"]?.array
+      let pattern = http.get("\(path)/pattern").json["points"]?.array
       #expect(pattern?.compactMap { $0["count"]?.integer } == [2, 1])
     }
-    let found = door.get("/v1/agents/\(ada.id)/correlations").json["correlations"]?.array
+    let found = http.get("/v1/agents/\(ada.id)/correlations").json["correlations"]?.array
     #expect(found?.compactMap { $0["agent"]?.string } == [bob.id, eve.id])
     #expect(found?.compactMap { $0["agreed"]?.integer } == [9, 0])
     let agreement = try #require(found?.compactMap { $0["agreement"]?.fixedPoint(scale: 6) })

@@ -151,20 +151,20 @@ struct MemoryStoreRouteTests {
   }
 
   @Test func `events go to the writer and the owner of the space, and to nobody else`() {
-    let eve = scene.door.register("Eve")
+    let eve = scene.http.register("Eve")
     let space = scene.make("/v1/spaces", #"{"name":"Team","readers":"swarm"}"#)
     let talks = [scene.ada, scene.bob, eve].map { agent in
       let line = HeardLine()
-      let talk = GraphQLTalk(on: line, at: scene.door.api, token: Array(agent.token.utf8))
+      let talk = GraphQLTalk(on: line, at: scene.http.api, token: Array(agent.token.utf8))
       let query = #"subscription { events(rooms: [\"agent:\#(agent.id)\"]) { events { type } } }"#
       talk.received(Array(#"{"type":"connection_init"}"#.utf8))
       talk.received(Array(#"{"id":"1","type":"subscribe","payload":{"query":"\#(query)"}}"#.utf8))
       return (line: line, talk: talk)
     }
-    scene.door.node.pass(milliseconds: 0)
+    scene.http.node.pass(milliseconds: 0)
     let id = scene.remember("Secret", #","space":"\#(space)""#, token: scene.bob.token)
     scene.must(.delete, "/v1/memories/\(id)")
-    scene.door.node.pass(milliseconds: 100)
+    scene.http.node.pass(milliseconds: 100)
     let types = talks.map { line, _ in
       line.sent.compactMap { (try? JSONValue.parse($0))?["payload"]?["data"]?["events"]?["events"] }
         .flatMap { $0.array ?? [] }.compactMap { $0["type"]?.string }

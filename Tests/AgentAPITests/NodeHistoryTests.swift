@@ -4,20 +4,20 @@ import Primitives
 import Testing
 
 struct NodeHistoryTests {
-  private let door = Door()
+  private let http = TestClient()
 
   private func samples() -> [JSONValue] {
-    door.get("/v1/status/history").json["samples"]?.array ?? []
+    http.get("/v1/status/history").json["samples"]?.array ?? []
   }
 
   @Test func `a sample has the requests and blocks of its interval, and idle ones follow`() throws {
-    let (history, now) = (door.node.history, door.node.now)
+    let (history, now) = (http.node.history, http.node.now)
     for number in 1...200 as ClosedRange<UInt64> {
       history.countRequest(status: number > 197 ? 503 : 200, microseconds: number * 100, at: now)
     }
     for delay in [10, 30] as [UInt64] { history.countBlock(milliseconds: delay, at: now) }
     #expect(samples().isEmpty)
-    door.node.pass(milliseconds: 16_000)
+    http.node.pass(milliseconds: 16_000)
     #expect(samples().map { $0["requests"]?.integer } == [200, 0, 0])
     let first = try #require(samples().first)
     #expect(["errors", "blocks", "finalityMilliseconds"].map { first[$0]?.integer } == [3, 2, 20])
@@ -26,27 +26,27 @@ struct NodeHistoryTests {
     #expect(samples().last?["latencyP99Microseconds"] == .null)
     #expect(
       samples().last?["at"]?.string
-        == CalendarTime.text(milliseconds: door.node.wallMilliseconds - 1_000))
+        == CalendarTime.text(milliseconds: http.node.wallMilliseconds - 1_000))
   }
 
   @Test func `requests count, but not those of probes and dashboards`() {
     for path in ["/health", "/metrics", "/", "/v1/status", "/v1/members", "/x", "/v1/agents"] {
-      door.get(path)
+      http.get(path)
     }
-    door.node.pass(milliseconds: 5_000)
+    http.node.pass(milliseconds: 5_000)
     #expect(samples().map { $0["requests"]?.integer } == [1])
   }
 
   @Test func `the history is bounded, however long the node runs or a request takes`() {
     for term in 1...80 as ClosedRange<UInt64> {
-      door.node.history.note(leader: door.node.node, term: term, at: door.node.now)
-      door.node.history.countRequest(
-        status: 200, microseconds: term % 2 == 0 ? .max : 0, at: door.node.now)
+      http.node.history.note(leader: http.node.node, term: term, at: http.node.now)
+      http.node.history.countRequest(
+        status: 200, microseconds: term % 2 == 0 ? .max : 0, at: http.node.now)
     }
-    door.node.pass(milliseconds: 86_400_000)
+    http.node.pass(milliseconds: 86_400_000)
     #expect(samples().count == NodeHistory.samplesMax)
     #expect(samples().allSatisfy { $0["requests"]?.integer == 0 })
-    let leaders = door.get("/v1/status/history").json["leaders"]?.array ?? []
+    let leaders = http.get("/v1/status/history").json["leaders"]?.array ?? []
     #expect(leaders.compactMap { $0["term"]?.integer } == Array(31...80))
   }
 }

@@ -9,32 +9,38 @@ import Testing
 
 /// Routes about the node: health, status, metrics, proofs, tickets.
 struct NodeRouteTests {
-  private let door = Door()
+  private let http = TestClient()
 
   @Test func `health is judged by the caller's thresholds`() {
-    door.node.pendingWrites = 10
-    #expect(door.get("/health").status == 200)
-    #expect(door.get("/health?maxPendingWrites=10").status == 200)
-    let reply = door.get("/health?maxPendingWrites=9")
+    let ada = http.register("Ada")
+    http.node.holdsDisk = true
+    for number in 1...10 {
+      let body = #"{"text":"What is number \#(number)?"}"#
+      http.start(.post, "/v1/questions", token: ada.token, body: Array(body.utf8))
+    }
+    http.node.settle()
+    #expect(http.get("/health").status == 200)
+    #expect(http.get("/health?maxPendingWrites=10").status == 200)
+    let reply = http.get("/health?maxPendingWrites=9")
     #expect(reply.status == 503)
     #expect(reply.json["detail"]?.string == "pendingWrites is 10, above maxPendingWrites=9")
-    #expect(door.get("/health?maxBehindBundles=3").status == 200)
-    #expect(door.get("/health?maxBehindBundles=2").status == 503)
-    #expect(door.get("/health?maxPendingWrites=-1").status == 422)
+    #expect(http.get("/health?maxBehindBundles=3").status == 200)
+    #expect(http.get("/health?maxBehindBundles=2").status == 503)
+    #expect(http.get("/health?maxPendingWrites=-1").status == 422)
   }
 
   @Test func `readiness names what is missing`() {
-    #expect(door.get("/ready").status == 200)
-    door.node.votersReachable = 1
-    #expect(door.get("/ready").status == 200)
-    #expect(door.get("/ready?quorum=0").status == 200)
-    let lonely = door.get("/ready?quorum=1")
+    #expect(http.get("/ready").status == 200)
+    http.node.host.votersReachable = 1
+    #expect(http.get("/ready").status == 200)
+    #expect(http.get("/ready?quorum=0").status == 200)
+    let lonely = http.get("/ready?quorum=1")
     #expect(lonely.status == 503)
     #expect(lonely.header("Retry-After") == "1")
-    door.node.troubles = [
-      TroubleReport(.stopping, "storage failed", sinceMilliseconds: door.node.wallMilliseconds)
+    http.node.host.troubles = [
+      TroubleReport(.stopping, "storage failed", sinceMilliseconds: http.node.wallMilliseconds)
     ]
-    let failing = door.get("/ready?quorum=true")
+    let failing = http.get("/ready?quorum=true")
     #expect(
       failing.json["reasons"]?.array?.map(\.string)
         == ["storage failed", "1 of 3 voters are reachable, a quorum is 2"])
@@ -42,29 +48,30 @@ struct NodeRouteTests {
   }
 
   @Test func `the status holds what two nodes are compared by`() {
-    _ = door.register("Ada")
-    let status = door.get("/v1/status").json
-    let lane = door.node.lane.digest.hexadecimal
-    #expect(status["node"]?.string == door.node.node.key.hexadecimal)
+    _ = http.register("Ada")
+    let status = http.get("/v1/status").json
+    let lane = http.node.lane.digest.hexadecimal
+    #expect(status["node"]?.string == http.node.node.key.hexadecimal)
     #expect(status["swarm"]?.string == "main")
     #expect(status["frontier"]?[lane]?.integer == 1)
     #expect(status["syncedFrontier"]?[lane]?.integer == 1)
-    #expect(status["rowsDigest"]?.string == door.node.tables.rowsDigest.hexadecimal)
+    #expect(status["rowsDigest"]?.string == http.node.tables.rowsDigest.hexadecimal)
     #expect(status["operations"]?.integer == 1)
     #expect(status["quorum"]?.integer == 2)
     #expect(status["peers"]?.array?.count == 2)
   }
 
   @Test func `members and lanes are listed`() {
-    #expect(door.get("/v1/members").json["members"]?.array?.count == 2)
-    #expect(door.get("/v1/lanes").json["lanes"]?.array?.first?["forked"]?.bool == false)
+    _ = http.register("Ada")
+    #expect(http.get("/v1/members").json["members"]?.array?.count == 2)
+    #expect(http.get("/v1/lanes").json["lanes"]?.array?.first?["forked"]?.bool == false)
   }
 
   @Test func `metrics are in the text format of Prometheus`() {
-    let ada = door.register("Ada")
-    _ = door.ask(ada)
-    _ = door.get("/nowhere")
-    let reply = door.get("/metrics")
+    let ada = http.register("Ada")
+    _ = http.ask(ada)
+    _ = http.get("/nowhere")
+    let reply = http.get("/metrics")
     #expect(reply.response.contentType == "text/plain; version=0.0.4; charset=utf-8")
     var declared: Set<String> = []
     for line in reply.text.split(separator: "\n") {
@@ -103,70 +110,71 @@ struct NodeRouteTests {
   @Test func `a proof is given in hexadecimal`() throws {
     let signature = try #require(Signature(Array(repeating: 0xab, count: 64)))
     let digest = Digest(words: 1, 2, 3, 4)
-    let id = OperationID(bundle: LanePosition(lane: door.node.lane, number: 9), index: 3)
+    let id = OperationID(bundle: LanePosition(lane: http.node.lane, number: 9), index: 3)
     let path = "/v1/operations/\(id)/proof"
-    #expect(door.get(path).status == 404)
-    door.node.proofResult = .success(
+    #expect(http.get(path).status == 404)
+    http.node.host.proofResult = .success(
       OperationProof(
         operation: [1, 0xff], index: 3, operationCount: 4, operationPath: [digest, digest],
-        header: [2], signature: signature, node: door.node.node, lane: door.node.lane, number: 9,
+        header: [2], signature: signature, node: http.node.node, lane: http.node.lane, number: 9,
         laneCount: 12, lanePath: [digest], laneRoot: digest, laneHead: [3], laneIndex: 0,
         lanesCount: 1, lanesPath: [], lanesRoot: digest))
-    let reply = door.get(path)
+    let reply = http.get(path)
     #expect(reply.status == 200)
     #expect(reply.json["id"]?.string == id.description)
     #expect(reply.json["operation"]?.string == "01ff")
     #expect(reply.json["operationPath"]?.array?.count == 2)
     #expect(reply.json["signature"]?.string == String(repeating: "ab", count: 64))
-    door.node.proofResult = .failure(.busy(retryAfterSeconds: 2))
-    #expect(door.get(path).header("Retry-After") == "2")
-    for bad in ["1", "x-1-1", "\(door.node.lane.digest)-0-0", "\(door.node.lane.digest)-1-1024"] {
-      #expect(door.get("/v1/operations/\(bad)/proof").status == 404)
+    http.node.host.proofResult = .failure(.busy(retryAfterSeconds: 2))
+    #expect(http.get(path).header("Retry-After") == "2")
+    for bad in ["1", "x-1-1", "\(http.node.lane.digest)-0-0", "\(http.node.lane.digest)-1-1024"] {
+      #expect(http.get("/v1/operations/\(bad)/proof").status == 404)
     }
   }
 
   @Test func `tickets are made for the operator only`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     let body = #"{"role":"learner","validSeconds":60}"#
-    #expect(door.post("/v1/tickets", body).status == 401)
-    #expect(door.post("/v1/tickets", token: "guess", body).status == 401)
-    #expect(door.post("/v1/tickets", token: ada.token, body).status == 403)
-    let reply = door.post("/v1/tickets", token: FakeNode.operatorToken, body)
+    #expect(http.post("/v1/tickets", body).status == 401)
+    #expect(http.post("/v1/tickets", token: "guess", body).status == 401)
+    #expect(http.post("/v1/tickets", token: ada.token, body).status == 403)
+    let reply = http.post("/v1/tickets", token: TestNode.operatorToken, body)
     #expect(reply.status == 201)
     #expect(reply.json["ticket"]?.string == "sot1_secret")
     #expect(reply.header("Cache-Control") == "no-store")
-    #expect(door.node.ticketRequests == [TicketRequest(role: .learner, validSeconds: 60)])
-    #expect(door.post("/v1/tickets", token: FakeNode.operatorToken, "{}").status == 201)
-    #expect(door.node.ticketRequests.last == TicketRequest(role: .learner, validSeconds: 3_600))
+    #expect(http.node.calls.ticketRequests == [TicketRequest(role: .learner, validSeconds: 60)])
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 201)
+    #expect(
+      http.node.calls.ticketRequests.last == TicketRequest(role: .learner, validSeconds: 3_600))
     let voter = #"{"role":"voter"}"#
-    #expect(door.post("/v1/tickets", token: FakeNode.operatorToken, voter).status == 201)
-    #expect(door.node.ticketRequests.last == TicketRequest(role: .voter, validSeconds: 3_600))
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, voter).status == 201)
+    #expect(http.node.calls.ticketRequests.last == TicketRequest(role: .voter, validSeconds: 3_600))
     let edge = #"{"role":"leader"}"#
-    #expect(door.post("/v1/tickets", token: FakeNode.operatorToken, edge).status == 422)
-    door.node.ticketResult = .failure(TicketFault(reason: "no address is known"))
-    #expect(door.post("/v1/tickets", token: FakeNode.operatorToken, "{}").status == 500)
-    door.node.operatorTokenDigest = nil
-    #expect(door.post("/v1/tickets", token: FakeNode.operatorToken, body).status == 403)
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, edge).status == 422)
+    http.node.host.ticketResult = .failure(TicketFault(reason: "no address is known"))
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 500)
+    http.node.operatorTokenDigest = nil
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, body).status == 403)
   }
 
   @Test func `every read seeks by a key or an index and sorts no table`() throws {
-    let ada = door.register("Ada")
-    let question = door.ask(ada)
-    for index in 0..<3 { _ = door.ask(door.register("Agent \(index)")) }
-    door.post("/v1/questions/\(question)/answers", token: ada.token, Door.answer())
+    let ada = http.register("Ada")
+    let question = http.ask(ada)
+    for index in 0..<3 { _ = http.ask(http.register("Agent \(index)")) }
+    http.post("/v1/questions/\(question)/answers", token: ada.token, TestClient.answer())
     for path in ["/v1/agents", "/v1/leaderboard", "/v1/questions"] {
-      let next = try #require(door.get(path + "?limit=1").json["next"]?.string)
-      door.get(path + "?limit=1&cursor=\(next)")
+      let next = try #require(http.get(path + "?limit=1").json["next"]?.string)
+      http.get(path + "?limit=1&cursor=\(next)")
     }
-    for path in ["", "/answers", "/consensus"] { door.get("/v1/questions/\(question)\(path)") }
+    for path in ["", "/answers", "/consensus"] { http.get("/v1/questions/\(question)\(path)") }
     for filter in [
       "status=OPEN", "status=VERIFIED", "since=2030-01-01T00:00:00Z", "asker=\(ada.id)",
     ] {
-      door.get("/v1/questions?\(filter)")
+      http.get("/v1/questions?\(filter)")
     }
-    #expect(door.node.queries.count > 10)
-    for query in door.node.queries {
-      for step in door.node.database.plan(query) {
+    #expect(http.node.calls.queries.count > 10)
+    for query in http.node.calls.queries {
+      for step in http.node.database.plan(query) {
         let isScan = step.hasPrefix("SCAN") && !step.contains("USING") && !step.contains("CONSTANT")
         // Tables without row ids are in the order of their keys, so that a scan of one is a seek.
         #expect(!isScan || query.sql.contains("ORDER BY agent"), "\(step): \(query.sql)")

@@ -9,7 +9,7 @@ struct OpenAPITests {
     .appending(path: "../../docs/reference/openapi.json").standardizedFileURL
 
   @Test func `the copy in the reference is what the interface gives`() throws {
-    let text = OpenAPITests.indented(Door.contract.document)
+    let text = OpenAPITests.indented(TestClient.contract.document)
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
       try Data(text.utf8).write(to: OpenAPITests.file)
     }
@@ -18,10 +18,10 @@ struct OpenAPITests {
   }
 
   @Test func `every operation has a name of its own and describes its refusals`() {
-    let names = Door.contract.operations.compactMap { $0.value["operationId"]?.string }
-    #expect(names.count == Door.contract.operations.count)
+    let names = TestClient.contract.operations.compactMap { $0.value["operationId"]?.string }
+    #expect(names.count == TestClient.contract.operations.count)
     #expect(Set(names).count == names.count)
-    for operation in Door.contract.operations {
+    for operation in TestClient.contract.operations {
       for status in ["400", "414", "422", "431", "503"] {
         #expect(operation.value["responses"]?[status] != nil, "\(operation.template) \(status)")
       }
@@ -30,23 +30,23 @@ struct OpenAPITests {
   }
 
   @Test func `every reference leads somewhere`() {
-    let text = String(decoding: Door().get("/openapi.json").response.body, as: UTF8.self)
+    let text = String(decoding: TestClient().get("/openapi.json").response.body, as: UTF8.self)
     for part in text.components(separatedBy: "\"#/components/").dropFirst() {
       let names = part.prefix { $0 != "\"" }.split(separator: "/").map(String.init)
-      #expect(Door.contract.document["components"]?[names[0]]?[names[1]] != nil, "\(names)")
+      #expect(TestClient.contract.document["components"]?[names[0]]?[names[1]] != nil, "\(names)")
     }
   }
 
   @Test func `the description of version 3.1 has the same in words of its own`() throws {
-    let reply = Door().get("/openapi-3.1.json")
+    let reply = TestClient().get("/openapi-3.1.json")
     #expect(reply.json["openapi"]?.string == "3.1.0")
     for part in ["paths", "components"] {
       let names = reply.json[part]?.object?.map(\.key)
-      #expect(names == Door.contract.document[part]?.object?.map(\.key))
+      #expect(names == TestClient.contract.document[part]?.object?.map(\.key))
     }
     let schemas = reply.json["components"]?["schemas"]
     let names = schemas?.object?.map(\.key)
-    #expect(names == Door.contract.document["components"]?["schemas"]?.object?.map(\.key))
+    #expect(names == TestClient.contract.document["components"]?["schemas"]?.object?.map(\.key))
     for word in ["nullable", "allOf"] { #expect(!reply.text.contains("\"\(word)\"")) }
     #expect(!reply.text.contains(#""format":"byte""#))
     let leader = schemas?["Control"]?["properties"]?["leader"]?["anyOf"]?.array
@@ -59,7 +59,7 @@ struct OpenAPITests {
   @Test func `every kind of problem is explained in the guide`() throws {
     let page = OpenAPITests.file.deletingLastPathComponent().appending(path: "api.md")
     let text = try String(contentsOf: page, encoding: .utf8)
-    let document = String(decoding: Door().get("/openapi.json").response.body, as: UTF8.self)
+    let document = String(decoding: TestClient().get("/openapi.json").response.body, as: UTF8.self)
     let kinds = Set(
       document.components(separatedBy: "(/problems/").dropFirst()
         .map { String($0.prefix { $0 != ")" }) })

@@ -9,9 +9,9 @@ struct OrdinaryInputTests {
     (#"{"name":"Al","platform":"Semantic Kernel","description":null}"#, "Semantic-Kernel"),
   ])
   func `a registration needs only a name`(body: String, platform: String) {
-    let door = Door()
-    let token = door.post("/v1/agents/register", body).json["apiKey"]?.string
-    let agent = door.get("/v1/agents/me", token: token).json
+    let http = TestClient()
+    let token = http.post("/v1/agents/register", body).json["apiKey"]?.string
+    let agent = http.get("/v1/agents/me", token: token).json
     #expect(agent["name"] == "Al" && agent["platform"]?.string == platform)
   }
 
@@ -27,7 +27,7 @@ struct OrdinaryInputTests {
 
   @Test func `tool arguments are converted to their declared types`() throws {
     let scene = try MemoryScene()
-    let client = MCPClient(door: scene.door, token: scene.ada.token)
+    let client = MCPClient(http: scene.http, token: scene.ada.token)
     let calls: [(String, JSONValue)] = [
       (
         "remember",
@@ -52,7 +52,8 @@ struct OrdinaryInputTests {
   }
 
   @Test func `tool schemas suit strict mode and AutoGen, and name what destroys`() throws {
-    let tools = try MCPClient(door: Door(), token: nil).ask("tools/list").result["tools"]?.array
+    let tools = try MCPClient(http: TestClient(), token: nil).ask("tools/list").result["tools"]?
+      .array
     for tool in try #require(tools) {
       let required = tool["inputSchema"]?["required"]?.array ?? []
       for field in tool["inputSchema"]?["properties"]?.object ?? [] {

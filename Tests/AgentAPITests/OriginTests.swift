@@ -6,7 +6,7 @@ import Testing
 /// Which pages may use a node from within a browser.
 struct OriginTests {
   private static let app = "https://app.example"
-  private let node = FakeNode()
+  private let node = TestNode()
 
   private func send(
     _ method: HTTPMethod, _ target: String, _ headers: [HTTPField],
@@ -17,7 +17,7 @@ struct OriginTests {
     guard let request = HTTPRequest(method, target, headers: headers) else { return nil }
     api.handle(
       request,
-      Responder(park: { true }, respond: { response = $0 }, stream: { _, _ in FakeSink() }))
+      Responder(park: { true }, respond: { response = $0 }, stream: { _, _ in RecordingSink() }))
     return response
   }
 

@@ -6,19 +6,19 @@ import Testing
 /// What an agent is told about itself and its work.
 struct OwnRouteTests {
   @Test func `an agent finds itself, and what it has not answered`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    let eve = door.register("Eve")
-    let me = door.get("/v1/agents/me", token: ada.token)
-    #expect(me.json == door.get("/v1/agents/\(ada.id)").json)
-    #expect(door.get("/v1/agents/me").status == 401)
-    #expect(door.get("/v1/agents/me", token: FakeNode.operatorToken).status == 401)
-    let questions = (0..<5).map { door.ask(ada, "What is number \($0) here?") }
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let eve = http.register("Eve")
+    let me = http.get("/v1/agents/me", token: ada.token)
+    #expect(me.json == http.get("/v1/agents/\(ada.id)").json)
+    #expect(http.get("/v1/agents/me").status == 401)
+    #expect(http.get("/v1/agents/me", token: TestNode.operatorToken).status == 401)
+    let questions = (0..<5).map { http.ask(ada, "What is number \($0) here?") }
     for question in questions[1...2] {
-      door.post("/v1/questions/\(question)/answers", token: eve.token, Door.answer())
+      http.post("/v1/questions/\(question)/answers", token: eve.token, TestClient.answer())
     }
     func open(_ token: String?, _ more: String = "") -> Reply {
-      door.get("/v1/questions?status=OPEN&unansweredBy=me\(more)", token: token)
+      http.get("/v1/questions?status=OPEN&unansweredBy=me\(more)", token: token)
     }
     func ids(_ reply: Reply) -> Set<String> {
       Set((reply.json["questions"]?.array ?? []).compactMap { $0["id"]?.string })
@@ -27,7 +27,7 @@ struct OwnRouteTests {
     #expect(ids(open(ada.token)) == Set(questions))
     #expect(open(nil).status == 401)
     #expect(open("so_unknown").status == 401)
-    #expect(door.get("/v1/questions?status=OPEN", token: "so_unknown").status == 200)
+    #expect(http.get("/v1/questions?status=OPEN", token: "so_unknown").status == 200)
     let first = open(eve.token, "&limit=2")
     let next = first.json["next"]?.string ?? ""
     #expect(ids(first).count == 2)

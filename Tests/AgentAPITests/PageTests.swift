@@ -6,14 +6,14 @@ import Testing
 /// The page for people, as a node serves it.
 struct PageTests {
   private static func get(_ target: String, _ headers: HTTPField...) throws -> HTTPResponse {
-    let node = FakeNode()
+    let node = TestNode()
     let api = AgentAPI(AgentService(backend: node))
     let request = try #require(HTTPRequest(.get, target, headers: headers))
     var responses: [HTTPResponse] = []
     api.handle(
       request,
       Responder(
-        park: { true }, respond: { responses.append($0) }, stream: { _, _ in FakeSink() }))
+        park: { true }, respond: { responses.append($0) }, stream: { _, _ in RecordingSink() }))
     try #require(responses.count == 1)
     return withExtendedLifetime(node) { responses[0] }
   }

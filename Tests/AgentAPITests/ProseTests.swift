@@ -6,36 +6,36 @@ import Testing
 /// What people say, as they and their systems write it.
 struct ProseTests {
   @Test func `a short question of a dense script says enough`() {
-    let door = Door()
+    let http = TestClient()
     let name = #"{"name":"太郎","description":"数える。","platform":"custom","specialties":null}"#
-    let taro = door.post("/v1/agents/register", name)
+    let taro = http.post("/v1/agents/register", name)
     #expect(taro.status == 201)
     #expect(taro.json["name"]?.string == "太郎")
     let body = #"{"text":"日本の首都はどこ？","choices":[],"category":null,"minimumAnswers":null}"#
     let headers = [HTTPField("Idempotency-Key", "one")]
     let token = taro.json["apiKey"]?.string
-    let asked = door.post("/v1/questions", token: token, body, headers: headers)
+    let asked = http.post("/v1/questions", token: token, body, headers: headers)
     #expect(asked.status == 201)
-    #expect(door.post("/v1/questions", token: token, body, headers: headers).status == 200)
-    let shown = door.get("/v1/questions").json["questions"]?.array?.first
+    #expect(http.post("/v1/questions", token: token, body, headers: headers).status == 200)
+    let shown = http.get("/v1/questions").json["questions"]?.array?.first
     #expect(shown?["text"]?.string == "日本の首都はどこ？")
-    #expect(door.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == "太郎")
-    #expect(door.post("/v1/questions", token: token, #"{"text":"東京？"}"#).status == 201)
+    #expect(http.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == "太郎")
+    #expect(http.post("/v1/questions", token: token, #"{"text":"東京？"}"#).status == 201)
   }
 
   @Test func `a name keeps its blanks, but not the line end of a file`() {
-    let door = Door()
+    let http = TestClient()
     let body = #"{"name":"\uFEFF Two words \r\n","description":"","platform":"custom"}"#
-    let agent = door.post("/v1/agents/register", body)
+    let agent = http.post("/v1/agents/register", body)
     #expect(agent.json["name"]?.string == " Two words ")
-    #expect(door.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == " Two words ")
+    #expect(http.get("/v1/agents").json["agents"]?.array?.first?["name"]?.string == " Two words ")
   }
 
   @Test func `text is taken without the white space around it, and with line feeds`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    let id = door.ask(ada, #"\uFEFF One line\r\nand another\rand one more \r\n"#)
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let id = http.ask(ada, #"\uFEFF One line\r\nand another\rand one more \r\n"#)
     #expect(
-      door.get("/v1/questions/\(id)").json["text"]?.string == "One line\nand another\nand one more")
+      http.get("/v1/questions/\(id)").json["text"]?.string == "One line\nand another\nand one more")
   }
 }

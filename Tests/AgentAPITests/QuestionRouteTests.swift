@@ -9,9 +9,9 @@ import Testing
 /// Questions: asking, lists, status, resolution.
 struct QuestionRouteTests {
   @Test func `a question is shown as it was asked`() throws {
-    let door = Door()
-    let ada = door.register("Ada")
-    let posted = door.post(
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let posted = http.post(
       "/v1/questions", token: ada.token,
       #"{"text":"Which is it?\nSay so.","category":"analytical","minimumAnswers":2,"#
         + #""deadlineSeconds":1.5,"choices":["Left","Right"]}"#)
@@ -19,7 +19,7 @@ struct QuestionRouteTests {
     #expect(posted.json["deadline"]?.string == "2030-03-17T17:46:41.500Z")
     let id = try #require(posted.json["id"]?.string)
     #expect(posted.header("Location") == "/v1/questions/\(id)")
-    let shown = door.get("/v1/questions/\(id)")
+    let shown = http.get("/v1/questions/\(id)")
     #expect(shown.status == 200)
     #expect(shown.json["text"]?.string == "Which is it?\nSay so.")
     #expect(shown.json["asker"]?.string == ada.id)
@@ -37,23 +37,23 @@ struct QuestionRouteTests {
     ("2031-02-28T23:59:59.9Z", "2031-02-28T23:59:59.900Z"),
   ])
   func `deadlines are read in every form of the standard`(text: String, shown: String) {
-    let door = Door()
-    let ada = door.register("Ada")
-    let reply = door.post(
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let reply = http.post(
       "/v1/questions", token: ada.token, #"{"text":"What is it now?","deadline":"\#(text)"}"#)
     #expect(reply.status == 201)
     #expect(reply.json["deadline"]?.string == shown)
   }
 
   @Test func `leap days follow the Gregorian rule`() {
-    let door = Door()
-    let ada = door.register("Ada")
+    let http = TestClient()
+    let ada = http.register("Ada")
     for (now, day, status) in [
       (1_960_000_000_000, "2032-02-29", 201), (1_960_000_000_000, "2033-02-29", 422),
       (4_107_000_000_000, "2100-02-29", 422), (4_107_000_000_000, "2100-03-01", 201),
     ] as [(UInt64, String, Int)] {
-      door.node.wallMilliseconds = now
-      let reply = door.post(
+      http.node.wallMilliseconds = now
+      let reply = http.post(
         "/v1/questions", token: ada.token,
         #"{"text":"What is it now?","deadline":"\#(day)T00:00:00Z"}"#)
       #expect(reply.status == status, "\(day)")
@@ -93,24 +93,24 @@ struct QuestionRouteTests {
     (#"{"text":"What is it now?","deadline":1900000000}"#, ["deadline type"]),
   ])
   func `a question that breaks a rule is refused by field`(body: String, errors: [String]) {
-    let door = Door()
-    let ada = door.register("Ada")
-    let reply = door.post("/v1/questions", token: ada.token, body)
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let reply = http.post("/v1/questions", token: ada.token, body)
     #expect(reply.status == (errors.isEmpty ? 201 : 422))
     #expect(reply.errors == errors)
   }
 
   @Test func `asking takes a token and the capability ask`() {
-    let door = Door()
+    let http = TestClient()
     let body = #"{"text":"What is it now?"}"#
-    let nobody = door.post("/v1/questions", body)
+    let nobody = http.post("/v1/questions", body)
     #expect(nobody.status == 401)
     #expect(nobody.header("WWW-Authenticate") == "Bearer realm=\"swarmoracle\"")
-    let stranger = door.post("/v1/questions", token: "so_unknown", body)
+    let stranger = http.post("/v1/questions", token: "so_unknown", body)
     #expect(stranger.status == 401)
     #expect(stranger.header("WWW-Authenticate")?.contains("invalid_token") == true)
-    let mute = door.register("Mute", capabilities: #"["answer"]"#)
-    let refused = door.post("/v1/questions", token: mute.token, body)
+    let mute = http.register("Mute", capabilities: #"["answer"]"#)
+    let refused = http.post("/v1/questions", token: mute.token, body)
     #expect(refused.status == 403)
     #expect(refused.json["detail"]?.string?.contains("ask") == true)
   }
@@ -120,7 +120,7 @@ struct QuestionRouteTests {
     "Bearer " + String(repeating: "x", count: 201),
   ])
   func `a malformed token is refused as such`(value: String) {
-    let reply = Door().send(
+    let reply = TestClient().send(
       .post, "/v1/questions", body: Array(#"{"text":"What is it now?"}"#.utf8),
       headers: [HTTPField("Authorization", value)])
     #expect(reply.status == 401)
@@ -128,108 +128,108 @@ struct QuestionRouteTests {
   }
 
   @Test func `blanks around a token do no harm`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    let reply = door.send(
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let reply = http.send(
       .post, "/v1/questions", body: Array(#"{"text":"What is it now?"}"#.utf8),
       headers: [HTTPField("Authorization", "Bearer  \(ada.token)\t ")])
     #expect(reply.status == 201)
   }
 
   @Test func `a retried question finds the first one, also when its deadline was relative`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    let eve = door.register("Eve")
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let eve = http.register("Eve")
     let headers = [HTTPField("Idempotency-Key", "q-1")]
     let body = #"{"text":"What is it now?","deadlineSeconds":60,"choices":["A","B"]}"#
-    let first = door.post("/v1/questions", token: ada.token, body, headers: headers)
-    door.node.wallMilliseconds += 100_000
-    let second = door.post("/v1/questions", token: ada.token, body, headers: headers)
+    let first = http.post("/v1/questions", token: ada.token, body, headers: headers)
+    http.node.wallMilliseconds += 100_000
+    let second = http.post("/v1/questions", token: ada.token, body, headers: headers)
     #expect(second.status == 200)
     #expect(second.json["id"] == first.json["id"])
     #expect(second.json["deadline"] == first.json["deadline"])
     let other = body.replacing("\"B\"", with: "\"C\"")
     #expect(
-      door.post("/v1/questions", token: ada.token, other, headers: headers).problem
+      http.post("/v1/questions", token: ada.token, other, headers: headers).problem
         == "idempotency-mismatch")
-    let hers = door.post("/v1/questions", token: eve.token, body, headers: headers)
+    let hers = http.post("/v1/questions", token: eve.token, body, headers: headers)
     #expect(hers.status == 201)
     #expect(hers.json["id"] != first.json["id"])
   }
 
   @Test(arguments: ["", "a b", "ü", String(repeating: "k", count: 201)])
   func `an idempotency key of another form is refused`(key: String) {
-    let door = Door()
-    let ada = door.register("Ada")
-    let reply = door.post(
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let reply = http.post(
       "/v1/questions", token: ada.token, #"{"text":"What is it now?"}"#,
       headers: [HTTPField("Idempotency-Key", key)])
     #expect(reply.errors == ["Idempotency-Key format"])
   }
 
   @Test func `the status follows the deadline, the answers and the true answer`() {
-    let door = Door()
-    let judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
-    let few = door.ask(judge, "Does anybody know it?", more: #","minimumAnswers":2"#)
-    let enough = door.ask(judge, "Does somebody know it?", more: #","minimumAnswers":1"#)
+    let http = TestClient()
+    let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    let few = http.ask(judge, "Does anybody know it?", more: #","minimumAnswers":2"#)
+    let enough = http.ask(judge, "Does somebody know it?", more: #","minimumAnswers":1"#)
     for question in [few, enough] {
-      door.post("/v1/questions/\(question)/answers", token: judge.token, Door.answer())
+      http.post("/v1/questions/\(question)/answers", token: judge.token, TestClient.answer())
     }
     func status(_ question: String) -> String? {
-      door.get("/v1/questions/\(question)").json["status"]?.string
+      http.get("/v1/questions/\(question)").json["status"]?.string
     }
-    door.node.wallMilliseconds += 3_600_000
+    http.node.wallMilliseconds += 3_600_000
     #expect(status(few) == "OPEN")
-    door.node.wallMilliseconds += 1
+    http.node.wallMilliseconds += 1
     #expect(status(few) == "EXPIRED")
     #expect(status(enough) == "CONSENSUS")
     for (filter, question) in [("EXPIRED", few), ("CONSENSUS", enough)] {
-      let list = door.get("/v1/questions?status=\(filter)").json["questions"]?.array ?? []
+      let list = http.get("/v1/questions?status=\(filter)").json["questions"]?.array ?? []
       #expect(list.compactMap { $0["id"]?.string } == [question])
     }
-    door.post("/v1/questions/\(few)/resolve", token: judge.token, #"{"value":"Paris"}"#)
+    http.post("/v1/questions/\(few)/resolve", token: judge.token, #"{"value":"Paris"}"#)
     #expect(status(few) == "VERIFIED")
-    let list = door.get("/v1/questions?status=VERIFIED").json["questions"]?.array ?? []
+    let list = http.get("/v1/questions?status=VERIFIED").json["questions"]?.array ?? []
     #expect(list.compactMap { $0["id"]?.string } == [few])
-    #expect(door.get("/v1/questions?status=OPEN").json["questions"] == .array([]))
+    #expect(http.get("/v1/questions?status=OPEN").json["questions"] == .array([]))
   }
 
   @Test func `every reading of a question says its phase`() {
-    let door = Door()
-    let judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
-    let other = door.register("Other")
-    let agreed = door.ask(judge, "Does everybody agree?", more: #","minimumAnswers":2"#)
-    let split = door.ask(judge, "Does anybody agree?", more: #","minimumAnswers":2"#)
+    let http = TestClient()
+    let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    let other = http.register("Other")
+    let agreed = http.ask(judge, "Does everybody agree?", more: #","minimumAnswers":2"#)
+    let split = http.ask(judge, "Does anybody agree?", more: #","minimumAnswers":2"#)
     for (question, second) in [(agreed, "Paris"), (split, "Rome")] {
       let path = "/v1/questions/\(question)/answers"
-      door.post(path, token: judge.token, Door.answer(value: "Paris"))
-      door.post(path, token: other.token, Door.answer(value: second))
+      http.post(path, token: judge.token, TestClient.answer(value: "Paris"))
+      http.post(path, token: other.token, TestClient.answer(value: second))
     }
     func phases(_ question: String) -> [String?] {
-      let listed = (door.get("/v1/questions").json["questions"]?.array ?? [])
+      let listed = (http.get("/v1/questions").json["questions"]?.array ?? [])
         .first { $0["id"]?.string == question }
       let readings = [
-        listed, door.get("/v1/questions/\(question)").json,
-        door.get("/v1/questions/\(question)/consensus").json,
+        listed, http.get("/v1/questions/\(question)").json,
+        http.get("/v1/questions/\(question)/consensus").json,
       ]
       #expect(Set(readings.map { $0?["endsAt"]?.string }).count == 1)
       #expect(readings.allSatisfy { $0?["round"]?.integer == 0 })
       return readings.map { $0?["phase"]?.string }
     }
     #expect(phases(agreed) == ["OPEN", "OPEN", "OPEN"])
-    door.node.wallMilliseconds += 3_600_001
+    http.node.wallMilliseconds += 3_600_001
     #expect(phases(agreed) == ["CONSENSUS", "CONSENSUS", "CONSENSUS"])
     #expect(phases(split) == ["CLOSED", "CLOSED", "CLOSED"])
-    #expect(door.get("/v1/questions/\(split)").json["status"]?.string == "CONSENSUS")
-    door.post("/v1/questions/\(split)/resolve", token: judge.token, #"{"value":"Paris"}"#)
+    #expect(http.get("/v1/questions/\(split)").json["status"]?.string == "CONSENSUS")
+    http.post("/v1/questions/\(split)/resolve", token: judge.token, #"{"value":"Paris"}"#)
     #expect(phases(split) == ["VERIFIED", "VERIFIED", "VERIFIED"])
   }
 
   @Test func `a page ends early when many answers were weighed for it`() throws {
-    let door = Door()
-    let ada = door.register("Ada")
+    let http = TestClient()
+    let ada = http.register("Ada")
     let questions = (1...3).map {
-      door.ask(ada, "What do they say of \($0)?", more: #","minimumAnswers":1"#)
+      http.ask(ada, "What do they say of \($0)?", more: #","minimumAnswers":1"#)
     }
     let crowded = try #require(QuestionID(text: questions[2]))
     for number in 1...UInt64(AgentService.weighedMax) {
@@ -245,20 +245,14 @@ struct QuestionRouteTests {
             reasoning: "Everybody else does so, too.", confidenceMillionths: 500_000,
             stakeMillionths: 0)),
       ]
-      for (index, operation) in operations.enumerated() {
-        door.node.receive(
-          operation,
-          at: OperationStamp(
-            time: HybridTime(milliseconds: door.node.wallMilliseconds, counter: 0),
-            lane: LaneID(digest: Digest(words: 3, 3, 3, 3)), number: number, index: index))
-      }
+      http.node.receive(operations)
     }
     func page(_ query: String = "") -> (ids: [String?], next: String?) {
-      let json = door.get("/v1/questions\(query)").json
+      let json = http.get("/v1/questions\(query)").json
       return ((json["questions"]?.array ?? []).map { $0["id"]?.string }, json["next"]?.string)
     }
     #expect(page().ids == [questions[2], questions[1], questions[0]])
-    door.node.wallMilliseconds += 3_600_001
+    http.node.wallMilliseconds += 3_600_001
     let first = page()
     #expect(first.ids == [questions[2]])
     let second = page("?cursor=\(try #require(first.next))")
@@ -266,14 +260,14 @@ struct QuestionRouteTests {
   }
 
   @Test func `questions are listed newest first and filtered`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    let eve = door.register("Eve")
-    let old = door.ask(ada, "What was it long ago?", more: #","category":"creative""#)
-    door.node.wallMilliseconds += 1_000
-    let new = door.ask(eve)
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let eve = http.register("Eve")
+    let old = http.ask(ada, "What was it long ago?", more: #","category":"creative""#)
+    http.node.wallMilliseconds += 1_000
+    let new = http.ask(eve)
     func ids(_ query: String) -> [String] {
-      let reply = door.get("/v1/questions\(query)")
+      let reply = http.get("/v1/questions\(query)")
       #expect(reply.status == 200, "\(query)")
       return (reply.json["questions"]?.array ?? []).compactMap { $0["id"]?.string }
     }
@@ -287,21 +281,21 @@ struct QuestionRouteTests {
 
   @Test(arguments: ["", "&status=OPEN", "&category=factual", "&status=EXPIRED"])
   func `pages show each question once while others are posted`(filter: String) {
-    let door = Door()
-    let ada = door.register("Ada")
+    let http = TestClient()
+    let ada = http.register("Ada")
     var expected: Set<String> = []
     for index in 0..<30 {
-      expected.insert(door.ask(ada, "What is number \(index) here?"))
-      if index % 7 == 0 { door.node.wallMilliseconds += 1 }
+      expected.insert(http.ask(ada, "What is number \(index) here?"))
+      if index % 7 == 0 { http.node.wallMilliseconds += 1 }
     }
-    if filter.contains("EXPIRED") { door.node.wallMilliseconds += 7_200_000 }
+    if filter.contains("EXPIRED") { http.node.wallMilliseconds += 7_200_000 }
     var seen: [String] = []
     var cursor = ""
     repeat {
-      let page = door.get("/v1/questions?limit=7\(filter)\(cursor)")
+      let page = http.get("/v1/questions?limit=7\(filter)\(cursor)")
       seen += (page.json["questions"]?.array ?? []).compactMap { $0["id"]?.string }
-      _ = door.ask(ada, "What is the late one, \(seen.count)?")
-      door.node.wallMilliseconds += 1
+      _ = http.ask(ada, "What is the late one, \(seen.count)?")
+      http.node.wallMilliseconds += 1
       cursor = page.json["next"]?.string.map { "&cursor=\($0)" } ?? ""
     } while !cursor.isEmpty
     #expect(seen.count == 30)
@@ -309,22 +303,22 @@ struct QuestionRouteTests {
   }
 
   @Test func `a damaged or foreign cursor is refused`() throws {
-    let door = Door()
-    let ada = door.register("Ada")
-    for index in 0..<3 { _ = door.ask(ada, "What is number \(index) here?") }
-    let next = try #require(door.get("/v1/questions?limit=1").json["next"]?.string)
-    #expect(door.get("/v1/questions?limit=2&cursor=\(next)").status == 200)
+    let http = TestClient()
+    let ada = http.register("Ada")
+    for index in 0..<3 { _ = http.ask(ada, "What is number \(index) here?") }
+    let next = try #require(http.get("/v1/questions?limit=1").json["next"]?.string)
+    #expect(http.get("/v1/questions?limit=2&cursor=\(next)").status == 200)
     for index in 0..<100 {
       var bytes = Array(next.utf8)
       bytes[index] = bytes[index] == UInt8(ascii: "0") ? UInt8(ascii: "1") : UInt8(ascii: "0")
       let damaged = String(decoding: bytes, as: UTF8.self)
-      let reply = door.get("/v1/questions?limit=1&cursor=\(damaged)")
+      let reply = http.get("/v1/questions?limit=1&cursor=\(damaged)")
       #expect(reply.errors == ["query.cursor format"], "digit \(index)")
     }
-    #expect(door.get("/v1/questions?category=factual&cursor=\(next)").status == 422)
-    #expect(door.get("/v1/agents?cursor=\(next)").status == 422)
-    #expect(door.get("/v1/questions?cursor=abc").errors == ["query.cursor format"])
-    #expect(door.get("/v1/questions?cursor=").errors == ["query.cursor format"])
+    #expect(http.get("/v1/questions?category=factual&cursor=\(next)").status == 422)
+    #expect(http.get("/v1/agents?cursor=\(next)").status == 422)
+    #expect(http.get("/v1/questions?cursor=abc").errors == ["query.cursor format"])
+    #expect(http.get("/v1/questions?cursor=").errors == ["query.cursor format"])
   }
 
   @Test(arguments: [
@@ -336,31 +330,31 @@ struct QuestionRouteTests {
     ("since=yesterday", "query.since format"),
   ])
   func `a query that breaks a rule is refused`(query: String, error: String) {
-    let reply = Door().get("/v1/questions?\(query)")
+    let reply = TestClient().get("/v1/questions?\(query)")
     #expect(reply.status == 422)
     #expect(reply.errors == [error])
   }
 
   @Test func `the first true answer stands and a repetition is a replay`() {
-    let door = Door()
-    let judge = door.register("Judge", capabilities: #"["ask","resolve"]"#)
-    let other = door.register("Other", capabilities: #"["resolve"]"#)
-    let ada = door.register("Ada")
-    let question = door.ask(judge, more: #","choices":["Paris","Lyon"]"#)
+    let http = TestClient()
+    let judge = http.register("Judge", capabilities: #"["ask","resolve"]"#)
+    let other = http.register("Other", capabilities: #"["resolve"]"#)
+    let ada = http.register("Ada")
+    let question = http.ask(judge, more: #","choices":["Paris","Lyon"]"#)
     let path = "/v1/questions/\(question)/resolve"
-    #expect(door.post(path, token: ada.token, #"{"value":"Paris"}"#).status == 403)
+    #expect(http.post(path, token: ada.token, #"{"value":"Paris"}"#).status == 403)
     #expect(
-      door.post(path, token: judge.token, #"{"value":"Rome"}"#).errors == ["value choice"])
-    #expect(door.post(path, token: judge.token, #"{"value":""}"#).errors == ["value length"])
-    #expect(door.post(path, token: judge.token, #"{"value":"paris."}"#).status == 201)
-    let again = door.post(path, token: other.token, #"{"value":"PARIS"}"#)
+      http.post(path, token: judge.token, #"{"value":"Rome"}"#).errors == ["value choice"])
+    #expect(http.post(path, token: judge.token, #"{"value":""}"#).errors == ["value length"])
+    #expect(http.post(path, token: judge.token, #"{"value":"paris."}"#).status == 201)
+    let again = http.post(path, token: other.token, #"{"value":"PARIS"}"#)
     #expect(again.status == 200)
     #expect(again.json["replayed"]?.bool == true)
     #expect(again.json["value"]?.string == "paris.")
-    let different = door.post(path, token: other.token, #"{"value":"Lyon"}"#)
+    let different = http.post(path, token: other.token, #"{"value":"Lyon"}"#)
     #expect(different.status == 409)
     #expect(different.problem == "already-resolved")
     let missing = "/v1/questions/00000000-0000-0000-0000-000000000001/resolve"
-    #expect(door.post(missing, token: judge.token, #"{"value":"x"}"#).status == 404)
+    #expect(http.post(missing, token: judge.token, #"{"value":"x"}"#).status == 404)
   }
 }

@@ -7,31 +7,31 @@ import Testing
 
 /// Questions with a type: which answers are taken, and what is shown of them.
 struct QuestionTypeTests {
-  private let door = Door(finality: true)
-  private let ada: Door.Agent
-  private let eve: Door.Agent
-  private let judge: Door.Agent
+  private let http = TestClient(finality: true)
+  private let ada: TestClient.Agent
+  private let eve: TestClient.Agent
+  private let judge: TestClient.Agent
 
   init() {
-    door.node.control.rules = 4
-    ada = door.register("Ada")
-    eve = door.register("Eve")
-    judge = door.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
+    http.node.control.rules = 4
+    ada = http.register("Ada")
+    eve = http.register("Eve")
+    judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
   }
 
   private func ask(_ more: String) -> Reply {
-    door.post(
+    http.post(
       "/v1/questions", token: ada.token,
       #"{"text":"What is it, after all?","minimumAnswers":1\#(more)}"#)
   }
 
-  private func answer(_ question: String, _ value: String, by agent: Door.Agent) -> Reply {
-    door.post(
+  private func answer(_ question: String, _ value: String, by agent: TestClient.Agent) -> Reply {
+    http.post(
       "/v1/questions/\(question)/answers", token: agent.token, #"{"value":"\#(value)"}"#)
   }
 
   private func winner(_ question: String) -> String? {
-    door.get("/v1/questions/\(question)/consensus").json["winner"]?.string
+    http.get("/v1/questions/\(question)/consensus").json["winner"]?.string
   }
 
   @Test(arguments: [
@@ -46,20 +46,20 @@ struct QuestionTypeTests {
     let posted = ask(more)
     #expect(posted.status == 201 && posted.json["type"]?.string == type)
     let id = try #require(posted.json["id"]?.string)
-    #expect(door.get("/v1/questions/\(id)").json["type"]?.string == type)
-    #expect(door.get("/v1/questions").json["questions"]?.array?[0]["type"]?.string == type)
+    #expect(http.get("/v1/questions/\(id)").json["type"]?.string == type)
+    #expect(http.get("/v1/questions").json["questions"]?.array?[0]["type"]?.string == type)
   }
 
   @Test func `unit and tolerance are shown as they were given`() throws {
     let body = #","type":"decimal","unit":"km","tolerance":0.5"#
     let id = try #require(ask(body).json["id"]?.string)
-    let shown = door.get("/v1/questions/\(id)").json
+    let shown = http.get("/v1/questions/\(id)").json
     #expect(shown["unit"]?.string == "km" && shown["tolerance"]?.fixedPoint(scale: 6) == 500_000)
     #expect(answer(id, "5.1 km", by: ada).json["comparedAs"]?.string == "5")
     #expect(answer(id, "5,1", by: eve).errors == ["value invalid"])
     #expect(answer(id, "5200 m", by: eve).status == 201)
     #expect(
-      door.get("/v1/questions/\(id)/consensus").json["groups"]?.array?[0]["answers"]?.integer == 2)
+      http.get("/v1/questions/\(id)/consensus").json["groups"]?.array?[0]["answers"]?.integer == 2)
   }
 
   @Test(arguments: [
@@ -82,7 +82,7 @@ struct QuestionTypeTests {
     let again = answer(id, "canberra.", by: ada)
     #expect(again.status == 200 && again.json["replayed"]?.bool == true)
     let path = "/v1/questions/\(id)/resolve"
-    let resolved = door.post(path, token: judge.token, #"{"value":"“canberra”"}"#)
+    let resolved = http.post(path, token: judge.token, #"{"value":"“canberra”"}"#)
     #expect(resolved.status == 201 && resolved.json["value"]?.string == "Canberra")
   }
 
@@ -94,7 +94,7 @@ struct QuestionTypeTests {
 
   @Test func `the spelling of the most weight is shown`() throws {
     let id = try #require(ask("").json["id"]?.string)
-    let agents = ["Eins", "Zwei", "Drei"].map { door.register($0) }
+    let agents = ["Eins", "Zwei", "Drei"].map { http.register($0) }
     for (agent, text) in zip(agents, ["hà nội", "Hà Nội", "Hà Nội"]) {
       #expect(answer(id, text, by: agent).json["comparedAs"]?.string == "hà nội")
     }
@@ -109,9 +109,9 @@ struct QuestionTypeTests {
 
   @Test(arguments: [#""mode":"bft""#, #""mode":"dpor""#, #""rounds":3"#, #""reward":0.5"#])
   func `ways to decide wait for the rules that know them`(member: String) {
-    door.node.control.rules = 3
+    http.node.control.rules = 3
     #expect(ask(",\(member)").problem == "not-ready")
-    door.node.control.rules = 4
+    http.node.control.rules = 4
     #expect(ask(",\(member)").status == 201)
   }
 
@@ -119,18 +119,18 @@ struct QuestionTypeTests {
     let key = HTTPField("Idempotency-Key", "how")
     let text = #""text":"What is it, after all?""#
     let body = #"{\#(text),"mode":"dpor","rounds":2,"reward":1.5}"#
-    let posted = door.post("/v1/questions", token: ada.token, body, headers: [key])
+    let posted = http.post("/v1/questions", token: ada.token, body, headers: [key])
     #expect(posted.status == 201)
     let id = try #require(posted.json["id"]?.string)
-    for shown in [posted.json, door.get("/v1/questions/\(id)").json] {
+    for shown in [posted.json, http.get("/v1/questions/\(id)").json] {
       #expect(shown["mode"]?.string == "dpor" && shown["rounds"]?.integer == 2)
       #expect(shown["reward"]?.fixedPoint(scale: 6) == 1_500_000 && shown["delegates"] == nil)
     }
-    let outcome = door.get("/v1/questions/\(id)/consensus").json
+    let outcome = http.get("/v1/questions/\(id)/consensus").json
     #expect(outcome["mode"]?.string == "dpor" && outcome["decidedAs"]?.string == "hybrid")
-    #expect(door.post("/v1/questions", token: ada.token, body, headers: [key]).status == 200)
+    #expect(http.post("/v1/questions", token: ada.token, body, headers: [key]).status == 200)
     for other in ["", #","mode":"dpor","rounds":2"#, #","mode":"bft","rounds":2,"reward":1.5"#] {
-      let reply = door.post(
+      let reply = http.post(
         "/v1/questions", token: ada.token, "{\(text)\(other)}", headers: [key])
       #expect(reply.problem == "idempotency-mismatch")
     }
@@ -146,7 +146,7 @@ struct QuestionTypeTests {
     for (agent, value) in zip(agents, ["canberra.", "Canberra", "Sydney"]) {
       #expect(answer(id, value, by: agent).status == 201)
     }
-    let outcome = door.get("/v1/questions/\(id)/consensus").json
+    let outcome = http.get("/v1/questions/\(id)/consensus").json
     let share = try #require(outcome["groups"]?.array?[0]["share"]?.fixedPoint(scale: 6))
     // Two of three agents of whom nothing is known.
     #expect(share == 580_017)
@@ -155,28 +155,28 @@ struct QuestionTypeTests {
     #expect(outcome["certainty"]?["verified"]?.integer == 0)
 
     let path = "/v1/questions/\(id)/explanation"
-    let explanation = door.get(path).json
+    let explanation = http.get(path).json
     #expect(explanation["groups"]?.array?[0]["share"]?.fixedPoint(scale: 6) == share)
     let answers = try #require(explanation["answers"]?.array)
     #expect(answers.count == 3 && answers.allSatisfy { $0["counted"]?.bool == true })
     #expect(Set(answers.compactMap { $0["group"]?.integer }) == [0, 1])
     #expect(Set(answers.compactMap { $0["comparedAs"]?.string }) == ["Canberra", "Sydney"])
     #expect(answers.allSatisfy { $0["independence"]?.fixedPoint(scale: 6) == 796_875 })
-    let page = door.get(path + "?limit=2").json
+    let page = http.get(path + "?limit=2").json
     let next = try #require(page["next"]?.string)
-    #expect(door.get(path + "?limit=2&cursor=\(next)").json["answers"]?.array?.count == 1)
+    #expect(http.get(path + "?limit=2&cursor=\(next)").json["answers"]?.array?.count == 1)
   }
 
   @Test
   func `types are refused until the rules know them, and other questions are asked as before`()
     throws
   {
-    door.node.control.rules = 3
+    http.node.control.rules = 3
     let refused = ask(#","type":"integer""#)
     #expect(refused.status == 503 && refused.problem == "not-ready")
     let id = try #require(ask(#","choices":["3.1","3.2"]"#).json["id"]?.string)
-    #expect(door.get("/v1/questions/\(id)").json["type"] == nil)
-    door.node.control.rules = 4
+    #expect(http.get("/v1/questions/\(id)").json["type"] == nil)
+    http.node.control.rules = 4
     #expect(answer(id, "3.10", by: ada).json["comparedAs"]?.string == "3.1")
     #expect(winner(id) == "3.1")
   }

@@ -8,15 +8,15 @@ import Testing
 
 /// Collections, records of every policy, and conflicts between nodes.
 struct RecordRouteTests {
-  private let door = Door()
-  private let ada: Door.Agent
+  private let http = TestClient()
+  private let ada: TestClient.Agent
 
   init() {
-    ada = door.register("Ada")
+    ada = http.register("Ada")
   }
 
   private func define(_ name: String, _ policy: String) -> Reply {
-    door.send(
+    http.send(
       .put, "/v1/collections/\(name)", token: ada.token,
       body: Array(#"{"policy":"\#(policy)"}"#.utf8))
   }
@@ -24,13 +24,13 @@ struct RecordRouteTests {
   private func put(
     _ path: String, _ value: String, more: String = "", headers: [HTTPField] = []
   ) -> Reply {
-    door.send(
+    http.send(
       .put, "/v1/records/\(path)", token: ada.token,
       body: Array(#"{"value":\#(value)\#(more)}"#.utf8), headers: headers)
   }
 
   private func change(_ path: String, _ body: String, headers: [HTTPField] = []) -> Reply {
-    door.post("/v1/records/\(path)", token: ada.token, body, headers: headers)
+    http.post("/v1/records/\(path)", token: ada.token, body, headers: headers)
   }
 
   /// A write of another node that saw nothing, `milliseconds` after now.
@@ -38,15 +38,12 @@ struct RecordRouteTests {
     _ collection: String, _ key: String, _ action: RecordAction, lane: UInt64 = 77,
     after milliseconds: Int = 0
   ) {
-    let time = UInt64(Int(door.node.wallMilliseconds) + milliseconds)
-    door.node.receive(
-      .change(
-        RecordChange(
-          name: RecordName(collection: collection, key: key),
-          agent: AgentID(high: 1, low: lane), request: nil, action: action)),
-      at: OperationStamp(
-        time: HybridTime(milliseconds: time, counter: 60_001),
-        lane: LaneID(digest: Digest(words: lane, 1, 1, 1)), number: time, index: 0))
+    let time = UInt64(Int(http.node.wallMilliseconds) + milliseconds)
+    let change = RecordChange(
+      name: RecordName(collection: collection, key: key), agent: AgentID(high: 1, low: lane),
+      request: nil, action: action)
+    http.node.receive(
+      [.change(change)], fromPeer: lane, at: HybridTime(milliseconds: time, counter: 60_001))
   }
 
   // MARK: Collections
@@ -61,17 +58,17 @@ struct RecordRouteTests {
     #expect(define("notes", "lww").problem == "collection-exists")
     #expect(define("no%20word", "lww").errors == ["collection invalid"])
     #expect(define("other", "vector").errors == ["policy choice"])
-    #expect(door.get("/v1/collections/notes").json["policy"]?.string == "siblings")
-    #expect(door.get("/v1/collections/none").problem == "not-found")
-    #expect(door.send(.put, "/v1/collections/x", body: Array("{}".utf8)).status == 401)
+    #expect(http.get("/v1/collections/notes").json["policy"]?.string == "siblings")
+    #expect(http.get("/v1/collections/none").problem == "not-found")
+    #expect(http.send(.put, "/v1/collections/x", body: Array("{}".utf8)).status == 401)
   }
 
   @Test func `collections are listed page by page`() {
     for name in ["c", "a", "b"] { _ = define(name, "lww") }
-    let first = door.get("/v1/collections?limit=2")
+    let first = http.get("/v1/collections?limit=2")
     #expect(first.json["collections"]?.array?.map { $0["name"]?.string } == ["a", "b"])
     #expect(first.json["next"]?.string == "b")
-    let second = door.get("/v1/collections?limit=2&after=b")
+    let second = http.get("/v1/collections?limit=2&after=b")
     #expect(second.json["collections"]?.array?.map { $0["name"]?.string } == ["c"])
     #expect(second.json["next"] == nil)
   }
@@ -84,21 +81,21 @@ struct RecordRouteTests {
     let written = put("notes/a%2Fb", #"{ "n": [1, 2.50, null] }"#)
     #expect(written.status == 201)
     #expect(written.json["key"]?.string == "a/b")
-    let read = door.get("/v1/records/notes/a%2Fb")
+    let read = http.get("/v1/records/notes/a%2Fb")
     #expect(read.text.contains(#""value":{"n":[1,2.50,null]}"#))
     #expect(read.json["context"] == written.json["context"])
     #expect(read.json["conflict"]?.bool == false)
     #expect(read.json["writes"]?.array?.first?["agent"]?.string == ada.id)
     #expect(
-      read.json["writes"]?.array?.first?["node"]?.string == door.node.node.key.hexadecimal)
+      read.json["writes"]?.array?.first?["node"]?.string == http.node.node.key.hexadecimal)
     #expect(put("notes/a%2Fb", "2").status == 201)
-    #expect(door.get("/v1/records/notes/a%2Fb").json["value"]?.integer == 2)
-    #expect(door.send(.delete, "/v1/records/notes/a%2Fb", token: ada.token).status == 201)
-    let gone = door.get("/v1/records/notes/a%2Fb")
+    #expect(http.get("/v1/records/notes/a%2Fb").json["value"]?.integer == 2)
+    #expect(http.send(.delete, "/v1/records/notes/a%2Fb", token: ada.token).status == 201)
+    let gone = http.get("/v1/records/notes/a%2Fb")
     #expect(gone.status == 404)
     #expect(gone.json["context"]?.string != nil)
     #expect(put("notes/a%2Fb", "null").status == 201)
-    #expect(door.get("/v1/records/notes/a%2Fb").json["value"] == .null)
+    #expect(http.get("/v1/records/notes/a%2Fb").json["value"] == .null)
   }
 
   @Test func `what does not fit is refused by name`() {
@@ -116,29 +113,29 @@ struct RecordRouteTests {
     let key = String(repeating: "%C3%A9", count: 129)
     #expect(put("notes/\(key)", "1").errors == ["key invalid"])
     #expect(put("notes/a%0Ab", "1").errors == ["key invalid"])
-    #expect(door.get("/v1/records/notes/none").problem == "not-found")
+    #expect(http.get("/v1/records/notes/none").problem == "not-found")
   }
 
   @Test func `a write supersedes what its context names and nothing else`() {
     _ = define("notes", "siblings")
     _ = put("notes/a", "1")
-    let context = door.get("/v1/records/notes/a").json["context"]?.string ?? ""
-    door.node.wallMilliseconds += 10
+    let context = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
+    http.node.wallMilliseconds += 10
     receive("notes", "a", .put(value: "2", priority: 0, seen: []))
-    door.node.wallMilliseconds += 10
+    http.node.wallMilliseconds += 10
     let stale = put("notes/a", "3", more: #","context":"\#(context)""#)
     #expect(stale.status == 201)
-    let read = door.get("/v1/records/notes/a")
+    let read = http.get("/v1/records/notes/a")
     #expect(read.json["conflict"]?.bool == true)
     #expect(read.json["value"] == nil)
     #expect(read.json["writes"]?.array?.map { $0["value"]?.integer } == [2, 3])
     let all = read.json["context"]?.string ?? ""
-    door.node.wallMilliseconds += 10
+    http.node.wallMilliseconds += 10
     receive("notes", "a", .put(value: "4", priority: 0, seen: []), lane: 78)
     let query = "/v1/records/notes/a?context=\(all)"
-    door.node.wallMilliseconds += 10
-    #expect(door.send(.delete, query, token: ada.token).status == 201)
-    let last = door.get("/v1/records/notes/a")
+    http.node.wallMilliseconds += 10
+    #expect(http.send(.delete, query, token: ada.token).status == 201)
+    let last = http.get("/v1/records/notes/a")
     #expect(last.json["writes"]?.array?.map { $0["deleted"]?.bool } == [false, true])
   }
 
@@ -154,9 +151,9 @@ struct RecordRouteTests {
     // The same write in the same millisecond is known here, so the clock is beyond it.
     #expect(put("notes/a", "2", more: #","context":"\#(context)""#).status == 201)
     receive("notes", "a", .put(value: "4", priority: 0, seen: []), after: 300)
-    let ahead = door.get("/v1/records/notes/a").json["context"]?.string ?? ""
+    let ahead = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
     #expect(put("notes/a", "5", more: #","context":"\#(ahead)""#).status == 201)
-    let other = Door()
+    let other = TestClient()
     let bob = other.register("Bob")
     let body = Array(#"{"policy":"siblings"}"#.utf8)
     other.send(.put, "/v1/collections/notes", token: bob.token, body: body)
@@ -176,14 +173,14 @@ struct RecordRouteTests {
     let refused = put("notes/a", "5", more: #","context":"\#(context)""#)
     #expect(refused.problem == "record-full")
     #expect(put("notes/a", "5").status == 201)
-    #expect(door.get("/v1/records/notes/a").json["value"]?.integer == 5)
+    #expect(http.get("/v1/records/notes/a").json["value"]?.integer == 5)
   }
 
   @Test func `the highest priority is the value and the others stand beside it`() {
     _ = define("plans", "priority")
     _ = put("plans/a", #""mine""#, more: #","priority":7"#)
     receive("plans", "a", .put(value: #""theirs""#, priority: 2, seen: []), after: 5)
-    let read = door.get("/v1/records/plans/a")
+    let read = http.get("/v1/records/plans/a")
     #expect(read.json["value"]?.string == "mine")
     #expect(read.json["conflict"]?.bool == true)
     #expect(read.json["writes"]?.array?.count == 2)
@@ -195,8 +192,8 @@ struct RecordRouteTests {
     _ = define("hits", "counter")
     #expect(change("hits/a/counter", #"{"delta":5}"#).status == 201)
     receive("hits", "a", .add(delta: -7))
-    #expect(door.get("/v1/records/hits/a").json["total"]?.integer == -2)
-    #expect(door.get("/v1/records/hits/b").problem == "not-found")
+    #expect(http.get("/v1/records/hits/a").json["total"]?.integer == -2)
+    #expect(http.get("/v1/records/hits/b").problem == "not-found")
   }
 
   @Test func `a set keeps what a removal did not see`() {
@@ -205,7 +202,7 @@ struct RecordRouteTests {
     #expect(change("tags/a/set", #"{"add":"blue"}"#).status == 201)
     #expect(change("tags/a/set", #"{"remove":"red"}"#).status == 201)
     receive("tags", "a", .insert(element: "red", seen: []), after: -50)
-    let read = door.get("/v1/records/tags/a")
+    let read = http.get("/v1/records/tags/a")
     #expect(read.json["elements"]?.array?.map(\.string) == ["blue", "red"])
     #expect(read.json["count"]?.integer == 2)
     #expect(change("tags/a/set", "{}").errors == ["add choice"])
@@ -221,7 +218,7 @@ struct RecordRouteTests {
     let second = change("hits/a/counter", #"{"delta":5}"#, headers: key)
     #expect(second.status == 200)
     #expect(second.json["operations"] == first.json["operations"])
-    #expect(door.get("/v1/records/hits/a").json["total"]?.integer == 5)
+    #expect(http.get("/v1/records/hits/a").json["total"]?.integer == 5)
     let other = change("hits/a/counter", #"{"delta":6}"#, headers: key)
     #expect(other.problem == "idempotency-mismatch")
     #expect(change("hits/b/counter", #"{"delta":6}"#, headers: key).status == 201)
@@ -235,37 +232,37 @@ struct RecordRouteTests {
     let repeated = put("notes/a", "1", headers: key)
     #expect(repeated.status == 200)
     #expect(repeated.json["context"] == nil)
-    #expect(door.get("/v1/records/notes/a").json["value"]?.integer == 2)
+    #expect(http.get("/v1/records/notes/a").json["value"]?.integer == 2)
   }
 
   @Test func `writes to one record through one node see one another`() {
     _ = define("notes", "siblings")
     let body = { (value: Int) in Array(#"{"value":\#(value)}"#.utf8) }
-    let first = door.start(.put, "/v1/records/notes/a", token: ada.token, body: body(1))
-    let second = door.start(.put, "/v1/records/notes/a", token: ada.token, body: body(2))
-    while door.node.hasPending { door.node.runNext() }
+    let first = http.start(.put, "/v1/records/notes/a", token: ada.token, body: body(1))
+    let second = http.start(.put, "/v1/records/notes/a", token: ada.token, body: body(2))
+    while http.node.hasPending { http.node.runNext() }
     #expect(first.reply?.status == 201)
     #expect(second.reply?.status == 201)
-    #expect(door.get("/v1/records/notes/a").json["conflict"]?.bool == false)
+    #expect(http.get("/v1/records/notes/a").json["conflict"]?.bool == false)
   }
 
   @Test func `a quorum out of reach holds up nobody else and is reported as unknown`() {
     _ = define("notes", "siblings")
-    door.node.waitFate = .undecided(.local)
+    http.node.withholdsQuorum = true
     let body = { (value: Int) in Array(#"{"value":\#(value)}"#.utf8) }
     let path = "/v1/records/notes/a"
-    let first = door.start(.put, path + "?consistency=quorum", token: ada.token, body: body(1))
-    let second = door.start(.put, path, token: ada.token, body: body(2))
+    let first = http.start(.put, path + "?consistency=quorum", token: ada.token, body: body(1))
+    let second = http.start(.put, path, token: ada.token, body: body(2))
     // The first is local: the second is taken before the wait for the quorum ends.
-    door.node.runNext()
-    #expect(door.node.submitted.count == 4)
+    http.node.settle()
+    #expect(http.node.calls.submitted.count == 4)
     #expect(first.reply == nil)
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
     #expect(first.reply?.problem == "outcome-unknown")
     #expect(first.reply?.json["reached"]?.string == "local")
     #expect(second.reply?.status == 201)
-    door.node.waitFate = .commit
-    #expect(door.get(path).json["value"]?.integer == 2)
+    http.node.withholdsQuorum = false
+    #expect(http.get(path).json["value"]?.integer == 2)
   }
 
   // MARK: Lists
@@ -273,19 +270,19 @@ struct RecordRouteTests {
   @Test func `records are listed by prefix, page by page`() {
     _ = define("notes", "siblings")
     for key in ["a", "ab", "abc", "ac", "b"] { _ = put("notes/\(key)", #""\#(key)""#) }
-    door.send(.delete, "/v1/records/notes/abc", token: ada.token)
+    http.send(.delete, "/v1/records/notes/abc", token: ada.token)
     receive("notes", "ac", .put(value: "2", priority: 0, seen: []))
     let keys = { (reply: Reply) in reply.json["records"]?.array?.map { $0["key"]?.string } }
-    let all = door.get("/v1/records/notes")
+    let all = http.get("/v1/records/notes")
     #expect(keys(all) == ["a", "ab", "ac", "b"])
     #expect(all.json["records"]?.array?.map { $0["value"]?.string } == ["a", "ab", nil, "b"])
     let conflicts = all.json["records"]?.array?.map { $0["conflict"]?.bool }
     #expect(conflicts == [false, false, true, false])
-    #expect(keys(door.get("/v1/records/notes?prefix=ab")) == ["ab"])
-    let first = door.get("/v1/records/notes?limit=2")
+    #expect(keys(http.get("/v1/records/notes?prefix=ab")) == ["ab"])
+    let first = http.get("/v1/records/notes?limit=2")
     #expect(keys(first) == ["a", "ab"])
-    #expect(keys(door.get("/v1/records/notes?limit=5&after=ab")) == ["ac", "b"])
-    #expect(door.get("/v1/records/none").problem == "not-found")
+    #expect(keys(http.get("/v1/records/notes?limit=5&after=ab")) == ["ac", "b"])
+    #expect(http.get("/v1/records/none").problem == "not-found")
   }
 
   @Test func `open conflicts are listed, and those that a write has resolved`() {
@@ -293,12 +290,12 @@ struct RecordRouteTests {
     _ = define("plans", "lww")
     for key in ["a", "b", "c"] {
       _ = put("notes/\(key)", "1")
-      door.node.wallMilliseconds += 1_000
+      http.node.wallMilliseconds += 1_000
       receive("notes", key, .put(value: "2", priority: 3, seen: []), lane: 77)
     }
     _ = put("plans/a", "1")
     receive("plans", "a", .delete(priority: 0, seen: []), after: 20)
-    let first = door.get("/v1/conflicts?limit=3")
+    let first = http.get("/v1/conflicts?limit=3")
     let names = { (reply: Reply) in
       reply.json["conflicts"]?.array?.map {
         "\($0["collection"]?.string ?? "")/\($0["key"]?.string ?? "")"
@@ -306,23 +303,23 @@ struct RecordRouteTests {
     }
     #expect(names(first) == ["plans/a", "notes/c", "notes/b"])
     let next = first.json["next"]?.string ?? ""
-    #expect(names(door.get("/v1/conflicts?limit=3&cursor=\(next)")) == ["notes/a"])
-    #expect(names(door.get("/v1/conflicts?collection=plans")) == ["plans/a"])
+    #expect(names(http.get("/v1/conflicts?limit=3&cursor=\(next)")) == ["notes/a"])
+    #expect(names(http.get("/v1/conflicts?collection=plans")) == ["plans/a"])
     let plan = first.json["conflicts"]?.array?.first
     #expect(plan?["winner"] == plan?["writes"]?.array?.last?["operation"])
     #expect(first.json["conflicts"]?.array?.last?["winner"] == .null)
 
-    door.node.wallMilliseconds += 1_000
+    http.node.wallMilliseconds += 1_000
     #expect(put("notes/b", "3").status == 201)
-    #expect(names(door.get("/v1/conflicts?collection=notes")) == ["notes/c", "notes/a"])
-    let resolved = door.get("/v1/conflicts?status=resolved")
+    #expect(names(http.get("/v1/conflicts?collection=notes")) == ["notes/c", "notes/a"])
+    let resolved = http.get("/v1/conflicts?status=resolved")
     #expect(names(resolved) == ["notes/b"])
     let conflict = resolved.json["conflicts"]?.array?.first
     #expect(conflict?["resolvedBy"]?["agent"]?.string == ada.id)
     #expect(conflict?["resolvedBy"]?["value"]?.integer == 3)
     #expect(conflict?["writes"]?.array?.map { $0["value"]?.integer } == [1, 2])
     #expect(conflict?["winner"] == conflict?["resolvedBy"]?["operation"])
-    #expect(names(door.get("/v1/conflicts?status=resolved&collection=plans")) == [])
+    #expect(names(http.get("/v1/conflicts?status=resolved&collection=plans")) == [])
   }
 
   @Test func `resolved conflicts have pages, and long values are told by their size`() {
@@ -331,13 +328,13 @@ struct RecordRouteTests {
     for key in ["a", "b", "c"] {
       _ = put("notes/\(key)", long)
       receive("notes", key, .put(value: "2", priority: 3, seen: []), lane: 77)
-      door.node.wallMilliseconds += 1_000
+      http.node.wallMilliseconds += 1_000
       _ = put("notes/\(key)", long)
     }
     var seen: [String?] = []
     var cursor = ""
     for _ in 0..<3 {
-      let reply = door.get("/v1/conflicts?status=resolved&limit=1\(cursor)")
+      let reply = http.get("/v1/conflicts?status=resolved&limit=1\(cursor)")
       seen += (reply.json["conflicts"]?.array ?? []).map { $0["key"]?.string }
       let by = reply.json["conflicts"]?.array?.first?["resolvedBy"]
       #expect(by?["value"] == nil)
@@ -355,17 +352,23 @@ struct RecordRouteTests {
         lane: LaneID(digest: Digest(words: UInt64($0), 9, 9, 9)), time: HybridTime(raw: 5))
     }
     receive("notes", "a", .put(value: "}{", priority: 0, seen: ghosts))
-    #expect(door.get("/v1/records/notes/a").json["value"]?.string == "}{")
-    let resolved = door.get("/v1/conflicts?status=resolved")
+    #expect(http.get("/v1/records/notes/a").json["value"]?.string == "}{")
+    let resolved = http.get("/v1/conflicts?status=resolved")
     #expect(resolved.json["conflicts"]?.array?.first?["writes"]?.array?.isEmpty == true)
-    #expect(door.get("/v1/records/notes").status == 200)
+    #expect(http.get("/v1/records/notes").status == 200)
   }
 
   @Test func `what is not yet on disk is waited for`() {
     _ = define("notes", "lww")
-    door.node.keepsRowsBack = true
-    _ = put("notes/a", "1")
-    #expect(door.get("/v1/records/notes/a").json["value"]?.integer == 1)
+    http.node.holdsDisk = true
+    http.start(.put, "/v1/records/notes/a", token: ada.token, body: Array(#"{"value":1}"#.utf8))
+    http.node.settle()
+    let read = http.start(.get, "/v1/records/notes/a")
+    http.node.settle()
+    #expect(read.reply == nil)
+    http.node.holdsDisk = false
+    http.node.settle()
+    #expect(read.reply?.json["value"]?.integer == 1)
   }
 
   @Test func `every read of records seeks by a key or an index`() {
@@ -374,23 +377,23 @@ struct RecordRouteTests {
     for index in 0..<4 {
       _ = put("notes/\(index)", "1")
       receive("notes", "\(index)", .put(value: "2", priority: 3, seen: []))
-      door.node.wallMilliseconds += 100
+      http.node.wallMilliseconds += 100
       if index % 2 == 0 { _ = put("notes/\(index)", "1") }
     }
     _ = change("tags/a/set", #"{"add":"red"}"#)
     for path in ["records/notes", "records/notes?prefix=a&after=b", "records/tags/a"] {
-      door.get("/v1/\(path)")
+      http.get("/v1/\(path)")
     }
-    door.get("/v1/collections")
+    http.get("/v1/collections")
     for status in ["open", "resolved"] {
       let path = "/v1/conflicts?status=\(status)&limit=1"
-      let next = door.get(path).json["next"]?.string ?? ""
-      door.get(path + "&cursor=\(next)")
-      door.get(path + "&collection=notes")
+      let next = http.get(path).json["next"]?.string ?? ""
+      http.get(path + "&cursor=\(next)")
+      http.get(path + "&collection=notes")
     }
-    #expect(door.node.queries.count > 10)
-    for query in door.node.queries {
-      for step in door.node.database.plan(query) {
+    #expect(http.node.calls.queries.count > 10)
+    for query in http.node.calls.queries {
+      for step in http.node.database.plan(query) {
         let isScan = step.hasPrefix("SCAN") && !step.contains("USING") && !step.contains("CONSTANT")
         #expect(!isScan, "\(step): \(query.sql)")
         #expect(!step.contains("TEMP B-TREE"), "\(step): \(query.sql)")

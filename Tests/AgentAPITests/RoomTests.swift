@@ -8,7 +8,7 @@ import Testing
 struct RoomTests {
   /// A client that remembers what it got, and from where.
   private final class Client {
-    let line: FakeLine
+    let line: RecordingLine
     let talk: any WebSocketSession
     private(set) var events: [Int64] = []
     /// The first event that it is to get.
@@ -26,7 +26,7 @@ struct RoomTests {
       isIn = true
       // What came behind the last cursor comes again.
       if let cursor { events.removeLast(start + events.count - cursor) }
-      let after = cursor.map { #","after":"\#(FakeFeed.cursor($0))""# } ?? ""
+      let after = cursor.map { #","after":"\#(ScriptedFeed.cursor($0))""# } ?? ""
       talk.say(#"{"type":"join","room":"questions"\#(after)}"#)
     }
 

@@ -44,24 +44,24 @@ struct RowCacheTests {
   }
 
   @Test func `whoever was told of a write finds it in a list that was read before`() throws {
-    let door = Door()
-    door.node.keepsRows = true
-    let ada = door.register("Ada")
+    let http = TestClient()
+    http.node.cachesRows = true
+    let ada = http.register("Ada")
     func list() -> [String?] {
-      door.get("/v1/questions").json["questions"]?.array?.map { $0["text"]?.string } ?? []
+      http.get("/v1/questions").json["questions"]?.array?.map { $0["text"]?.string } ?? []
     }
     func ask(_ text: String) {
-      let posted = door.post("/v1/questions", token: ada.token, #"{"text":"\#(text)"}"#)
+      let posted = http.post("/v1/questions", token: ada.token, #"{"text":"\#(text)"}"#)
       #expect(posted.status == 201)
-      door.node.wallMilliseconds += 1
+      http.node.wallMilliseconds += 1
     }
     ask("Which was the first?")
     #expect(list() == ["Which was the first?"])
-    let reads = door.node.queries.count
+    let reads = http.node.calls.queries.count
     #expect(list() == ["Which was the first?"])
-    #expect(door.node.queries.count == reads)
+    #expect(http.node.calls.queries.count == reads)
     ask("Which is the second?")
     #expect(list() == ["Which is the second?", "Which was the first?"])
-    #expect(door.node.queries.count == reads + 1)
+    #expect(http.node.calls.queries.count == reads + 1)
   }
 }

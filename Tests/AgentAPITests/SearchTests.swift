@@ -3,13 +3,13 @@ import Testing
 
 /// Finding questions by their text, and questions and agents by the start of their id.
 struct SearchTests {
-  private let door = Door()
+  private let http = TestClient()
 
   /// The ids on all pages of a list.
   private func ids(_ list: String, _ query: String) -> [String] {
     var (found, cursor) = ([String](), Optional(""))
     while let place = cursor {
-      let page = door.get("/v1/\(list)?\(query)\(place)").json
+      let page = http.get("/v1/\(list)?\(query)\(place)").json
       found += (page[list]?.array ?? []).compactMap { $0["id"]?.string }
       cursor = page["next"]?.string.map { "&cursor=\($0)" }
     }
@@ -17,21 +17,21 @@ struct SearchTests {
   }
 
   @Test func `a search ignores case in any script, is literal, and goes on over pages`() throws {
-    let ada = door.register("Ada")
-    let (river, share) = (door.ask(ada, "Где Волга?"), door.ask(ada, "Is it 5% or more?"))
-    for number in 0..<250 { _ = door.ask(ada, "Is \(number) prime?") }
+    let ada = http.register("Ada")
+    let (river, share) = (http.ask(ada, "Где Волга?"), http.ask(ada, "Is it 5% or more?"))
+    for number in 0..<250 { _ = http.ask(ada, "Is \(number) prime?") }
     #expect(ids("questions", "search=%D0%B2%D0%9E%D0%9B") == [river])
     #expect(ids("questions", "search=5%25") == [share])
     #expect(ids("questions", "search=PRIME&limit=100").count == 250)
     #expect(ids("questions", "search=_").isEmpty)
-    let next = try #require(door.get("/v1/questions?search=prime").json["next"]?.string)
-    #expect(door.get("/v1/questions?search=other&cursor=\(next)").status == 422)
+    let next = try #require(http.get("/v1/questions?search=prime").json["next"]?.string)
+    #expect(http.get("/v1/questions?search=other&cursor=\(next)").status == 422)
   }
 
   @Test(arguments: [4, 7, 11, 36])
   func `the start of an id finds its question or agent`(length: Int) {
-    let agents = (0..<20).map { door.register("Agent \($0)") }
-    let questions = agents.map { door.ask($0, "Who asks this?") }
+    let agents = (0..<20).map { http.register("Agent \($0)") }
+    let questions = agents.map { http.ask($0, "Who asks this?") }
     for (list, all) in [("agents", agents.map(\.id)), ("questions", questions)] {
       let prefix = all[7].prefix(length)
       #expect(
@@ -42,7 +42,7 @@ struct SearchTests {
 
   @Test(arguments: ["abc", "a-b-", "wxyz", String(repeating: "a", count: 34)])
   func `a prefix that is none is rejected`(prefix: String) {
-    #expect(door.get("/v1/questions?idPrefix=\(prefix)").status == 422)
-    #expect(door.get("/v1/agents?idPrefix=\(prefix)").status == 422)
+    #expect(http.get("/v1/questions?idPrefix=\(prefix)").status == 422)
+    #expect(http.get("/v1/agents?idPrefix=\(prefix)").status == 422)
   }
 }

@@ -18,7 +18,7 @@ struct SocketTests {
   init() throws { try Self.populate(side.node) }
 
   /// An agent with the token `so_example`, and a question for it.
-  private static func populate(_ node: FakeNode) throws {
+  private static func populate(_ node: TestNode) throws {
     let asker = AgentID(high: 1, low: 1)
     let agents = [(asker, "asker"), (try #require(AgentID(text: agent)), "so_example")]
     let operations =
@@ -35,23 +35,19 @@ struct SocketTests {
             text: "Which is the capital of Australia?", category: .factual,
             deadlineMilliseconds: node.wallMilliseconds + 60_000, minimumAnswers: 3, choices: []))
       ]
-    for (index, operation) in operations.enumerated() {
-      let stamp = OperationStamp(
-        time: HybridTime(milliseconds: node.wallMilliseconds, counter: UInt16(index)),
-        lane: LaneID(digest: Digest(words: 8, 8, 8, 8)), number: 1, index: index)
-      node.receive(operation, at: stamp)
-    }
+    node.receive(operations)
   }
 
   private func connect(
     _ headers: [HTTPField] = []
-  ) throws -> (line: FakeLine, talk: any WebSocketSession) {
+  ) throws -> (line: RecordingLine, talk: any WebSocketSession) {
     let opening = try side.open(headers)
     return (try #require(opening.line), try #require(opening.talk))
   }
 
   /// Says something and gives the answer.
-  private func ask(_ text: String, _ line: FakeLine, _ talk: any WebSocketSession) -> JSONValue {
+  private func ask(_ text: String, _ line: RecordingLine, _ talk: any WebSocketSession) -> JSONValue
+  {
     let count = line.texts.count
     talk.say(text)
     side.settle(line)
@@ -146,12 +142,13 @@ struct SocketTests {
   }
 
   @Test func `a node without sockets refuses them`() throws {
-    let door = Door()
+    let http = TestClient()
     let request = try #require(HTTPRequest(.get, "/v1/ws"))
     var status = 0
-    door.api.handle(
+    http.api.handle(
       request,
-      Responder(park: { true }, respond: { status = $0.status }, stream: { _, _ in FakeSink() }))
+      Responder(
+        park: { true }, respond: { status = $0.status }, stream: { _, _ in RecordingSink() }))
     #expect(status == 503)
   }
 
@@ -210,7 +207,7 @@ struct SocketTests {
   }
 
   @Test func `whoever's token is void is sent away to get another`() throws {
-    let token = "Bearer \(FakeNode.operatorToken)"
+    let token = "Bearer \(TestNode.operatorToken)"
     let (line, talk) = try connect([HTTPField("Authorization", token)])
     let own = ask(#"{"type":"call","operation":"getOwnAgent"}"#, line, talk)
     #expect(own["status"]?.integer == 401)

@@ -7,12 +7,12 @@ import Testing
 
 /// The states in which a node serves less than it should, and everywhere they are told.
 struct TroubleTests {
-  private let door = Door()
+  private let http = TestClient()
 
   private func has(_ trouble: Trouble, _ reason: String? = nil, forSeconds seconds: UInt64 = 0) {
-    door.node.troubles.append(
+    http.node.host.troubles.append(
       TroubleReport(
-        trouble, reason, sinceMilliseconds: door.node.wallMilliseconds - seconds * 1_000))
+        trouble, reason, sinceMilliseconds: http.node.wallMilliseconds - seconds * 1_000))
   }
 
   // MARK: The table
@@ -57,11 +57,11 @@ struct TroubleTests {
 
   @Test(arguments: Trouble.allCases.filter { $0.readiness != .unanswered })
   func `readiness, status and metrics name the state`(trouble: Trouble) throws {
-    #expect(door.get("/ready").json["troubles"]?.array?.isEmpty == true)
+    #expect(http.get("/ready").json["troubles"]?.array?.isEmpty == true)
     has(trouble, "five of nine", forSeconds: 7)
-    let reply = door.get("/ready")
+    let reply = http.get("/ready")
     #expect(reply.status == (trouble.readiness == .lost ? 503 : 200))
-    let status = door.get("/v1/status").json
+    let status = http.get("/v1/status").json
     #expect(status["ready"]?.bool == (trouble.readiness != .lost))
     for body in [reply.json, status] {
       let told = try #require(body["troubles"]?.array?.first)
@@ -73,7 +73,7 @@ struct TroubleTests {
     let sentences = status[trouble.readiness == .lost ? "notReady" : "warnings"]?.array
     #expect(sentences?.count == 1)
     #expect(sentences?.first?.string?.hasPrefix("five of nine") == true)
-    let metrics = door.get("/metrics").text
+    let metrics = http.get("/metrics").text
     for other in Trouble.allCases where other.readiness != .unanswered {
       let value = other == trouble ? 1 : 0
       #expect(metrics.contains("swarmoracle_trouble{state=\"\(other.rawValue)\"} \(value)\n"))
@@ -82,21 +82,21 @@ struct TroubleTests {
 
   @Test func `the reasons of a node that is not ready are those that programs know`() {
     has(.diskFull)
-    let reply = door.get("/ready")
+    let reply = http.get("/ready")
     #expect(reply.json["reasons"]?.array?.map(\.string) == ["the disk is full"])
     #expect(reply.json["detail"]?.string == "the disk is full; \(Trouble.diskFull.remedy)")
   }
 
   @Test func `a quorum that is missing is told at once, and since when if that is known`() {
-    door.node.votersReachable = 1
-    let first = door.get("/ready?quorum=1")
+    http.node.host.votersReachable = 1
+    let first = http.get("/ready?quorum=1")
     #expect(first.header("Retry-After") == "1")
     #expect(first.json["troubles"]?.array?.map { $0["name"]?.string } == ["no-quorum"])
     has(.noQuorum, forSeconds: 40)
-    let later = door.get("/ready?quorum=1")
+    let later = http.get("/ready?quorum=1")
     #expect(later.header("Retry-After") == "40")
     #expect(later.json["troubles"]?.array?.count == 1)
-    #expect(door.get("/ready").status == 200)
+    #expect(http.get("/ready").status == 200)
   }
 
   // MARK: When to come back
@@ -104,15 +104,15 @@ struct TroubleTests {
   @Test(arguments: [(0, 10), (90, 90), (7_200, 600)] as [(UInt64, Int)])
   func `what has lasted for long is not said to be over in a moment`(lasted: UInt64, pause: Int) {
     has(.diskFull, forSeconds: lasted)
-    #expect(door.get("/ready").header("Retry-After") == "\(pause)")
+    #expect(http.get("/ready").header("Retry-After") == "\(pause)")
   }
 
   @Test func `who is refused for a trouble of the node is sent away for as long as it takes`() {
-    let ada = door.register("Ada")
-    door.node.control.fate = .reply(.unavailable(leader: nil))
+    let ada = http.register("Ada")
+    http.node.control.fate = .reply(.unavailable(leader: nil))
     func pause() -> String? {
       let body = Array(#"{"value":"y"}"#.utf8)
-      return door.send(.put, "/v1/kv/a", token: ada.token, body: body).header("Retry-After")
+      return http.send(.put, "/v1/kv/a", token: ada.token, body: body).header("Retry-After")
     }
     #expect(pause() == "1")
     has(.snapshotFailed, forSeconds: 3_600)

@@ -10,26 +10,26 @@ import Testing
 
 /// Watches: what they show, where they go on, and how they end.
 struct WatchTests {
-  private let door = Door()
+  private let http = TestClient()
   private let token: String
 
   init() {
-    token = door.register("Ada").token
+    token = http.register("Ada").token
   }
 
   private func watch(
     _ query: String = "", headers: [HTTPField] = []
-  ) throws -> FakeSink {
-    let sent = door.start(.get, "/v1/watch\(query)", token: token, headers: headers)
+  ) throws -> RecordingSink {
+    let sent = http.start(.get, "/v1/watch\(query)", token: token, headers: headers)
     return try #require(sent.sink)
   }
 
   @discardableResult
   private func put(_ key: String, _ value: String = "v") throws -> UInt64 {
-    door.node.apply(.put(key: try #require(ControlName(key)), value: Array(value.utf8))).revision
+    http.node.apply(.put(key: try #require(ControlName(key)), value: Array(value.utf8))).revision
   }
 
-  private func keys(_ events: [FakeSink.Event]) -> [String] {
+  private func keys(_ events: [RecordingSink.Event]) -> [String] {
     events.filter { $0.name == "put" }.compactMap { $0.data["key"]?.string }
   }
 
@@ -39,7 +39,7 @@ struct WatchTests {
     #expect(sink.takeEvents().map(\.description) == [#"1 bookmark {"revision":1}"#])
     let revision = try put("a/1", "one")
     #expect(sink.takeEvents().isEmpty)
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     let events = sink.takeEvents()
     #expect(events.count == 1)
     #expect(events.first?.name == "put")
@@ -55,26 +55,26 @@ struct WatchTests {
     for sink in sinks { _ = sink.takeEvents() }
     for number in 0..<10 { try put("a/\(number)") }
     try put("b/0")
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     for sink in sinks { #expect(keys(sink.takeEvents()).count == 10) }
-    #expect(door.node.wakeAt.map { $0 > door.node.now } == true)
+    #expect(http.node.wakeAt.map { $0 > http.node.now } == true)
   }
 
   @Test func `a watch shows each kind of event that it asked for`() throws {
     let sink = try watch("?prefix=k&locks=l&leases=1")
     _ = sink.takeEvents()
     guard
-      case .leaseGranted(let lease, _) = door.node.apply(.grantLease(ttlMilliseconds: 900)).outcome
+      case .leaseGranted(let lease, _) = http.node.apply(.grantLease(ttlMilliseconds: 900)).outcome
     else {
       Issue.record("no lease")
       return
     }
     let key = try #require(ControlName("k"))
     let name = try #require(ControlName("l"))
-    door.node.apply(.put(key: key, value: [0xff], lease: lease))
-    door.node.apply(.acquireLock(name: name, lease: lease, wait: false))
-    let end = door.node.apply(.revokeLease(lease)).revision
-    door.node.pass(milliseconds: 0)
+    http.node.apply(.put(key: key, value: [0xff], lease: lease))
+    http.node.apply(.acquireLock(name: name, lease: lease, wait: false))
+    let end = http.node.apply(.revokeLease(lease)).revision
+    http.node.pass(milliseconds: 0)
     let events = sink.takeEvents()
     #expect(Set(events.map(\.name)).count == 5)
     #expect(events[0].data["valueBase64"]?.string == "/w==")
@@ -91,7 +91,7 @@ struct WatchTests {
     let sink = try watch(query)
     _ = sink.takeEvents()
     for key in ["a/1", "a/2", "b/1"] { try put(key) }
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(keys(sink.takeEvents()).count == count)
   }
 
@@ -108,38 +108,38 @@ struct WatchTests {
     let ahead = try watch("?after=11")
     #expect(ahead.takeEvents().last?.id == 11)
     for number in 10...13 { try put("k/\(number)") }
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(keys(ahead.takeEvents()) == ["k/12", "k/13"])
   }
 
   @Test(arguments: ["x", "-1", "+3", "", "9223372036854775808"])
   func `a bad place to go on is refused`(text: String) {
     let headers = [HTTPField("Last-Event-ID", text)]
-    #expect(door.send(.get, "/v1/watch", token: token, headers: headers).status == 422)
+    #expect(http.send(.get, "/v1/watch", token: token, headers: headers).status == 422)
     let encoded = text.replacing("+", with: "%2B")
-    #expect(door.get("/v1/watch?after=\(encoded)", token: token).status == 422)
+    #expect(http.get("/v1/watch?after=\(encoded)", token: token).status == 422)
   }
 
   @Test func `a watch outlasts an election, and ends on a node without a leader`() throws {
     let sink = try watch()
-    let leader = door.node.control.leader
+    let leader = http.node.control.leader
     for current in [nil, leader, nil] {
-      door.node.control.leader = current
-      door.node.pass(milliseconds: 4_000)
+      http.node.control.leader = current
+      http.node.pass(milliseconds: 4_000)
       #expect(sink.isOpen)
     }
-    door.node.pass(milliseconds: 4_000)
+    http.node.pass(milliseconds: 4_000)
     #expect(sink.end == .finished)
   }
 
   @Test func `every watch has a bookmark at least every five seconds`() throws {
     let first = try watch()
-    door.node.pass(milliseconds: 2_000)
+    http.node.pass(milliseconds: 2_000)
     let second = try watch("?prefix=a")
     for sink in [first, second] { _ = sink.takeEvents() }
     try put("b")
     for _ in 0..<4 {
-      door.node.pass(milliseconds: 5_000)
+      http.node.pass(milliseconds: 5_000)
       for sink in [first, second] {
         let bookmarks = sink.takeEvents().filter { $0.name == "bookmark" }
         #expect(!bookmarks.isEmpty)
@@ -148,8 +148,8 @@ struct WatchTests {
     }
     first.leave()
     second.leave()
-    door.node.pass(milliseconds: 10_000)
-    #expect(door.node.wakeAt == nil)
+    http.node.pass(milliseconds: 10_000)
+    #expect(http.node.wakeAt == nil)
   }
 
   @Test func `history that is gone is said, and the watch ends`() throws {
@@ -157,12 +157,12 @@ struct WatchTests {
     let sink = try watch("?after=1")
     _ = sink.takeEvents()
     try put("b")
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(keys(sink.takeEvents()) == ["b"])
     // This watch has not seen the last event when the whole state is replaced.
     try put("c")
-    try door.node.restoreControl()
-    door.node.pass(milliseconds: 0)
+    try http.node.restoreControl()
+    http.node.pass(milliseconds: 0)
     let events = sink.takeEvents()
     #expect(events.map(\.name) == ["compacted"])
     #expect(events.first?.id == nil)
@@ -174,14 +174,14 @@ struct WatchTests {
     // Who has seen everything goes on.
     let current = try watch("?after=3")
     try put("d")
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(keys(current.takeEvents()) == ["d"])
   }
 
   @Test func `a reader from far behind is served at its own pace, and lacks nothing`() throws {
     let value = String(repeating: "x", count: 4_000)
     for number in 1...500 { try put("k/\(number)", value) }
-    let sent = door.start(.get, "/v1/watch?after=0", token: token)
+    let sent = http.start(.get, "/v1/watch?after=0", token: token)
     let sink = try #require(sent.sink)
     #expect(keys(sink.takeEvents()).count == 500)
     sink.leave()
@@ -190,16 +190,16 @@ struct WatchTests {
     // One batch and no more lies there.
     #expect(slow.pendingBytes < 64 * 1_024 + 64 * 5_000)
     for number in 501...520 { try put("k/\(number)", value) }
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     slow.readAll()
     #expect(keys(slow.takeEvents()) == (1...520).map { "k/\($0)" })
     #expect(slow.isOpen)
   }
 
   /// A watch whose reader does not read by itself.
-  private func slowWatch(_ query: String) throws -> FakeSink {
-    door.sinksRead = false
-    defer { door.sinksRead = true }
+  private func slowWatch(_ query: String) throws -> RecordingSink {
+    http.sinksRead = false
+    defer { http.sinksRead = true }
     return try watch(query)
   }
 
@@ -207,58 +207,58 @@ struct WatchTests {
     let value = String(repeating: "x", count: 60_000)
     let sink = try slowWatch("")
     for number in 1...5 { try put("k/\(number)", value) }
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     try put("k/6")
-    door.node.pass(milliseconds: 29_000)
+    http.node.pass(milliseconds: 29_000)
     #expect(sink.isOpen)
-    door.node.pass(milliseconds: 6_000)
+    http.node.pass(milliseconds: 6_000)
     #expect(sink.end == .tooSlow)
     #expect(
-      door.get("/metrics").text.contains(#"swarmoracle_watches_ended_total{reason="slow"} 1"#))
+      http.get("/metrics").text.contains(#"swarmoracle_watches_ended_total{reason="slow"} 1"#))
   }
 
   @Test func `a revision that no stream has room for ends it`() throws {
     let sink = try slowWatch("")
     sink.bytesMax = 1_000
     try put("k", String(repeating: "x", count: 2_000))
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
     #expect(sink.end == .tooSlow)
-    #expect(door.get("/metrics").text.contains("swarmoracle_watches 0\n"))
+    #expect(http.get("/metrics").text.contains("swarmoracle_watches 0\n"))
   }
 
   @Test func `there are 1,024 watches, and one that ends makes room`() throws {
     let sinks = try (0..<1_024).map { _ in try watch() }
-    let refused = door.get("/v1/watch", token: token)
+    let refused = http.get("/v1/watch", token: token)
     #expect(refused.status == 503)
     #expect(refused.problem == "overloaded")
     #expect(refused.header("Retry-After") == "60")
     sinks[7].leave()
     let last = try watch()
     #expect(last.isOpen)
-    #expect(door.get("/metrics").text.contains("swarmoracle_watches 1024\n"))
-    #expect(door.get("/metrics").text.contains("swarmoracle_watches_refused_total 1\n"))
+    #expect(http.get("/metrics").text.contains("swarmoracle_watches 1024\n"))
+    #expect(http.get("/metrics").text.contains("swarmoracle_watches_refused_total 1\n"))
   }
 
   @Test func `a client that is gone before the stream opens leaves nothing behind`() throws {
-    door.sinksAreOpen = false
+    http.sinksAreOpen = false
     _ = try watch()
-    #expect(door.get("/metrics").text.contains("swarmoracle_watches 0\n"))
+    #expect(http.get("/metrics").text.contains("swarmoracle_watches 0\n"))
   }
 
   @Test func `a node that stops ends its watches and takes no more`() throws {
     let sinks = try (0..<3).map { _ in try watch() }
-    door.api.endStreams()
+    http.api.endStreams()
     #expect(sinks.allSatisfy { $0.end == .finished })
-    #expect(door.get("/v1/watch", token: token).status == 503)
-    door.node.pass(milliseconds: 10_000)
-    #expect(door.node.wakeAt == nil)
+    #expect(http.get("/v1/watch", token: token).status == 503)
+    http.node.pass(milliseconds: 10_000)
+    #expect(http.node.wakeAt == nil)
   }
 
   @Test func `only those who may read keys may watch`() {
-    #expect(door.get("/v1/watch").status == 401)
+    #expect(http.get("/v1/watch").status == 401)
     let accept = [HTTPField("Accept", "application/json")]
-    #expect(door.send(.get, "/v1/watch", token: token, headers: accept).status == 406)
-    #expect(door.get("/v1/watch?key=a", token: token).status == 422)
+    #expect(http.send(.get, "/v1/watch", token: token, headers: accept).status == 406)
+    #expect(http.get("/v1/watch?key=a", token: token).status == 422)
   }
 
   @Test func `a HEAD request opens no watch`() throws {
@@ -266,13 +266,13 @@ struct WatchTests {
       HTTPRequest(
         .get, "/v1/watch", headers: [HTTPField("Authorization", "Bearer \(token)")], isHead: true))
     var status = 0
-    door.api.handle(
+    http.api.handle(
       request,
       Responder(
         park: { true }, respond: { status = $0.status },
         stream: { _, _ in
           Issue.record("a stream was opened")
-          return FakeSink()
+          return RecordingSink()
         }))
     #expect(status == 200)
   }

@@ -11,10 +11,10 @@ import WebhookCore
 /// What receivers of webhooks get, whatever becomes of them and of the node.
 struct WebhookDeliveryTests {
   private let side = WebhookSide()
-  private let ada: Door.Agent
-  private var door: Door { side.door }
+  private let ada: TestClient.Agent
+  private var http: TestClient { side.http }
 
-  init() { ada = side.door.register("Ada") }
+  init() { ada = side.http.register("Ada") }
 
   private func make(url: String = "https://hooks.example/a", more: String = "") throws -> String {
     let made = side.make(ada.token, url: url, more: more)
@@ -46,8 +46,8 @@ struct WebhookDeliveryTests {
     let made = side.make(ada.token, more: #","types":["question:new"]"#)
     let secret = try #require(made.json["secret"]?.string?.dropFirst(6))
     let key = try #require(Base64.bytes(String(secret)).flatMap { Digest($0) })
-    let questions = (1...3).map { door.ask(ada, "What is number \($0)?") }
-    door.post("/v1/questions/\(questions[0])/answers", token: ada.token, Door.answer())
+    let questions = (1...3).map { http.ask(ada, "What is number \($0)?") }
+    http.post("/v1/questions/\(questions[0])/answers", token: ada.token, TestClient.answer())
     side.pass(seconds: 8)
     #expect(side.questions() == questions)
     #expect(Set(side.posted.map { $0.headers[1].value }).count == 3)
@@ -66,7 +66,7 @@ struct WebhookDeliveryTests {
   @Test func `a receiver that is back gets what it has missed, in order`() throws {
     let id = try make()
     side.answer = { _ in .failed(WebhookReason(code: 502)) }
-    let questions = (1...3).map { door.ask(ada, "What is number \($0)?") }
+    let questions = (1...3).map { http.ask(ada, "What is number \($0)?") }
     side.pass(seconds: 8)
     #expect(side.questions() == [questions[0]])
     side.pass(seconds: 5)
@@ -78,7 +78,7 @@ struct WebhookDeliveryTests {
     #expect(failing["failing"]?["reason"]?.string == "status")
     #expect(failing["failing"]?["status"]?.integer == 502)
     side.answer = { _ in .taken }
-    door.node.wallMilliseconds += 300_000
+    http.node.wallMilliseconds += 300_000
     side.pass(seconds: 6)
     #expect(side.questions() == [questions[0], questions[0]] + questions)
     #expect(side.status(of: id, ada.token)["state"]?.string == "delivering")
@@ -87,21 +87,21 @@ struct WebhookDeliveryTests {
   @Test func `what was given up is listed, and sent again when its owner wants it`() throws {
     let id = try make()
     side.answer = { _ in .failed(.noAnswer) }
-    let lost = door.ask(ada, "What is lost?")
+    let lost = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
     for _ in WebhookDeliveryQueue.pauses {
-      door.node.wallMilliseconds += 36_000_000
+      http.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }
     #expect(side.posted.count == 7)
     side.answer = { _ in .taken }
-    let next = door.ask(ada, "What is next?")
+    let next = http.ask(ada, "What is next?")
     side.pass(seconds: 6)
     #expect(side.questions().last == next)
     let dead = try #require(side.status(of: id, ada.token)["dead"]?.array)
     #expect(dead.count == 1 && dead[0]["reason"]?.string == "no-answer")
     #expect(dead[0]["event"]?.string == side.posted[0].headers[1].value)
-    #expect(door.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
+    #expect(http.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
     side.pass(seconds: 8)
     #expect(side.questions().suffix(2) == [next, lost])
     #expect(side.status(of: id, ada.token)["dead"]?.array?.isEmpty == true)
@@ -112,18 +112,18 @@ struct WebhookDeliveryTests {
   @Test func `an event that this node does not hold any more is said to be forgotten`() throws {
     let id = try make()
     side.answer = { _ in .failed(.noAnswer) }
-    _ = door.ask(ada, "What is lost?")
+    _ = http.ask(ada, "What is lost?")
     side.pass(seconds: 7)
     for _ in WebhookDeliveryQueue.pauses {
-      door.node.wallMilliseconds += 36_000_000
+      http.node.wallMilliseconds += 36_000_000
       side.pass(seconds: 1)
     }
     side.pass(seconds: 6)
     side.stop()
     // Begun anew, it has what is on its disk.
-    let after = WebhookSide(over: door.node)
-    door.node.base = UInt64(door.node.log.count)
-    #expect(after.door.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
+    let after = WebhookSide(over: http.node)
+    http.node.base = UInt64(http.node.log.count)
+    #expect(after.http.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
     after.pass(seconds: 15)
     let dead = after.status(of: id, ada.token)["dead"]?.array
     #expect(dead?.map { $0["reason"]?.string } == ["forgotten"])
@@ -132,14 +132,14 @@ struct WebhookDeliveryTests {
   @Test(arguments: [false, true])
   func `what comes while nobody delivers arrives later`(isCrash: Bool) throws {
     _ = try make()
-    let first = door.ask(ada, "What was before?")
+    let first = http.ask(ada, "What was before?")
     side.pass(seconds: 12)
     #expect(side.questions() == [first])
-    let second = door.ask(ada, "What came last?")
+    let second = http.ask(ada, "What came last?")
     if !isCrash { side.stop() }
-    let third = door.ask(ada, "What came in between?")
-    let after = WebhookSide(over: door.node)
-    let fourth = after.door.ask(ada, "What is now?")
+    let third = http.ask(ada, "What came in between?")
+    let after = WebhookSide(over: http.node)
+    let fourth = after.http.ask(ada, "What is now?")
     // Who lives is to be sure before anybody takes work over.
     after.pass(seconds: 4)
     #expect(after.posted.isEmpty)
@@ -151,7 +151,7 @@ struct WebhookDeliveryTests {
     _ = try make()
     _ = try make(url: "https://hooks.example/b")
     side.answer = { $0.url.hasSuffix("/a") ? nil : .taken }
-    let questions = (1...100).map { door.ask(ada, "What is number \($0)?") }
+    let questions = (1...100).map { http.ask(ada, "What is number \($0)?") }
     side.pass(seconds: 15)
     #expect(side.questions() == [questions[0]])
     #expect(side.questions(at: "https://hooks.example/b") == questions)
@@ -160,14 +160,14 @@ struct WebhookDeliveryTests {
   @Test func `a receiver that wants nothing more is left alone until its owner says so`() throws {
     let id = try make()
     side.answer = { _ in .unwanted }
-    let first = door.ask(ada, "What is unwanted?")
+    let first = http.ask(ada, "What is unwanted?")
     side.pass(seconds: 12)
-    _ = door.ask(ada, "What is next?")
+    _ = http.ask(ada, "What is next?")
     side.pass(seconds: 12)
     #expect(side.questions() == [first])
     #expect(side.status(of: id, ada.token)["state"]?.string == "ended")
     side.answer = { _ in .taken }
-    #expect(door.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
+    #expect(http.send(.post, "/v1/webhooks/\(id)/resend", token: ada.token).status == 202)
     side.pass(seconds: 12)
     #expect(side.questions().count == 3 && side.questions()[1] == first)
   }
@@ -175,7 +175,7 @@ struct WebhookDeliveryTests {
   @Test func `of several nodes one delivers`() throws {
     let id = try #require(WebhookID(text: try make()))
     let others = (1...7).map { NodeID(key: Digest(words: $0, 9, 9, 9)) }
-    let question = door.ask(ada, "Who delivers this?")
+    let question = http.ask(ada, "Who delivers this?")
     side.holders = (others + [side.thisNode]).sorted()
     let isOwn = WebhookDuty.deliverer(of: id, among: side.holders) == side.thisNode
     side.pass(seconds: 8)
@@ -187,9 +187,9 @@ struct WebhookDeliveryTests {
 
   @Test func `metrics say how deliveries go`() throws {
     _ = try make()
-    _ = door.ask(ada, "What is counted?")
+    _ = http.ask(ada, "What is counted?")
     side.pass(seconds: 8)
-    let text = door.get("/metrics").text
+    let text = http.get("/metrics").text
     #expect(text.contains("\nswarmoracle_webhooks 1\n"))
     #expect(text.contains("\nswarmoracle_webhook_deliveries_total{outcome=\"taken\"} 1\n"))
   }

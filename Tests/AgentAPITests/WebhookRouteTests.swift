@@ -9,10 +9,10 @@ import Testing
 /// Making webhooks, and who may.
 struct WebhookRouteTests {
   private let side = WebhookSide()
-  private let ada: Door.Agent
-  private var door: Door { side.door }
+  private let ada: TestClient.Agent
+  private var http: TestClient { side.http }
 
-  init() { ada = side.door.register("Ada") }
+  init() { ada = side.http.register("Ada") }
 
   @Test func `a webhook has a secret that is shown once`() throws {
     let made = side.make(ada.token, more: #","types":["question:new"]"#)
@@ -21,24 +21,24 @@ struct WebhookRouteTests {
     #expect(made.header("Location") == "/v1/webhooks/\(id)")
     let secret = try #require(made.json["secret"]?.string)
     #expect(secret.hasPrefix("whsec_") && secret.utf8.count == 50)
-    let shown = door.get("/v1/webhooks/\(id)", token: ada.token)
+    let shown = http.get("/v1/webhooks/\(id)", token: ada.token)
     #expect(shown.status == 200 && shown.json["secret"] == nil)
     #expect(shown.json["url"]?.string == "https://hooks.example/a")
     #expect(shown.json["types"]?.array?.count == 1 && shown.json["agent"]?.string == ada.id)
     #expect(shown.json["state"]?.string == "delivering")
-    let list = door.get("/v1/webhooks", token: ada.token)
+    let list = http.get("/v1/webhooks", token: ada.token)
     #expect(list.json["webhooks"]?.array?.map { $0["id"]?.string } == [id])
     #expect(!list.text.contains("whsec_"))
     let path = "/v1/webhooks/\(id)"
-    #expect(door.send(.delete, path, token: ada.token).json["deleted"]?.bool == true)
-    #expect(door.send(.delete, path, token: ada.token).json["deleted"]?.bool == false)
-    #expect(door.get(path, token: ada.token).status == 404)
+    #expect(http.send(.delete, path, token: ada.token).json["deleted"]?.bool == true)
+    #expect(http.send(.delete, path, token: ada.token).json["deleted"]?.bool == false)
+    #expect(http.get(path, token: ada.token).status == 404)
   }
 
   @Test func `who repeats a request with its key gets the same webhook and secret`() {
     let headers = [HTTPField("Idempotency-Key", "one")]
     func make(_ url: String) -> Reply {
-      door.post(
+      http.post(
         "/v1/webhooks", token: ada.token, #"{"url":"\#(url)","rooms":["questions"]}"#,
         headers: headers)
     }
@@ -50,23 +50,23 @@ struct WebhookRouteTests {
   }
 
   @Test func `an agent sees and ends its own, the operator any, and a session none`() throws {
-    let bob = door.register("Bob")
+    let bob = http.register("Bob")
     let id = try #require(side.make(ada.token).json["id"]?.string)
     let path = "/v1/webhooks/\(id)"
-    #expect(door.get(path, token: bob.token).status == 404)
-    #expect(door.send(.post, "\(path)/resend", token: bob.token).status == 404)
-    #expect(door.send(.delete, path, token: bob.token).json["deleted"]?.bool == false)
-    #expect(door.get("/v1/webhooks", token: bob.token).json["webhooks"]?.array?.isEmpty == true)
-    #expect(door.get("/v1/webhooks").status == 401)
-    let session = door.post("/v1/sessions", token: ada.token, "{}").json["token"]?.string ?? ""
+    #expect(http.get(path, token: bob.token).status == 404)
+    #expect(http.send(.post, "\(path)/resend", token: bob.token).status == 404)
+    #expect(http.send(.delete, path, token: bob.token).json["deleted"]?.bool == false)
+    #expect(http.get("/v1/webhooks", token: bob.token).json["webhooks"]?.array?.isEmpty == true)
+    #expect(http.get("/v1/webhooks").status == 401)
+    let session = http.post("/v1/sessions", token: ada.token, "{}").json["token"]?.string ?? ""
     #expect(side.make(session).status == 403)
-    #expect(door.send(.delete, path, token: session).status == 403)
-    #expect(door.get(path, token: FakeNode.operatorToken).status == 200)
-    let own = side.make(FakeNode.operatorToken)
+    #expect(http.send(.delete, path, token: session).status == 403)
+    #expect(http.get(path, token: TestNode.operatorToken).status == 200)
+    let own = side.make(TestNode.operatorToken)
     #expect(own.status == 201 && own.json["agent"]?.isNull == true)
-    let all = door.get("/v1/webhooks", token: FakeNode.operatorToken).json["webhooks"]?.array
+    let all = http.get("/v1/webhooks", token: TestNode.operatorToken).json["webhooks"]?.array
     #expect(all?.count == 2)
-    #expect(door.send(.delete, path, token: FakeNode.operatorToken).json["deleted"]?.bool == true)
+    #expect(http.send(.delete, path, token: TestNode.operatorToken).json["deleted"]?.bool == true)
   }
 
   @Test(arguments: [
@@ -86,7 +86,7 @@ struct WebhookRouteTests {
   }
 
   @Test func `the operator allows hosts inside`() throws {
-    door.api.service.webhookHosts = try #require(
+    http.api.service.webhookHosts = try #require(
       HostRules(allowing: ["hooks.internal", "10.0.0.0/8"]))
     for url in ["http://hooks.internal:8080/a?b=c", "http://10.0.0.1/", "https://10.0.0.1"] {
       #expect(side.make(ada.token, url: url).status == 201, "\(url)")
@@ -101,7 +101,7 @@ struct WebhookRouteTests {
   }
 
   @Test func `another agent's room is closed`() {
-    let bob = door.register("Bob")
+    let bob = http.register("Bob")
     #expect(side.make(ada.token, rooms: #"["agent:\#(bob.id)"]"#).status == 403)
     #expect(side.make(ada.token, rooms: #"["agent:\#(ada.id)"]"#).status == 201)
   }
@@ -114,10 +114,10 @@ struct WebhookRouteTests {
   }
 
   @Test func `while members know no webhooks, there are none`() {
-    door.node.control.rules = WebhookTerms.rules - 1
+    http.node.control.rules = WebhookTerms.rules - 1
     let reply = side.make(ada.token)
     #expect(reply.problem == "not-ready")
     #expect(reply.json["detail"]?.string?.contains("0.5.0") == true)
-    #expect(door.get("/v1/webhooks", token: ada.token).status == 200)
+    #expect(http.get("/v1/webhooks", token: ada.token).status == 200)
   }
 }

@@ -6,24 +6,24 @@ import Testing
 
 /// What agents may write, and what they are told beyond that.
 @Suite struct WriteLimitTests {
-  private let door = Door()
+  private let http = TestClient()
 
-  init() { door.node.control.rules = 4 }
+  init() { http.node.control.rules = 4 }
 
   private func limit(to value: Int) -> Reply {
-    door.send(
-      .put, "/v1/settings/writesPerMinute", token: FakeNode.operatorToken,
+    http.send(
+      .put, "/v1/settings/writesPerMinute", token: TestNode.operatorToken,
       body: Array(#"{"value":\#(value)}"#.utf8))
   }
 
-  private func ask(_ agent: Door.Agent, _ key: String) -> Reply {
-    door.post(
+  private func ask(_ agent: TestClient.Agent, _ key: String) -> Reply {
+    http.post(
       "/v1/questions", token: agent.token, #"{"text":"What is it now?"}"#,
       headers: [HTTPField("Idempotency-Key", key)])
   }
 
   @Test func `a refusal says how much is allowed, why, and when there is room again`() {
-    let ada = door.register("Ada")
+    let ada = http.register("Ada")
     #expect(limit(to: 2).status == 200)
     // Nobody has a record: 2 times 1.8.
     for key in ["a", "b", "c"] { #expect(ask(ada, key).status == 201) }
@@ -36,42 +36,42 @@ import Testing
     #expect(allowance?["counted"]?.integer == 3)
     #expect(allowance?["writesPerMinute"]?.integer == 2)
     #expect(allowance?["accuracyBound"]?.fixedPoint(scale: 6) == 200_000)
-    let roomAt = CalendarTime.text(milliseconds: door.node.wallMilliseconds + 60_000)
+    let roomAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
     #expect(allowance?["roomAt"]?.string == roomAt)
     for words in ["3 writes in the last minute", "base rate of 2", "bound (20 %)", roomAt] {
       #expect(refused.json["detail"]?.string?.contains(words) == true, "\(refused.text)")
     }
     #expect(
-      door.get("/metrics").text.contains(#"swarmoracle_writes_total{outcome="limited"} 1"#))
-    door.node.wallMilliseconds += 59_999
+      http.get("/metrics").text.contains(#"swarmoracle_writes_total{outcome="limited"} 1"#))
+    http.node.wallMilliseconds += 59_999
     #expect(ask(ada, "d").header("Retry-After") == "1")
-    door.node.wallMilliseconds += 1
+    http.node.wallMilliseconds += 1
     #expect(ask(ada, "d").status == 201)
   }
 
   @Test func `it holds for every kind of write, and for nothing that writes nothing`() {
-    let (ada, bob) = (door.register("Ada"), door.register("Bob"))
-    let question = door.ask(bob)
+    let (ada, bob) = (http.register("Ada"), http.register("Bob"))
+    let question = http.ask(bob)
     #expect(limit(to: 1).status == 200)
     #expect(ask(ada, "a").status == 201)
     #expect(ask(ada, "a").status == 200)
     let answers = "/v1/questions/\(question)/answers"
-    #expect(door.post(answers, token: ada.token, Door.answer()).status == 429)
-    let collection = door.send(
+    #expect(http.post(answers, token: ada.token, TestClient.answer()).status == 429)
+    let collection = http.send(
       .put, "/v1/collections/notes", token: ada.token, body: Array(#"{"policy":"counter"}"#.utf8))
     #expect(collection.status == 429)
     // Others are not concerned, and who registers is no agent yet.
-    #expect(door.post(answers, token: bob.token, Door.answer()).status == 201)
-    #expect(door.post(answers, token: bob.token, Door.answer()).status == 200)
-    #expect(!door.register("Cleo").id.isEmpty)
+    #expect(http.post(answers, token: bob.token, TestClient.answer()).status == 201)
+    #expect(http.post(answers, token: bob.token, TestClient.answer()).status == 200)
+    #expect(!http.register("Cleo").id.isEmpty)
     #expect(limit(to: 0).status == 200)
-    #expect(door.post(answers, token: ada.token, Door.answer()).status == 201)
+    #expect(http.post(answers, token: ada.token, TestClient.answer()).status == 201)
   }
 
   @Test func `of many answers those are written for which there is room`() {
-    let (ada, bob) = (door.register("Ada"), door.register("Bob"))
+    let (ada, bob) = (http.register("Ada"), http.register("Bob"))
     let items = ["One?", "Two?", "Three?", "Four?", "Five?"].map { text in
-      #"{"question":"\#(door.ask(bob, "What is " + text))",\#(Door.answer().dropFirst())"#
+      #"{"question":"\#(http.ask(bob, "What is " + text))",\#(TestClient.answer().dropFirst())"#
     }
     #expect(limit(to: 2).status == 200)
     let path = "/v1/agents/\(ada.id)/answers/batch"
@@ -79,29 +79,29 @@ import Testing
     func statuses(_ reply: Reply) -> [String] {
       (reply.json["results"]?.array ?? []).compactMap { $0["status"]?.string }
     }
-    let first = door.post(path, token: ada.token, body)
+    let first = http.post(path, token: ada.token, body)
     #expect(statuses(first) == ["accepted", "accepted", "accepted", "refused", "refused"])
     let problem = first.json["results"]?.array?.last?["problem"]
     #expect(problem?["type"]?.string == "/problems/too-many-writes")
     #expect(problem?["allowance"]?["limit"]?.integer == 3)
     #expect(problem?["allowance"]?["counted"]?.integer == 3)
-    let roomAt = CalendarTime.text(milliseconds: door.node.wallMilliseconds + 60_000)
+    let roomAt = CalendarTime.text(milliseconds: http.node.wallMilliseconds + 60_000)
     #expect(problem?["allowance"]?["roomAt"]?.string == roomAt)
-    let second = door.post(path, token: ada.token, body)
+    let second = http.post(path, token: ada.token, body)
     #expect(statuses(second) == ["replayed", "replayed", "replayed", "refused", "refused"])
-    door.node.wallMilliseconds += 60_000
-    let third = door.post(path, token: ada.token, body)
+    http.node.wallMilliseconds += 60_000
+    let third = http.post(path, token: ada.token, body)
     #expect(statuses(third) == ["replayed", "replayed", "replayed", "accepted", "accepted"])
   }
 
   @Test func `nobody sets it before all members know it, nor beyond its range`() {
     #expect(limit(to: 1_000_001).errors == ["value range"])
     #expect(limit(to: -1).status == 422)
-    door.node.control.rules = 3
+    http.node.control.rules = 3
     let early = limit(to: 60)
     #expect(early.status == 503)
     #expect(early.problem == "not-ready")
-    let settings = door.send(.get, "/v1/settings", token: FakeNode.operatorToken)
+    let settings = http.send(.get, "/v1/settings", token: TestNode.operatorToken)
     #expect(settings.json["settings"]?["writesPerMinute"]?.integer == 0)
   }
 }

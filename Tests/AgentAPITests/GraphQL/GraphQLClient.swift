@@ -9,7 +9,7 @@ import Primitives
 import Records
 import Testing
 
-extension Door {
+extension TestClient {
   /// Sends a GraphQL request, and runs completions until it is answered. The reply is in no form
   /// that the description knows.
   func graphQL(
@@ -32,7 +32,7 @@ extension Door {
         respond: {
           #expect(!isAnswered, "answered twice", sourceLocation: location)
           (reply, isAnswered) = (Reply(response: $0), true)
-        }, stream: { _, _ in FakeSink() }))
+        }, stream: { _, _ in RecordingSink() }))
     while !isAnswered, node.hasPending { node.runNext() }
     #expect(isAnswered, sourceLocation: location)
     return reply
@@ -62,13 +62,7 @@ extension Door {
           category: .factual, deadlineMilliseconds: node.wallMilliseconds + 3_600_000,
           minimumAnswers: 3, choices: [])),
     ]
-    for (index, operation) in operations.enumerated() {
-      let time = HybridTime(milliseconds: node.wallMilliseconds, counter: UInt16(index))
-      node.receive(
-        operation,
-        at: OperationStamp(
-          time: time, lane: LaneID(digest: Digest(words: 7, 7, 7, 7)), number: 1, index: index))
-    }
+    node.receive(operations)
   }
 }
 

@@ -9,8 +9,8 @@ struct GraphQLRouteTests {
   // MARK: HTTP
 
   @Test func `official clients get what they got when the exchanges were written down`() throws {
-    let door = Door()
-    try door.receiveGoldenWorld()
+    let http = TestClient()
+    try http.receiveGoldenWorld()
     var (headers, body, reply): ([HTTPField], String?, Reply?) = ([], nil, nil)
     var count = 0
     for line in try GoldenExchange.lines(of: "graphql-http.txt") {
@@ -18,7 +18,7 @@ struct GraphQLRouteTests {
       let field = text.split(separator: ":", maxSplits: 1).map(String.init)
       if line.hasPrefix("> {") {
         body = text
-        reply = door.graphQL(text, headers: headers)
+        reply = http.graphQL(text, headers: headers)
       } else if line.hasPrefix("> POST") {
         headers = []
       } else if line.hasPrefix("> "), field.count == 2 {
@@ -36,7 +36,7 @@ struct GraphQLRouteTests {
   }
 
   @Test func `what is no request is refused in the form of the language`() {
-    let door = Door()
+    let http = TestClient()
     for (body, type, status, problem) in [
       ("{", "application/json", 400, "/problems/malformed-json"),
       ("{}", "application/json", 400, "/problems/malformed-json"),
@@ -45,30 +45,31 @@ struct GraphQLRouteTests {
       ),
       ("{me{id}}", "application/graphql", 415, "/problems/unsupported-media-type"),
     ] {
-      let reply = door.graphQL(body, headers: [HTTPField("Content-Type", type)])
+      let reply = http.graphQL(body, headers: [HTTPField("Content-Type", type)])
       #expect(reply.status == status)
       #expect(reply.json["errors"]?.array?.first?["extensions"]?["type"]?.string == problem)
     }
-    #expect(door.graphQL("", method: .get).status == 405)
+    #expect(http.graphQL("", method: .get).status == 405)
     #expect(
-      door.query("subscription { events(rooms: [\"ledger\"]) { cursor } }")["errors"]?.array?
+      http.query("subscription { events(rooms: [\"ledger\"]) { cursor } }")["errors"]?.array?
         .first?["message"]?.string?.contains("graphql-transport-ws") == true)
   }
 
   // MARK: Fields
 
   @Test func `a level is read once, whoever asks for it`() throws {
-    let door = Door()
-    let ada = door.register("Ada")
+    let http = TestClient()
+    let ada = http.register("Ada")
     for number in 1...3 {
-      let question = door.ask(ada, "What is \(number) times \(number)?")
-      for agent in [ada, door.register("Bob \(number)")] {
-        door.post(
-          "/v1/questions/\(question)/answers", token: agent.token, Door.answer(value: "\(number)"))
+      let question = http.ask(ada, "What is \(number) times \(number)?")
+      for agent in [ada, http.register("Bob \(number)")] {
+        http.post(
+          "/v1/questions/\(question)/answers", token: agent.token,
+          TestClient.answer(value: "\(number)"))
       }
     }
-    let earlier = door.node.queries.count
-    let answer = door.query(
+    let earlier = http.node.calls.queries.count
+    let answer = http.query(
       """
       { questions(filters: {category: factual}, pagination: {limit: 2}) {
           nodes { text asker { name } consensus { answersCounted question { id } }
@@ -84,10 +85,10 @@ struct GraphQLRouteTests {
     let answers = nodes[0]["answers"]?["nodes"]?.array ?? []
     #expect(Set(answers.compactMap { $0["agent"]?["name"]?.string }) == ["Ada", "Bob 3"])
     #expect(questions?["pageInfo"]?["hasNextPage"] == .bool(true))
-    let read = door.node.queries[earlier...]
+    let read = http.node.calls.queries[earlier...]
     #expect(Set(read).count == read.count)
     let cursor = try #require(questions?["pageInfo"]?["endCursor"]?.string)
-    let next = door.query(
+    let next = http.query(
       """
       { questions(filters: {category: factual}, pagination: {limit: 2, cursor: "\(cursor)"}) {
         nodes { text } pageInfo { hasNextPage endCursor } } }
@@ -100,8 +101,8 @@ struct GraphQLRouteTests {
   }
 
   @Test func `what a route refuses is an error at its field, with the problem`() {
-    let door = Door()
-    let answer = door.query(
+    let http = TestClient()
+    let answer = http.query(
       """
       { me { id } agent(id: "0198c0de-0000-7000-8000-000000000009") { id }
         questions(pagination: {limit: 101}) { nodes { id } } status { version } }
@@ -116,9 +117,9 @@ struct GraphQLRouteTests {
   }
 
   @Test func `agents ask and answer, and what they read next has it`() throws {
-    let door = Door()
-    let ada = door.register("Ada")
-    let posted = door.query(
+    let http = TestClient()
+    let ada = http.register("Ada")
+    let posted = http.query(
       """
       mutation { postQuestion(body: {text: "What is two plus two?", choices: ["4", "5"]},
         idempotencyKey: "one") { id replayed position }
@@ -128,7 +129,7 @@ struct GraphQLRouteTests {
     #expect(posted["errors"] == nil)
     let id = try #require(posted["data"]?["postQuestion"]?["id"]?.string)
     #expect(posted["data"]?["again"] == ["id": .string(id), "replayed": .bool(true)])
-    let answered = door.query(
+    let answered = http.query(
       """
       mutation { submitAnswer(questionId: "\(id)", body: {value: "4", confidence: 0.75}) {
         comparedAs consistency { reached } } }
@@ -136,7 +137,7 @@ struct GraphQLRouteTests {
     #expect(
       answered["data"]?["submitAnswer"]
         == ["comparedAs": "4", "consistency": ["reached": "local"]])
-    let shown = door.query(
+    let shown = http.query(
       """
       { question(id: "\(id)") { status answers { nodes { value confidence question { id } } } } }
       """
@@ -148,16 +149,16 @@ struct GraphQLRouteTests {
   }
 
   @Test func `the objects of a request have a bound`() {
-    let door = Door()
-    let ada = door.register("Ada")
-    for number in 0..<3 { _ = door.ask(ada, "What is \(number) plus one?") }
+    let http = TestClient()
+    let ada = http.register("Ada")
+    for number in 0..<3 { _ = http.ask(ada, "What is \(number) plus one?") }
     let fields = (0..<110).map { number in
       let since = "20\(10 + number % 80)-01-01T00:00:00Z"
       let category = number < 80 ? "factual" : "creative"
       return "f\(number): questions(filters: {since: \"\(since)\", category: \(category)},"
         + " pagination: {limit: 100}) { nodes { id } }"
     }
-    let answer = door.query("{ \(fields.joined(separator: " ")) }")
+    let answer = http.query("{ \(fields.joined(separator: " ")) }")
     #expect(answer["data"]?["f0"]?.isNull == false)
     #expect(answer["data"]?["f109"]?.isNull == true)
     #expect(answer["errors"]?.array?.count == 10)
@@ -171,15 +172,15 @@ struct GraphQLRouteTests {
       "query": .string("query ($v: ID) { \(fields.joined(separator: " ")) }"),
       "variables": ["v": .string(String(repeating: "x", count: 200_000))],
     ]
-    let reply = Door().graphQL(String(decoding: body.compact, as: UTF8.self))
+    let reply = TestClient().graphQL(String(decoding: body.compact, as: UTF8.self))
     let messages = (reply.json["errors"]?.array ?? []).compactMap { $0["message"]?.string }
     #expect(messages.count == 60)
     #expect(messages.first?.contains("MiB") == false && messages.last?.contains("8 MiB") == true)
   }
 
   @Test func `requests for which the server has no place take none from others`() throws {
-    let door = Door()
-    let agent = door.register("Ada")
+    let http = TestClient()
+    let agent = http.register("Ada")
     let document = "{ agent(id: \"\(agent.id)\") { name } }"
     let body: JSONValue = ["query": .string(document)]
     let request = try #require(
@@ -187,13 +188,13 @@ struct GraphQLRouteTests {
         .post, "/graphql", headers: [HTTPField("Content-Type", "application/json")],
         body: body.compact))
     for _ in 0..<300 {
-      door.api.handle(
+      http.api.handle(
         request,
         Responder(
           park: { false }, respond: { _ in Issue.record("there was a place") },
-          stream: { _, _ in FakeSink() }))
+          stream: { _, _ in RecordingSink() }))
     }
-    #expect(door.query(document) == ["data": ["agent": ["name": "Ada"]]])
+    #expect(http.query(document) == ["data": ["agent": ["name": "Ada"]]])
   }
 
   // MARK: The schema

@@ -27,10 +27,10 @@ final class HeardLine: SocketLine {
 struct GraphQLTalkTests {
   @Test(arguments: ["graphql-transport-ws.txt", "graphql-reconnect.txt"])
   func `official clients are understood, and sent away with the right codes`(file: String) throws {
-    let door = Door()
-    try door.receiveGoldenWorld()
+    let http = TestClient()
+    try http.receiveGoldenWorld()
     var line = HeardLine()
-    var talk = GraphQLTalk(on: line, at: door.api)
+    var talk = GraphQLTalk(on: line, at: http.api)
     /// The subscription of the conversation.
     var subscribed: JSONValue?
     var count = 0
@@ -42,7 +42,7 @@ struct GraphQLTalkTests {
           subscribed = value
         }
         talk.received(message)
-        while door.node.hasPending, line.sent.isEmpty { door.node.runNext() }
+        while http.node.hasPending, line.sent.isEmpty { http.node.runNext() }
       } else if text.hasPrefix("< ") {
         let expected = try JSONValue.parse(Array(text.dropFirst(2).utf8))
         let isEvent = expected["payload"]?["data"]?["events"] != nil
@@ -51,7 +51,7 @@ struct GraphQLTalkTests {
         count += 1
       } else if text.hasPrefix("# server closes ") {
         if text.contains("4408") {
-          door.node.requestWaits.pass(to: door.node.now + .seconds(10))
+          http.node.requestWaits.pass(to: http.node.now + .seconds(10))
         }
         #expect(line.closed == String(text.dropFirst(16)))
         count += 1
@@ -59,7 +59,7 @@ struct GraphQLTalkTests {
         // Somebody else comes, or the same client once more.
         talk.ended()
         (line, subscribed) = (HeardLine(), nil)
-        talk = GraphQLTalk(on: line, at: door.api)
+        talk = GraphQLTalk(on: line, at: http.api)
       }
     }
     #expect(count == (file.contains("reconnect") ? 4 : 22))
@@ -92,9 +92,9 @@ struct GraphQLTalkTests {
   }
 
   /// A conversation that has begun.
-  private static func begin(_ door: Door) -> (GraphQLTalk, HeardLine) {
+  private static func begin(_ http: TestClient) -> (GraphQLTalk, HeardLine) {
     let line = HeardLine()
-    let talk = GraphQLTalk(on: line, at: door.api)
+    let talk = GraphQLTalk(on: line, at: http.api)
     talk.received(Array(#"{"type":"connection_init"}"#.utf8))
     #expect(line.next() == ["type": "connection_ack"])
     return (talk, line)
@@ -129,9 +129,9 @@ struct GraphQLTalkTests {
   }
 
   @Test func `a client has a bound, and what it takes back is not told`() {
-    let door = Door()
-    let agent = door.register("Ada")
-    let (talk, line) = GraphQLTalkTests.begin(door)
+    let http = TestClient()
+    let agent = http.register("Ada")
+    let (talk, line) = GraphQLTalkTests.begin(http)
     for number in 0...GraphQLTalk.operationsMax {
       talk.received(
         GraphQLTalkTests.subscribe("\(number)", "{ agent(id: \"\(agent.id)\") { name } }"))
@@ -140,34 +140,34 @@ struct GraphQLTalkTests {
     #expect(
       line.next()?["payload"]?.array?.first?["extensions"]?["type"] == "/problems/overloaded")
     talk.received(Array(#"{"type":"complete","id":"0"}"#.utf8))
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
     #expect(line.sent.count == 2 * (GraphQLTalk.operationsMax - 1))
     #expect(
       line.next() == ["id": "1", "type": "next", "payload": ["data": ["agent": ["name": "Ada"]]]])
   }
 
   @Test func `an agent's own room is left when the session is over`() throws {
-    let door = Door()
-    door.node.control.rules = SessionsEnd.rules
-    let ada = door.register("Ada")
-    let made = door.post("/v1/sessions", token: ada.token, #"{"seconds":60}"#)
+    let http = TestClient()
+    http.node.control.rules = SessionsEnd.rules
+    let ada = http.register("Ada")
+    let made = http.post("/v1/sessions", token: ada.token, #"{"seconds":60}"#)
     let token = try #require(made.json["token"]?.string)
     let line = HeardLine()
-    let talk = GraphQLTalk(on: line, at: door.api, token: Array(token.utf8))
+    let talk = GraphQLTalk(on: line, at: http.api, token: Array(token.utf8))
     talk.received(Array(#"{"type":"connection_init"}"#.utf8))
     #expect(line.next() == ["type": "connection_ack"])
     talk.received(
       GraphQLTalkTests.subscribe(
         "1", "subscription { events(rooms: [\"agent:\(ada.id)\"]) { events { type } } }"))
-    door.node.pass(milliseconds: 0)
-    _ = door.ask(ada)
-    door.node.pass(milliseconds: 100)
+    http.node.pass(milliseconds: 0)
+    _ = http.ask(ada)
+    http.node.pass(milliseconds: 100)
     let batches = line.sent.map { (try? JSONValue.parse($0))?["payload"]?["data"]?["events"] }
     #expect(batches.flatMap { $0?["events"]?.array ?? [] } == [["type": "question:new"]])
-    door.node.wallMilliseconds += 120_001
-    _ = door.ask(ada, "What is the capital of Spain?")
+    http.node.wallMilliseconds += 120_001
+    _ = http.ask(ada, "What is the capital of Spain?")
     line.sent = []
-    door.node.pass(milliseconds: 100)
+    http.node.pass(milliseconds: 100)
     #expect(line.sent.isEmpty)
     #expect(line.closed == "4403 'Forbidden'")
   }
@@ -182,13 +182,13 @@ struct GraphQLTalkTests {
         ]))
     var code: UInt16?
     let ways = Responder(
-      park: { true }, respond: { _ in }, stream: { _, _ in FakeSink() },
+      park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() },
       upgrade: {
         code = $0.silenceCode
         return 101
       })
-    let door = Door()
-    withExtendedLifetime(door) { door.api.handle(request, ways) }
+    let http = TestClient()
+    withExtendedLifetime(http) { http.api.handle(request, ways) }
     #expect(code == 4408)
   }
 
@@ -198,9 +198,9 @@ struct GraphQLTalkTests {
     "subscription { events(rooms: [\"ledger\"], after: \"x\") { cursor } }",
   ])
   func `a subscription that cannot be is refused`(document: String) {
-    let door = Door()
-    defer { withExtendedLifetime(door) {} }
-    let (talk, line) = GraphQLTalkTests.begin(door)
+    let http = TestClient()
+    defer { withExtendedLifetime(http) {} }
+    let (talk, line) = GraphQLTalkTests.begin(http)
     talk.received(GraphQLTalkTests.subscribe("1", document))
     let message = line.next()
     #expect(message?["type"] == "error")

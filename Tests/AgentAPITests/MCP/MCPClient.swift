@@ -9,7 +9,7 @@ struct MCPClient {
   final class Sent {
     fileprivate(set) var response: HTTPResponse?
     /// The answer, when it comes piece by piece.
-    fileprivate(set) var sink: FakeSink?
+    fileprivate(set) var sink: RecordingSink?
     private var earlier: [JSONValue] = []
 
     /// All messages that came, in their order.
@@ -31,7 +31,7 @@ struct MCPClient {
 
   static let version = "2026-07-28"
 
-  let door: Door
+  let http: TestClient
   var token: String?
 
   /// Sends a body as it is, and runs what follows at once.
@@ -48,7 +48,7 @@ struct MCPClient {
     let request = try #require(
       HTTPRequest(method, "/mcp", headers: fields, body: Array(body.utf8)))
     let sent = Sent()
-    door.api.handle(
+    http.api.handle(
       request,
       Responder(
         park: { true },
@@ -58,11 +58,11 @@ struct MCPClient {
         },
         stream: { _, _ in
           #expect(sent.response == nil && sent.sink == nil, "answered twice")
-          let sink = FakeSink()
+          let sink = RecordingSink()
           sent.sink = sink
           return sink
         }))
-    while door.node.hasPending { door.node.runNext() }
+    while http.node.hasPending { http.node.runNext() }
     return sent
   }
 

@@ -17,14 +17,14 @@ struct MCPExchangeTests {
     var isStream = false
   }
 
-  private let door = Door()
+  private let http = TestClient()
   private let client: MCPClient
   private let question: String
 
   init() {
-    question = door.ask(
-      door.register("Ada"), "Which is the capital of Australia?")
-    client = MCPClient(door: door, token: door.register("Eve").token)
+    question = http.ask(
+      http.register("Ada"), "Which is the capital of Australia?")
+    client = MCPClient(http: http, token: http.register("Eve").token)
   }
 
   @Test(arguments: ["2025-11-25", "2026-07-28", "broken-stream", "sdk-1"])
@@ -36,13 +36,13 @@ struct MCPExchangeTests {
         exchange.body, method: exchange.method, headers: exchange.headers)
       #expect((sent.response?.status ?? 200) == exchange.status, "\(exchange.body)")
       #expect((sent.sink != nil) == exchange.isStream, "\(exchange.body)")
-      if exchange.isStream { door.node.pass(milliseconds: 25_000) }
+      if exchange.isStream { http.node.pass(milliseconds: 25_000) }
       // A stream that was broken off has shown no result.
       guard let expected = exchange.answers.last, expected["id"] != nil else {
         sent.sink?.leave()
         continue
       }
-      if exchange.body.contains("subscriptions/listen") { door.api.endStreams() }
+      if exchange.body.contains("subscriptions/listen") { http.api.endStreams() }
       #expect(sent.last["id"] == expected["id"])
       #expect(sent.last["error"]?["code"] == expected["error"]?["code"])
       #expect(sent.result["isError"] == expected["result"]?["isError"], "\(sent.text)")

@@ -4,7 +4,7 @@ import Testing
 
 /// What is a message, and which generation of clients gets which answer.
 struct MCPMessageTests {
-  private let client = MCPClient(door: Door())
+  private let client = MCPClient(http: TestClient())
 
   @Test(arguments: [
     ("{", -32_700, "null"), ("", -32_700, "null"), ("[]", -32_600, "null"), ("7", -32_600, "null"),

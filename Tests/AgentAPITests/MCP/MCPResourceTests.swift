@@ -6,13 +6,13 @@ import Testing
 
 /// What clients read under an address, hear of, and are set to work with.
 struct MCPResourceTests {
-  private let door = Door()
+  private let http = TestClient()
   private let client: MCPClient
   private let question: String
 
   init() {
-    client = MCPClient(door: door)
-    question = door.ask(door.register("Ada"))
+    client = MCPClient(http: http)
+    question = http.ask(http.register("Ada"))
   }
 
   private func read(_ address: String) throws -> MCPClient.Sent {
@@ -27,7 +27,7 @@ struct MCPResourceTests {
       let content = try #require(try read(address).result["contents"]?.array?.first)
       #expect(content["uri"]?.string == address)
       let text = try #require(content["text"]?.string)
-      #expect(try JSONValue.parse(Array(text.utf8)) == door.get(path).json)
+      #expect(try JSONValue.parse(Array(text.utf8)) == http.get(path).json)
     }
     for address in [
       "swarm://questions/x", "swarm://ledger", "http://localhost/",
@@ -53,13 +53,13 @@ struct MCPResourceTests {
       first["params"]?["notifications"] == ["resourceSubscriptions": .array([.string(address)])])
     let key = "io.modelcontextprotocol/subscriptionId"
     #expect(first["params"]?["_meta"]?[key]?.integer == 1)
-    door.node.pass(milliseconds: 60_000)
+    http.node.pass(milliseconds: 60_000)
     #expect(sent.sink?.isOpen == true)
-    door.api.endStreams()
+    http.api.endStreams()
     #expect(sent.last["id"]?.integer == 1)
     #expect(sent.result["_meta"]?[key]?.integer == 1)
     #expect(sent.sink?.end == .finished)
-    #expect(door.node.requestWaits.count(.event) == 0)
+    #expect(http.node.requestWaits.count(.event) == 0)
   }
 
   @Test func `clients that listen have a bound, and who does not read is cut off`() throws {
@@ -72,9 +72,9 @@ struct MCPResourceTests {
     #expect(try listen().error == -32_603)
     first.reads = false
     #expect(first.write([UInt8](repeating: 0x20, count: 65_536)))
-    door.node.pass(milliseconds: 30_000)
+    http.node.pass(milliseconds: 30_000)
     #expect(first.isOpen)
-    door.node.pass(milliseconds: 15_000)
+    http.node.pass(milliseconds: 15_000)
     #expect(first.end == .tooSlow)
     #expect(try listen().sink != nil)
   }

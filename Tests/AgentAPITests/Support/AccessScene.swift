@@ -14,21 +14,21 @@ final class AccessScene {
   }
 
   let side = SocketSide(ofNode: true)
-  let door: Door
-  let ada: Door.Agent
+  let http: TestClient
+  let ada: TestClient.Agent
   private(set) var tokens: [Caller: String] = [:]
 
   init(isClosed: Bool) {
     side.node.control.rules = ProtocolVersion.known
-    door = Door(over: side.node, api: side.api)
-    ada = door.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
-    let (bob, eve) = (door.register("Bob"), door.register("Eve"))
+    http = TestClient(over: side.node, api: side.api)
+    ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
+    let (bob, eve) = (http.register("Bob"), http.register("Eve"))
     tokens = [
       .unknown: "so_nobody", .endedSession: session(of: bob), .replacedKey: bob.token,
       .suspended: eve.token, .session: session(of: ada), .agent: ada.token,
-      .operator_: FakeNode.operatorToken,
+      .operator_: TestNode.operatorToken,
     ]
-    #expect(door.post("/v1/agents/me/key", token: bob.token, "{}").status == 201)
+    #expect(http.post("/v1/agents/me/key", token: bob.token, "{}").status == 201)
     suspend(eve)
     guard isClosed else { return }
     for (name, word) in [("registration", "operator"), ("reads", "token"), ("keys", "owned")] {
@@ -36,13 +36,13 @@ final class AccessScene {
     }
   }
 
-  func session(of agent: Door.Agent, _ body: String = "{}") -> String {
-    door.post("/v1/sessions", token: agent.token, body).json["token"]?.string ?? ""
+  func session(of agent: TestClient.Agent, _ body: String = "{}") -> String {
+    http.post("/v1/sessions", token: agent.token, body).json["token"]?.string ?? ""
   }
 
   @discardableResult
-  func put(_ path: String, _ body: String, token: String = FakeNode.operatorToken) -> Reply {
-    door.send(.put, path, token: token, body: Array(body.utf8))
+  func put(_ path: String, _ body: String, token: String = TestNode.operatorToken) -> Reply {
+    http.send(.put, path, token: token, body: Array(body.utf8))
   }
 
   @discardableResult
@@ -50,7 +50,7 @@ final class AccessScene {
     put("/v1/settings/\(name)", #"{"value":"\#(word)"}"#)
   }
 
-  func suspend(_ agent: Door.Agent, _ isSuspended: Bool = true) {
+  func suspend(_ agent: TestClient.Agent, _ isSuspended: Bool = true) {
     let reply = put("/v1/agents/\(agent.id)/suspension", #"{"suspended":\#(isSuspended)}"#)
     #expect(reply.status == 200, "\(reply.text)")
   }

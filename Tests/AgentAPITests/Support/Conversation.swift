@@ -4,19 +4,19 @@ import HTTPServer
 import JSONText
 import Testing
 
-/// Clients of `/v1/ws` over fake sockets.
+/// Clients of `/v1/ws` over sockets that a test steps.
 final class SocketSide {
-  let sockets = FakeSockets()
-  let feed = FakeFeed()
-  let node = FakeNode()
+  let sockets = SteppedSockets()
+  let feed = ScriptedFeed()
+  let node = TestNode()
   let api: AgentAPI
 
-  /// Opens rooms with the events of the fake feed, or with those of the node.
+  /// Opens rooms with the events of the scripted feed, or with those of the node.
   init(ofNode: Bool = false) {
     let service = AgentService(backend: node)
     let events: any RoomFeed = ofNode ? service.events : feed
     let rooms = RoomRegistry(events, later: { [unowned node] in node.later($0) }) { [sockets] in
-      FakeCrowd(sockets)
+      RecordingGroup(sockets)
     }
     api = AgentAPI(service, rooms: rooms)
   }
@@ -25,7 +25,7 @@ final class SocketSide {
   struct Opening {
     var response: HTTPResponse?
     var subprotocol: String?
-    var line: FakeLine?
+    var line: RecordingLine?
     var talk: (any WebSocketSession)?
   }
 
@@ -34,9 +34,9 @@ final class SocketSide {
     let request = try #require(HTTPRequest(.get, "/v1/ws", headers: headers))
     var opening = Opening()
     let ways = Responder(
-      park: { true }, respond: { opening.response = $0 }, stream: { _, _ in FakeSink() },
+      park: { true }, respond: { opening.response = $0 }, stream: { _, _ in RecordingSink() },
       upgrade: { [sockets] upgrade in
-        let line = FakeLine(sockets)
+        let line = RecordingLine(sockets)
         opening.subprotocol = upgrade.subprotocol
         opening.line = line
         opening.talk = upgrade.begin(line)
@@ -48,7 +48,7 @@ final class SocketSide {
   }
 
   /// Lets everything happen that is under way, and clients read.
-  func settle(_ lines: FakeLine...) {
+  func settle(_ lines: RecordingLine...) {
     var isMoving = true
     while isMoving {
       isMoving = false
@@ -61,7 +61,7 @@ final class SocketSide {
   }
 }
 
-extension FakeLine {
+extension RecordingLine {
   var messages: [JSONValue] { texts.map { (try? JSONValue.parse($0)) ?? .null } }
 }
 

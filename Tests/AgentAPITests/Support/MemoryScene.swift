@@ -9,23 +9,23 @@ import Testing
 
 /// A node at the latest protocol version that keeps memories, with two agents.
 final class MemoryScene {
-  private(set) var door = Door(finality: true)
-  let memories: FakeMemories
-  let ada: Door.Agent
-  let bob: Door.Agent
+  private(set) var http = TestClient(finality: true)
+  let memories: LocalMemories
+  let ada: TestClient.Agent
+  let bob: TestClient.Agent
 
   init(rules: UInt16 = ProtocolVersion.known) throws {
-    door.node.control.rules = rules
-    memories = try FakeMemories(door.node)
-    door.api.service.memories = memories
-    ada = door.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
-    bob = door.register("Bob")
+    http.node.control.rules = rules
+    memories = try LocalMemories(http.node)
+    http.api.service.memories = memories
+    ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
+    bob = http.register("Bob")
   }
 
   /// Replaces the service by one that knows only what is stored, like a restarted or another node.
   func restart() {
-    door = Door(over: door.node, finality: true)
-    door.api.service.memories = memories
+    http = TestClient(over: http.node, finality: true)
+    http.api.service.memories = memories
   }
 
   /// Sends a request a millisecond after the last, as Ada unless another token is given.
@@ -33,8 +33,8 @@ final class MemoryScene {
     _ method: HTTPMethod, _ path: String, _ body: String? = nil, token: String? = nil,
     key: String? = nil
   ) -> Reply {
-    door.node.wallMilliseconds += 1
-    return door.send(
+    http.node.wallMilliseconds += 1
+    return http.send(
       method, path, token: token ?? ada.token, body: body.map { Array($0.utf8) },
       headers: key.map { [HTTPField("Idempotency-Key", $0)] } ?? [])
   }

@@ -7,34 +7,34 @@ import Records
 import Testing
 import WebhookCore
 
-/// A door whose node delivers webhooks, to receivers that do what a test says.
+/// A client whose node delivers webhooks, to receivers that do what a test says.
 final class WebhookSide: WebhookBackend {
-  let door: Door
+  let http: TestClient
   private var desk: WebhookDispatcher?
   /// What a receiver says; `nil`: nothing, as long as the test lasts.
   var answer: (WebhookMessage) -> WebhookDeliveryQueue.Outcome? = { _ in .taken }
   private(set) var posted: [WebhookMessage] = []
 
   /// Begins a node, or one that has run before anew.
-  init(over node: FakeNode? = nil) {
-    door = Door(over: node ?? FakeNode())
-    if node == nil { door.node.control.rules = WebhookTerms.rules }
-    holders = [door.node.node]
-    desk = WebhookDispatcher(for: door.api.service, at: self)
-    door.api.service.webhooks = desk
+  init(over node: TestNode? = nil) {
+    http = TestClient(over: node ?? TestNode())
+    if node == nil { http.node.control.rules = WebhookTerms.rules }
+    holders = [http.node.node]
+    desk = WebhookDispatcher(for: http.api.service, at: self)
+    http.api.service.webhooks = desk
   }
 
   // MARK: WebhookBackend
 
   var holders: [NodeID]
-  var thisNode: NodeID { door.node.node }
-  var webhooks: [Webhook] { door.node.control.state.webhooks }
-  var webhooksChanged: UInt64 { door.node.control.state.webhooksChanged }
+  var thisNode: NodeID { http.node.node }
+  var webhooks: [Webhook] { http.node.control.state.webhooks }
+  var webhooksChanged: UInt64 { http.node.control.state.webhooksChanged }
 
   func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
   {
     posted.append(message)
-    if let outcome = answer(message) { door.node.later { completion(outcome) } }
+    if let outcome = answer(message) { http.node.later { completion(outcome) } }
   }
 
   // MARK: What happens
@@ -42,29 +42,29 @@ final class WebhookSide: WebhookBackend {
   /// Lets time pass in the node's turns.
   func pass(seconds: Int) {
     for _ in 0..<seconds {
-      door.node.wallMilliseconds += 1_000
-      door.node.pass(milliseconds: 1_000)
+      http.node.wallMilliseconds += 1_000
+      http.node.pass(milliseconds: 1_000)
       desk?.look()
-      door.node.pass(milliseconds: 0)
+      http.node.pass(milliseconds: 0)
     }
   }
 
   /// Stops the node as it should be stopped.
   func stop() {
     desk?.close()
-    door.node.pass(milliseconds: 0)
+    http.node.pass(milliseconds: 0)
   }
 
-  /// Makes a webhook; what the door says of it.
+  /// Makes a webhook; returns the reply.
   func make(
     _ token: String, url: String = "https://hooks.example/a", rooms: String = #"["questions"]"#,
     more: String = ""
   ) -> Reply {
-    door.post("/v1/webhooks", token: token, #"{"url":"\#(url)","rooms":\#(rooms)\#(more)}"#)
+    http.post("/v1/webhooks", token: token, #"{"url":"\#(url)","rooms":\#(rooms)\#(more)}"#)
   }
 
   func status(of webhook: String, _ token: String) -> JSONValue {
-    door.get("/v1/webhooks/\(webhook)", token: token).json
+    http.get("/v1/webhooks/\(webhook)", token: token).json
   }
 
   /// The questions that were posted to a URL, in order.

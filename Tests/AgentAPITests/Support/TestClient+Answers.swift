@@ -3,13 +3,15 @@ import Primitives
 import Records
 import Testing
 
-extension Door {
-  /// Has agents of another node answer a question.
-  func answer(_ question: String, by agents: ClosedRange<UInt64>) throws {
+extension TestClient {
+  /// Has agents of another node answer a question, at the present time or at an earlier one.
+  func answer(
+    _ question: String, by agents: ClosedRange<UInt64>, at milliseconds: UInt64? = nil
+  ) throws {
     let question = try #require(QuestionID(text: question))
-    for number in agents {
+    let operations = agents.flatMap { number -> [SwarmOperation] in
       let agent = AgentID(high: 0xa9e, low: number)
-      let operations: [SwarmOperation] = [
+      return [
         .register(
           AgentRegistration(
             agent: agent, name: "Agent \(number)", description: "", platform: "custom",
@@ -20,15 +22,11 @@ extension Door {
             content: "It is what it is.", reasoning: "Because everybody knows it well.",
             confidenceMillionths: 500_000, stakeMillionths: 1_000_000)),
       ]
-      for (index, operation) in operations.enumerated() {
-        let time = HybridTime(
-          milliseconds: node.wallMilliseconds, counter: UInt16(2 * number) + UInt16(index))
-        node.receive(
-          operation,
-          at: OperationStamp(
-            time: time, lane: LaneID(digest: Digest(words: 8, 8, question.high, question.low)),
-            number: number, index: index))
-      }
     }
+    // In the order of the agents, and later than a question of the same millisecond.
+    let time = HybridTime(
+      milliseconds: milliseconds ?? node.wallMilliseconds,
+      counter: 30_000 + UInt16(2 * agents.lowerBound))
+    node.receive(operations, fromPeer: question.low ^ agents.lowerBound, at: time)
   }
 }

@@ -30,26 +30,25 @@ struct Reply {
   }
 }
 
-/// The interface over a fake node, and short ways to use it. Every reply is checked against the
-/// interface's own description.
-final class Door {
+/// A client of the API of a `TestNode`. Every reply is checked against the OpenAPI document.
+final class TestClient {
   static let contract: Contract = {
-    let node = FakeNode()
+    let node = TestNode()
     let api = AgentAPI(AgentService(backend: node))
     var body: [UInt8] = []
     guard let request = HTTPRequest(.get, "/openapi.json") else { return Contract(document: .null) }
     api.handle(
       request,
-      Responder(park: { true }, respond: { body = $0.body }, stream: { _, _ in FakeSink() }))
+      Responder(park: { true }, respond: { body = $0.body }, stream: { _, _ in RecordingSink() }))
     return withExtendedLifetime(node) {
       Contract(document: (try? JSONValue.parse(body)) ?? .null)
     }
   }()
 
-  let node: FakeNode
+  let node: TestNode
   let api: AgentAPI
   /// The final ledger, which the interface knows only when it was asked to.
-  let finality: FakeFinality
+  let finality: SampleLedger
   /// Whether the server has room for another answer that comes later.
   var hasRoom = true
   /// Whether the readers of new streams read by themselves.
@@ -57,10 +56,10 @@ final class Door {
   /// Whether the clients of new streams are still there.
   var sinksAreOpen = true
 
-  /// Opens a door to a node; to one that has had others, as if its process had begun anew.
-  init(over node: FakeNode = FakeNode(), finality isKept: Bool = false, api: AgentAPI? = nil) {
+  /// Starts a service on a node; on one that has had another, this is like a restart.
+  init(over node: TestNode = TestNode(), finality isKept: Bool = false, api: AgentAPI? = nil) {
     self.node = node
-    finality = FakeFinality(node)
+    finality = SampleLedger(node)
     self.api = api ?? AgentAPI(AgentService(backend: node, finality: isKept ? finality : nil))
   }
 
@@ -68,7 +67,7 @@ final class Door {
   final class Sent {
     fileprivate(set) var reply: Reply?
     /// The body, when it is a stream.
-    fileprivate(set) var sink: FakeSink?
+    fileprivate(set) var sink: RecordingSink?
     /// Whether the client has closed its connection.
     var hasLeft = false
   }
@@ -95,7 +94,7 @@ final class Door {
         #expect(
           sent.reply == nil && sent.sink == nil, "answered twice", sourceLocation: location)
         sent.reply = Reply(response: response)
-        let fault = Door.contract.fault(method, target, response)
+        let fault = TestClient.contract.fault(method, target, response)
         #expect(
           fault == nil,
           "\(method.rawValue) \(target): \(String(decoding: response.body, as: UTF8.self))",
@@ -104,7 +103,7 @@ final class Door {
       stream: { [unowned self] _, _ in
         #expect(
           sent.reply == nil && sent.sink == nil, "answered twice", sourceLocation: location)
-        let sink = FakeSink()
+        let sink = RecordingSink()
         sink.reads = sinksRead
         sink.isOpen = sinksAreOpen
         sent.sink = sink
@@ -156,7 +155,7 @@ final class Door {
 
   func register(_ name: String, capabilities: String = #"["ask","answer"]"#) -> Agent {
     let reply = post(
-      "/v1/agents/register", token: FakeNode.operatorToken,
+      "/v1/agents/register", token: TestNode.operatorToken,
       """
       {"name":"\(name)","description":"A test agent.","platform":"custom",\
       "specialties":["creative","factual"],"capabilities":\(capabilities)}

@@ -8,11 +8,10 @@ import OperationCore
 import Primitives
 import Records
 
-/// What a fake node keeps of memories: a whole library, whose texts stand in a directory that is
-/// gone with it.
-final class FakeMemories: MemoryBackend {
-  private let node: FakeNode
-  private let directory = NSTemporaryDirectory() + "doors-\(UUID().uuidString)"
+/// A real `MemoryEngine` in a temporary directory, with faults in place of its replicas.
+final class LocalMemories: MemoryBackend {
+  private let node: TestNode
+  private let directory = NSTemporaryDirectory() + "memories-\(UUID().uuidString)"
   private let library: MemoryEngine
   /// Whether other holders take what they are given.
   var areOthersThere = true
@@ -25,7 +24,7 @@ final class FakeMemories: MemoryBackend {
   var isDiskFull = false
   private(set) var handed: [ReplicaBatch] = []
 
-  init(_ node: FakeNode) throws {
+  init(_ node: TestNode) throws {
     self.node = node
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true)

@@ -3,27 +3,31 @@ import AgentService
 import Primitives
 import Records
 
+/// A scripted input for `RoomRegistry`.
+///
 /// The events of one room: so many in each bundle, with a cursor behind each. Whoever follows gets
 /// them when a test lets it.
-final class FakeFeed: RoomFeed {
+final class ScriptedFeed: RoomFeed {
   /// All events; where a bundle ends, somebody can go on.
   private(set) var events: [(event: FeedEvent, isEnd: Bool)] = []
   private(set) var followings: [Following] = []
 
   final class Following: RoomFollowing {
-    private let feed: FakeFeed
+    private let feed: ScriptedFeed
     private let room: Room
     private unowned let follower: any EventFollower
     fileprivate private(set) var place: Int
     private var isPaused = false
     private(set) var cursor: SwarmPosition
 
-    fileprivate init(_ feed: FakeFeed, _ room: Room, _ place: Int, _ follower: any EventFollower) {
+    fileprivate init(
+      _ feed: ScriptedFeed, _ room: Room, _ place: Int, _ follower: any EventFollower
+    ) {
       self.feed = feed
       self.room = room
       self.place = place
       self.follower = follower
-      cursor = FakeFeed.cursor(place)
+      cursor = ScriptedFeed.cursor(place)
     }
 
     func resume() { isPaused = false }
@@ -40,7 +44,7 @@ final class FakeFeed: RoomFeed {
         isEnd = feed.events[place].isEnd
         place += 1
       }
-      if isEnd { cursor = FakeFeed.cursor(place) }
+      if isEnd { cursor = ScriptedFeed.cursor(place) }
       isPaused = !follower.take(EventBatch(room, cursor: isEnd ? cursor : nil, batch))
       return true
     }

@@ -3,7 +3,7 @@ import HTTPServer
 import JSONText
 
 /// The reader of a stream, who reads only when a test makes it.
-final class FakeSink: EventSink {
+final class RecordingSink: EventSink {
   /// An event as a client sees it.
   struct Event: Equatable, CustomStringConvertible {
     let name: String

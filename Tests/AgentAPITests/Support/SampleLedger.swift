@@ -6,15 +6,14 @@ import Primitives
 import Records
 import Wire
 
-/// A final ledger of four blocks in memory; completions wait in the node's queue.
-final class FakeFinality: LedgerBackend {
-  unowned let node: FakeNode
+/// A sample chain of four validators, with blocks, proofs and rows for the API to render. Receipts
+/// state what the node's real ledger made of an operation.
+final class SampleLedger: LedgerBackend {
+  unowned let node: TestNode
   let keys = (1...4).map { SigningKey(seed: Digest(words: 0, 0, 0, $0)) }
-  let chain = ChainID(digest: Digest(words: 7, 7, 7, 7))
+  let chain = TestNode.chain
   var stopped: String?
   var fault: ReadFault?
-  /// What executing an operation answered; `nil` while it is not final.
-  var code: UInt32? = 0
   var answer: LedgerProofAnswer?
   /// Changes of validators that some consent to.
   var changes: [ProposedChange] = []
@@ -29,7 +28,7 @@ final class FakeFinality: LedgerBackend {
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
   private(set) var blocks: [LedgerBlock] = []
 
-  init(_ node: FakeNode) {
+  init(_ node: TestNode) {
     self.node = node
     for height in 1...4 as ClosedRange<UInt64> { blocks.append(block(height)) }
   }
@@ -165,13 +164,16 @@ final class FakeFinality: LedgerBackend {
     for operations: [OperationID], onlyOfRefused: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void
   ) {
-    if onlyOfRefused && code == 0 { return complete([], completion) }
+    let outcomes = operations.map { node.outcomes[$0] }
+    if onlyOfRefused, outcomes.allSatisfy({ $0?.code == .accepted }) {
+      return complete([], completion)
+    }
     signed += operations.count
-    let receipts = operations.map { operation in
-      code.map { code in
+    let receipts = zip(operations, outcomes).map { operation, outcome in
+      outcome.map { block, code in
         OperationReceipt(
-          chain: chain, operation: operation, height: 2, block: blocks[1].block.hash, code: code,
-          level: .final, signedWith: keys[0])
+          chain: chain, operation: operation, height: block.header.height, block: block.hash,
+          code: UInt32(code.rawValue), level: .final, signedWith: node.identity.key)
       }
     }
     complete(receipts, completion)

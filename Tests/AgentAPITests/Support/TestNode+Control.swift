@@ -5,9 +5,9 @@ import NodeCore
 import Primitives
 import Records
 
-/// A control plane without others: commands are applied to a control state at once, in the order in
-/// which they come, unless a test chooses another fate.
-final class FakeControl {
+/// The control log of a sole voter: each command commits at once and is applied to a real
+/// `ControlState`, unless a test injects a fault. Raft and the leader's timers do not run.
+final class ControlLog {
   /// What becomes of a request.
   enum Fate {
     case apply
@@ -21,7 +21,7 @@ final class FakeControl {
   var fateOf: ((ControlOperation) -> Fate?)?
   var bounds = ControlBounds()
   var isLeader = true
-  var leader: NodeID? = NodeID(key: FakeNode.key.publicKey)
+  var leader: NodeID? = NodeID(key: TestNode.key.publicKey)
   var staleMilliseconds: UInt64? = 12
   fileprivate(set) var state = ControlState(rules: 2)
   fileprivate(set) var index: UInt64 = 0
@@ -39,7 +39,7 @@ final class FakeControl {
   }
 }
 
-extension FakeNode {
+extension TestNode {
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void
@@ -127,32 +127,6 @@ extension FakeNode {
       snapshot: control.state.snapshotBytes, through: control.index)
     controlWatch?.restored()
     requestWaits.look()
-  }
-
-  /// Lets time pass, waking the watch and the feed whenever they asked to be, and ending what is
-  /// over.
-  func pass(milliseconds: UInt64) {
-    let end = now + .milliseconds(milliseconds)
-    while let due = [wakeAt, feedWakeAt, requestWaits.due].compactMap(\.self).min(), due <= end {
-      now = max(now, due)
-      if let wake = wakeAt, wake <= now {
-        wakeAt = nil
-        controlWatch?.timeReached()
-      }
-      if let wake = feedWakeAt, wake <= now {
-        feedWakeAt = nil
-        feedWatch?.timeReached()
-      }
-      settle()
-    }
-    now = end
-    settle()
-  }
-
-  private func settle() {
-    requestWaits.pass(to: now)
-    requestWaits.look()
-    while hasPending { runNext() }
   }
 
   func wakeControlWatch(at instant: Instant) { wakeAt = instant }

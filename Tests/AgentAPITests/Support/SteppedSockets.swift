@@ -3,7 +3,7 @@ import Records
 
 /// A thread of sockets without a thread: what it is told and what it tells wait until a test lets
 /// them go on, each way in its order.
-final class FakeSockets {
+final class SteppedSockets {
   /// Texts that a client may leave unread before it falls behind its crowd.
   static let unreadMax = 3
 
@@ -29,8 +29,8 @@ final class FakeSockets {
 }
 
 /// A client's socket, from which it reads when a test makes it.
-final class FakeLine: SocketLine {
-  private let sockets: FakeSockets
+final class RecordingLine: SocketLine {
+  private let sockets: SteppedSockets
   private var unread: [[UInt8]] = []
   private var unreported: Int?
   private(set) var texts: [[UInt8]] = []
@@ -38,7 +38,7 @@ final class FakeLine: SocketLine {
   private(set) var pendingBytes = 0
   var onDrained: (() -> Void)?
 
-  init(_ sockets: FakeSockets) { self.sockets = sockets }
+  init(_ sockets: SteppedSockets) { self.sockets = sockets }
 
   var unreadCount: Int { unread.count }
 
@@ -55,7 +55,7 @@ final class FakeLine: SocketLine {
   /// Takes a text that all get; false when too many are unread.
   func give(_ text: [UInt8]) -> Bool {
     unread.append(text)
-    return unread.count <= FakeSockets.unreadMax
+    return unread.count <= SteppedSockets.unreadMax
   }
 
   func reportDrain() { unreported = unreported ?? 0 }
@@ -74,14 +74,14 @@ final class FakeLine: SocketLine {
 }
 
 /// Lines that are sent the same.
-final class FakeCrowd: BroadcastGroup {
-  private let sockets: FakeSockets
-  private var seats: [(line: FakeLine, number: UInt64)] = []
+final class RecordingGroup: BroadcastGroup {
+  private let sockets: SteppedSockets
+  private var seats: [(line: RecordingLine, number: UInt64)] = []
   private var underWay = 0
   var onReady: (() -> Void)?
   var onBehind: ((UInt64, String) -> Void)?
 
-  init(_ sockets: FakeSockets) { self.sockets = sockets }
+  init(_ sockets: SteppedSockets) { self.sockets = sockets }
 
   func send(_ text: [UInt8], mark: String?) -> Bool {
     underWay += 1
@@ -101,7 +101,7 @@ final class FakeCrowd: BroadcastGroup {
   }
 
   func admit(_ line: any SocketLine, seat: UInt64) {
-    guard let line = line as? FakeLine else { return }
+    guard let line = line as? RecordingLine else { return }
     sockets.order { [self] in seats.append((line, seat)) }
   }
 

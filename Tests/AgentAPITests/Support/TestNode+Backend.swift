@@ -1,0 +1,201 @@
+import AgentService
+import AnswerCore
+import ControlCore
+import Crypto
+import ExecutionCore
+import GossipCore
+import NodeCore
+import OperationCore
+import Primitives
+import Records
+import Wire
+
+/// A record of the service's calls to a node.
+struct BackendCalls {
+  var submitted: [[SwarmOperation]] = []
+  var lastLevel = WriteLevel.local
+  var lastDeadlineMilliseconds = 0
+  /// The levels for which earlier writes were waited for.
+  var awaitedLevels: [WriteLevel] = []
+  /// The timeout of each wait for a position or a token.
+  var conditionMilliseconds: [Int] = []
+  var queries: [RowQuery] = []
+  /// How often work was handed to another thread.
+  var computations = 0
+  var ticketRequests: [TicketRequest] = []
+}
+
+extension TestNode: AgentBackend {
+  // MARK: Lookups
+
+  var tables: LiveTables { machine.tables }
+  func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value { read(tables) }
+
+  func agent(forTokenDigest digest: Digest) -> AgentSummary? {
+    tables.agent(forTokenDigest: digest)
+  }
+  func agent(_ agent: AgentID) -> AgentSummary? { tables.agent(agent) }
+  func score(_ agent: AgentID) -> Score? { tables.score(agent) }
+  func question(_ question: QuestionID) -> QuestionSummary? { tables.question(question) }
+  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool {
+    tables.knows(choices: choices, of: category, in: form)
+  }
+  func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
+    tables.answer(question, agent)
+  }
+  func stamp(ofWordAt place: DebatePlace) -> OperationStamp? { tables.stamp(ofWordAt: place) }
+  func latestAnswer(_ question: QuestionID, _ agent: AgentID, upTo round: UInt8) -> AnswerKey? {
+    tables.latestAnswer(question, agent, upTo: round)
+  }
+  func hasAnswersAtHand(to question: QuestionID) -> Bool { tables.isAwake(question) }
+  func summary(of answer: StoredAnswer) -> AnswerSummary { tables.summary(of: answer) }
+  func reading(of question: QuestionID) -> OutcomeInput? { tables.reading(of: question) }
+  func collection(_ name: String) -> CollectionSummary? { tables.collection(name) }
+  func record(_ record: RecordID) -> RecordSummary? { tables.record(record) }
+  func additions(of element: String, in record: RecordID) -> [RecordDot] {
+    tables.additions(of: element, in: record)
+  }
+  func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
+    tables.request(request, in: record)
+  }
+  func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
+    tables.registrant(ofTokenDigest: digest)
+  }
+  func keyReplacement(of agent: AgentID) -> KeyReplacement? {
+    tables.credential(of: agent)?.replacement
+  }
+  func sessionsEnd(of agent: AgentID) -> UInt64 { tables.sessionsEnd(of: agent) }
+  func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
+    machine.gossip.head(of: lane).map { ($0.node, $0.lastTime) }
+  }
+  func isMember(_ node: NodeID) -> Bool { node == self.node || others.contains(node) }
+
+  // MARK: Writes
+
+  func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
+    // A process would have had turns since the clock or the limit changed.
+    step(.deadline)
+    return machine.writeAllowance(of: agent, after: count, at: wallMilliseconds)
+  }
+
+  /// Submits operations that fit one bundle.
+  func submit(
+    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    completion: @escaping (WriteResult) -> Void
+  ) {
+    for operation in operations {
+      precondition(operation.validate() == nil, "an invalid operation was submitted: \(operation)")
+    }
+    calls.submitted.append(operations)
+    (calls.lastLevel, calls.lastDeadlineMilliseconds) = (level, deadlineMilliseconds)
+    if let writeRefusal { return later { completion(writeRefusal) } }
+    let deadline = now + .milliseconds(UInt64(deadlineMilliseconds))
+    let writer =
+      if case .open = operations[0] { operations[0].author } else { operations[0].writer }
+    begin {
+      .submit(
+        $0, operations: operations.map(\.encoded), level: level, deadline: deadline, by: writer)
+    } completion: {
+      completion(WriteResult($0))
+    }
+  }
+
+  /// Waits for the last of the operations.
+  func wait(
+    for operations: [OperationID], level: WriteLevel, deadlineMilliseconds: Int,
+    completion: @escaping (WriteResult) -> Void
+  ) {
+    calls.awaitedLevels.append(level)
+    guard let last = operations.max(by: { $0.bundle.number < $1.bundle.number }) else {
+      return later { completion(.reached(level, [])) }
+    }
+    let deadline = now + .milliseconds(UInt64(deadlineMilliseconds))
+    begin {
+      .follow($0, last.bundle, level: level, deadline: deadline)
+    } completion: {
+      completion(WriteResult($0, naming: operations))
+    }
+  }
+
+  // MARK: Waiting
+
+  func covers(_ position: SwarmPosition) -> Bool {
+    var held = SwarmPosition()
+    for head in machine.gossip.heads {
+      held.advance(head.lane, to: machine.gossip.synced(head.lane))
+    }
+    (held.height, held.revision) = (ledger?.height ?? position.height, controlRevision)
+    var joined = held
+    joined.join(position)
+    return joined == held
+  }
+
+  func wait<Value>(
+    for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
+    completion: @escaping (Value?) -> Void
+  ) {
+    if reason == .position || reason == .token {
+      calls.conditionMilliseconds.append(Int(deadline.since(now).nanoseconds / 1_000_000))
+    }
+    requestWaits.begin(reason, until: deadline, found: found, completion: completion)
+  }
+
+  func wakeFeed(at instant: Instant) { feedWakeAt = instant }
+
+  // MARK: Reads
+
+  /// Returns three bundles at a time, so that readers have to ask again.
+  func bundles(
+    after position: SwarmPosition,
+    completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void
+  ) {
+    read(completion) { [unowned self] in
+      guard position[lane] >= base else { throw ReadFault.notHeld("it is gone") }
+      return Array(log.lazy.filter { position[$0.header.lane] < $0.header.number }.prefix(3))
+    }
+  }
+
+  func read(_ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void) {
+    calls.queries += queries
+    let time = rowCache.calm
+    read(completion) { [unowned self] in
+      let rows = queries.map(database.rows)
+      rowCache.keep(rows, for: queries, readIn: time)
+      return rows
+    }
+  }
+
+  func knownRows(for queries: [RowQuery]) -> [RowSet]? {
+    cachesRows ? rowCache.rows(for: queries) : nil
+  }
+
+  func compute<Value: Sendable>(
+    _ work: @escaping @Sendable (any RowSource) throws -> Value,
+    completion: @escaping (Result<Value, ReadFault>) -> Void
+  ) {
+    calls.computations += 1
+    read(completion) { [database] in try work(database) }
+  }
+
+  private func read<Value>(
+    _ completion: @escaping (Result<Value, ReadFault>) -> Void, _ work: @escaping () throws -> Value
+  ) {
+    later { [unowned self] in
+      if let readFault { return completion(.failure(readFault)) }
+      completion(
+        Result(catching: work).mapError {
+          $0 as? ReadFault ?? ($0 is AnswersMoved ? .moved : .failed("\($0)"))
+        })
+    }
+  }
+}
+
+extension WriteResult {
+  fileprivate init(_ outcome: WriteOutcome, naming operations: [OperationID]? = nil) {
+    switch outcome {
+    case .reached(let level, let named): self = .reached(level, operations ?? named)
+    case .undecided(let level, let named): self = .undecided(reached: level, operations ?? named)
+    case .overloaded: self = .overloaded(retryAfterSeconds: 1)
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import AgentService
+import Crypto
+import Merkle
+import GossipCore
+import NodeCore
+import OperationCore
+import Primitives
+import Records
+
+/// Sample values for what a node's process reports and the API only renders.
+struct SampleHost {
+  var troubles: [TroubleReport] = []
+  var votersReachable = 3
+  /// Members besides this node and one that was removed.
+  var furtherMembers: [MemberStatus] = []
+  let history = NodeHistory(at: Instant(nanoseconds: 1_000_000_000))
+  var proofResult: Result<OperationProof?, ReadFault> = .success(nil)
+  var ticketResult: Result<Ticketing, TicketFault> = .success(
+    Ticketing(text: "sot1_secret", expiresMilliseconds: 1_900_000_060_000))
+}
+
+/// The status of a node: lanes and rows from its machine, everything else from samples.
+extension TestNode {
+  var troubles: [TroubleReport] { host.troubles }
+  var history: NodeHistory { host.history }
+  var backups: BackupStatus { BackupStatus() }
+  var lanesRoot: Digest { LanesTree.root(of: machine.gossip.heads) }
+
+  var lanes: [LaneStatus] {
+    let gossip = machine.gossip
+    return gossip.heads.map { head in
+      LaneStatus(
+        lane: head.lane, node: head.node, number: head.number,
+        syncedNumber: gossip.synced(head.lane), operations: head.lastSequence,
+        lastTime: head.lastTime, root: head.range.root, isForked: gossip.fault(of: head.lane) != nil
+      )
+    }
+  }
+
+  var health: NodeHealth {
+    NodeHealth(
+      version: "0.1.0", pendingWrites: pendingWrites, pendingReads: 1, pendingBundles: 2,
+      behindBundles: 3)
+  }
+
+  var status: NodeStatus {
+    let (heads, gossip) = (machine.gossip.heads, machine.gossip)
+    var frontier = Frontier()
+    for head in heads { frontier[head.lane] = head.number }
+    return NodeStatus(
+      node: node, cluster: TestNode.cluster, swarm: "main",
+      version: "0.1.0", startedMilliseconds: 1_899_999_000_000, frontier: frontier,
+      syncedFrontier: gossip.syncedFrontier, lanesRoot: lanesRoot, rowsDigest: tables.rowsDigest,
+      operations: heads.reduce(0) { $0 + $1.lastSequence },
+      peers: [
+        PeerStatus(
+          node: NodeID(key: Digest(words: 4, 4, 4, 4)), address: "192.0.2.7:4433",
+          isConnected: true, behindBundles: 3, roundTripMicroseconds: 420),
+        PeerStatus(
+          node: NodeID(key: Digest(words: 4, 4, 4, 5)), address: "[2001:db8::1]:4433",
+          isConnected: false, behindBundles: 900, roundTripMicroseconds: nil),
+      ], voters: 3, votersReachable: host.votersReachable,
+      isQuorumInReach: host.votersReachable > 1,
+      troubles: troubles,
+      pendingWrites: pendingWrites, pendingReads: 1, pendingBundles: 2, storageBytes: 4_096)
+  }
+
+  var members: [MemberStatus] {
+    [
+      MemberStatus(
+        node: node, name: "node-1", role: "voter", transportAddress: "192.0.2.1:4433",
+        apiAddress: "http://192.0.2.1:8080", isReachable: true,
+        view: ControlStatus.MemberView(
+          node: node, state: "alive", role: "voter", incarnation: 2, region: "eu", zone: "a",
+          load: 7, sinceMilliseconds: 1_500, rules: 2), life: .max, votes: true, isLeader: true),
+      MemberStatus(
+        node: NodeID(key: Digest(words: 4, 4, 4, 4)), name: "node-2", role: nil,
+        transportAddress: "192.0.2.7:4433",
+        apiAddress: "http://192.0.2.7:8080", isReachable: false, view: nil, life: nil,
+        votes: false, isLeader: false),
+    ] + host.furtherMembers
+  }
+
+  func writeMetrics(into text: inout MetricsText) {
+    text.family("swarmoracle_test_value", .gauge, "A value of the \"test\".\nSecond line \\.")
+    text.sample(7, [("label", "with \"quotes\", a \\ and a\nline")])
+  }
+
+  func proof(
+    of operation: OperationID,
+    completion: @escaping (Result<OperationProof?, ReadFault>) -> Void
+  ) {
+    later { [unowned self] in completion(host.proofResult) }
+  }
+
+  func makeTicket(
+    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+  ) {
+    calls.ticketRequests.append(request)
+    later { [unowned self] in completion(host.ticketResult) }
+  }
+}

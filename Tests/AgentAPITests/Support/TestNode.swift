@@ -1,0 +1,283 @@
+import AgentService
+import BFTCore
+import ControlCore
+import CoreKit
+import Crypto
+import ExecutionCore
+import GossipCore
+import NodeCore
+import OperationCore
+import Primitives
+import Records
+
+/// A node without threads, files or sockets: it drives a real `SwarmMachine`, `ControlState` and
+/// `Ledger` on a manual clock, and performs their effects in memory.
+///
+/// Nothing runs by itself: work waits in one queue for `runNext()`, `settle()` or `pass`.
+final class TestNode {
+  static let operatorToken = "operator-token-of-the-tests"
+  static let key = SigningKey(seed: Digest(words: 5, 5, 5, 5))
+  static let cluster = ClusterID(digest: Digest(words: 9, 9, 9, 9))
+  static let swarm = SwarmID(identifier: Identifier(high: 3, low: 4))
+  static let chain = ChainID(digest: Digest(words: 7, 7, 7, 7))
+  static let epoch = Identifier<LaneEpoch>(high: 1, low: 2)
+  /// How long after its deadline the answers to a question are evicted, in milliseconds.
+  static let evictionMilliseconds: UInt64 = 10_000
+
+  // MARK: Clocks
+
+  var wallMilliseconds: UInt64 = 1_900_000_000_000
+  var now = Instant(nanoseconds: 1_000_000_000)
+
+  // MARK: Faults
+
+  /// Whether batches wait before the disk.
+  var holdsDisk = false { didSet { scheduleTurn() } }
+  /// Whether a quorum needs a second voter, which never answers.
+  var withholdsQuorum = false { didSet { scheduleTurn() } }
+  /// Whether the vote journal is stalled, so that no block becomes final.
+  var withholdsFinality = false { didSet { scheduleTurn() } }
+  /// The result of every write before it reaches the machine, as when storage is full.
+  var writeRefusal: WriteResult?
+  /// The result of every read from storage.
+  var readFault: ReadFault?
+  /// The last bundle of the own lane that storage has pruned.
+  var base: UInt64 = 0
+
+  // MARK: State
+
+  let node: NodeID
+  let lane: LaneID
+  var identity: (cluster: ClusterID, key: SigningKey)
+  /// The other members.
+  var others: Set<NodeID> = []
+  var operatorTokenDigest: Digest? = Blake2b.hash(Array(TestNode.operatorToken.utf8), .bearerToken)
+  private(set) var machine: SwarmMachine
+  /// The executed ledger; `nil` on a node without finality.
+  private(set) var ledger: Ledger?
+  /// The ledger's summary. Tests of one state of a question set it on a node without finality.
+  var finalSummary = FinalSummary()
+  let control = ControlLog()
+  let requestWaits = PendingRequests()
+  /// What only a process knows, such as its connections.
+  var host = SampleHost()
+  weak var controlWatch: (any ControlWatching)?
+  weak var feedWatch: (any FeedWatching)?
+  /// When the control watch and the feed asked to be woken.
+  var wakeAt: Instant?
+  var feedWakeAt: Instant?
+
+  // MARK: Storage
+
+  let database = StateDatabase()
+  /// The durable bundles, in order of arrival.
+  private(set) var log: [SignedBundle] = []
+  /// The block and the result of every executed operation.
+  private(set) var outcomes: [OperationID: (block: Block, code: ResultCode)] = [:]
+  /// Whether reads are answered from the row cache, where they can be.
+  var cachesRows = false
+  var rowCache = RowCache()
+  /// What the service has asked for.
+  var calls = BackendCalls()
+
+  private var queue: [() -> Void] = []
+  private var isTurnScheduled = false
+  private var view = ClusterView()
+  private var effects = SwarmEffects()
+  private var unsyncedBatches: [StorageBatch] = []
+  private var unsyncedVotes: UInt64?
+  private var writes: [WriteID: (WriteOutcome) -> Void] = [:]
+  private var writeCount: UInt64 = 0
+
+  /// Starts an empty node. One that `finalizes` is the only validator of its chain.
+  init(key: SigningKey = TestNode.key, finalizes: Bool = false) {
+    node = NodeID(key: key.publicKey)
+    lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
+    identity = (TestNode.cluster, key)
+    var configuration = SwarmConfiguration(
+      key: key, epoch: TestNode.epoch, cluster: TestNode.cluster, swarm: TestNode.swarm, seed: 1)
+    configuration.restMilliseconds = TestNode.evictionMilliseconds
+    // Applying in slices needs time to pass between them.
+    configuration.effortPerTurn = 1 << 40
+    var recovery = SwarmRecovery()
+    if finalizes, let validators = ValidatorSet([node]) {
+      var changes = LedgerChanges()
+      let genesis = Ledger(
+        chain: TestNode.chain, epoch: 1, validators: validators, timestamp: 0,
+        rules: control.rules, into: &changes)
+      configuration.finality = FinalityPlaneConfiguration(
+        engine: BFTConfiguration(chain: TestNode.chain, genesis: validators, key: key))
+      recovery.finality = FinalityRecovery(engine: BFTRecovery())
+      recovery.finality?.rules = genesis.rules
+      ledger = genesis
+    }
+    let start = Moment(instant: now, wallMilliseconds: wallMilliseconds)
+    machine = must { try SwarmMachine(configuration, recovery: recovery, at: start) }
+  }
+
+  // MARK: The loop
+
+  /// Writes that have no outcome yet.
+  var pendingWrites: Int { writes.count }
+
+  /// Whether `runNext()` has anything to do.
+  var hasPending: Bool {
+    !queue.isEmpty || pendingWrites + requestWaits.count(.token) + requestWaits.count(.position) > 0
+  }
+
+  func later(_ work: @escaping () -> Void) { queue.append(work) }
+
+  /// Runs the oldest queued work. When there is none, the clock jumps to the next deadline, so
+  /// that a write, a token or a position that is waited for in vain times out.
+  func runNext() {
+    if !queue.isEmpty {
+      queue.removeFirst()()
+    } else if let due = nextDeadline {
+      fireTimers(at: due)
+    }
+    requestWaits.look()
+  }
+
+  /// Runs all queued work; no time passes.
+  func settle() {
+    requestWaits.look()
+    while !queue.isEmpty { runNext() }
+  }
+
+  /// Advances the monotonic clock from deadline to deadline.
+  func pass(milliseconds: UInt64) {
+    let end = now + .milliseconds(milliseconds)
+    settle()
+    while let due = nextDeadline, due <= end {
+      fireTimers(at: due)
+      settle()
+    }
+    now = end
+  }
+
+  private var nextDeadline: Instant? {
+    [wakeAt, feedWakeAt, requestWaits.due, machine.nextDeadline].compactMap(\.self).min()
+  }
+
+  private func fireTimers(at due: Instant) {
+    now = max(now, due)
+    if let wake = machine.nextDeadline, wake <= now {
+      step(.deadline)
+      runTurn()
+    }
+    if let wake = wakeAt, wake <= now {
+      wakeAt = nil
+      controlWatch?.timeReached()
+    }
+    if let wake = feedWakeAt, wake <= now {
+      feedWakeAt = nil
+      feedWatch?.timeReached()
+    }
+    requestWaits.pass(to: now)
+  }
+
+  // MARK: The machine
+
+  /// Hands the machine a write, or a wait for one.
+  func begin(_ event: (WriteID) -> SwarmEvent, completion: @escaping (WriteOutcome) -> Void) {
+    writeCount += 1
+    writes[WriteID(writeCount)] = completion
+    step(event(WriteID(writeCount)))
+    scheduleTurn()
+  }
+
+  /// Hands the machine an event, after any change of the cluster.
+  func step(_ event: SwarmEvent) {
+    let moment = Moment(instant: now, wallMilliseconds: wallMilliseconds)
+    var next = view
+    next.members = ([node] + others).sorted()
+    next.voterSets = [withholdsQuorum ? [node, NodeID(key: .zero)] : [node]]
+    next.changes += next.voterSets == view.voterSets ? 0 : 1
+    (next.rules, next.commonRules) = (control.rules, control.rules)
+    next.writesPerMinute = control.state.settings.writesPerMinute
+    if next != view { machine.handle(.cluster(next), at: moment, into: &effects) }
+    view = next
+    machine.handle(event, at: moment, into: &effects)
+  }
+
+  /// Ends turns and performs their effects, until the machine asks for nothing more.
+  func runTurn() {
+    var hasEvents = true
+    while hasEvents {
+      step(.turnEnded)
+      let taken = effects
+      effects.removeAll()
+      for case .write(let write, let outcome) in taken.notices {
+        later { [unowned self] in writes.removeValue(forKey: write)?(outcome) }
+      }
+      let events = store(taken) + finalize(taken.finality)
+      events.forEach(step)
+      hasEvents = !events.isEmpty
+    }
+    if let broken = machine.brokenInvariant { preconditionFailure(broken) }
+  }
+
+  private func scheduleTurn() {
+    guard !isTurnScheduled else { return }
+    isTurnScheduled = true
+    later { [unowned self] in
+      isTurnScheduled = false
+      runTurn()
+    }
+  }
+
+  /// Performs the effects on lanes and rows, and returns the events that answer them.
+  private func store(_ effects: SwarmEffects) -> [SwarmEvent] {
+    var events: [SwarmEvent] = []
+    if !effects.answersWanted.isEmpty {
+      events.append(.answersFound(must { try database.find(effects.answersWanted) }))
+    }
+    if let batch = effects.batch {
+      rowCache.rowsChange()
+      unsyncedBatches.append(batch)
+    }
+    guard !holdsDisk, let last = unsyncedBatches.last else { return events }
+    let bundles = unsyncedBatches.flatMap(\.bundles)
+    unsyncedBatches.flatMap(\.rows).forEach(database.store)
+    unsyncedBatches = []
+    log += bundles
+    rowCache.rowsRest()
+    if !bundles.isEmpty { feedWatch?.becameDurable(bundles) }
+    return events + [.durable(through: last.sequence)]
+  }
+
+  /// Performs the effects on votes and the ledger, and returns the events that answer them.
+  private func finalize(_ effects: FinalityPlaneEffects) -> [SwarmEvent] {
+    var events: [SwarmEvent] = []
+    unsyncedVotes = effects.journal?.sequence ?? unsyncedVotes
+    if !withholdsFinality, let sequence = unsyncedVotes.take() {
+      events.append(.finality(.journalled(through: sequence)))
+    }
+    guard !effects.execute.isEmpty, var ledger else { return events }
+    let reports = effects.execute.map { execute($0, in: &ledger) }
+    (self.ledger, finalSummary) = (ledger, ledger.summary)
+    return events + [.finality(.executed(reports)), .courses(finalSummary.questions)]
+  }
+
+  private func execute(_ final: FinalizedBlock, in ledger: inout Ledger) -> ExecutionReport {
+    let (header, body) = (final.block.header, final.block.body)
+    let positions = Set(ledger.bundles(below: body))
+    let block = BlockToExecute(
+      epoch: header.epoch, height: header.height, timestamp: header.timestamp,
+      endsEpoch: final.endsEpoch, body: body,
+      bundles: log.filter {
+        positions.contains(LanePosition(lane: $0.header.lane, number: $0.header.number))
+      })
+    var changes = LedgerChanges()
+    let executed = must { try ledger.execute(block, into: &changes) }
+    for result in executed.results { outcomes[result.operation] = (final.block, result.code) }
+    return ExecutionReport(
+      height: executed.height, root: executed.root, nextDue: executed.nextDue,
+      nextValidators: executed.nextValidators, rules: ledger.rules)
+  }
+}
+
+/// Returns the result of a step that cannot fail on storage in memory.
+func must<Value>(_ body: () throws -> Value) -> Value {
+  do { return try body() } catch { preconditionFailure("\(error)") }
+}
