@@ -34,8 +34,8 @@ package final class NodeProcess {
   private var suspended: Set<SwarmIndex> = []
   private let reserve: DiskReserve
 
-  /// Opens a node on this thread, with `main` and the swarms of some other names. These are local to
-  /// the node, and no listener leads to their services.
+  /// Opens a node on this thread, with `main` and the swarms of some other names. These are local
+  /// to the node, and no listener leads to their services.
   package convenience init(
     _ configuration: NodeConfiguration, _ logger: Logger, otherSwarms: [String]
   ) throws {

@@ -122,8 +122,8 @@ extension SwarmHost {
     }
   }
 
-  /// Closes the swarm because its node stops, and blocks until its threads have ended. A repair that
-  /// is recorded and not done is left to the next start.
+  /// Closes the swarm because its node stops, and blocks until its threads have ended. A repair
+  /// that is recorded and not done is left to the next start.
   package func stop() throws {
     reopening?.relay.stop()
     switch joinReopening() {
