@@ -73,7 +73,7 @@ import Testing
     #expect(listener.take().isEmpty)
   }
 
-  @Test func `what a manager says leaves the environment, and comes back for a successor`() async {
+  @Test func `what a manager says leaves the environment`() async {
     await #expect(processExitsWith: .success) {
       setenv("NOTIFY_SOCKET", "@nobody", 1)
       setenv("WATCHDOG_USEC", "30000000", 1)
@@ -84,10 +84,6 @@ import Testing
       // Nobody listens: nothing comes of it.
       manager?.tell(isReady: true, status: "serves")
       manager?.end()
-      manager?.returnVariables()
-      precondition(getenv("NOTIFY_SOCKET").map { String(cString: $0) } == "@nobody")
-      precondition(getenv("WATCHDOG_USEC").map { String(cString: $0) } == "30000000")
-      precondition(getenv("WATCHDOG_PID") == nil)
     }
   }
 }

@@ -80,9 +80,6 @@ package enum FileSystem {
     guard fsync(descriptor) == 0 else { throw IOError("sync", path, code: errno) }
   }
 
-  /// The files that belong to one database: itself, its write-ahead log and the log's index.
-  package static let databaseSuffixes = ["", "-wal", "-shm"]
-
   /// The directory that a path is in.
   package static func parent(of path: String) -> String {
     var trimmed = path[...]

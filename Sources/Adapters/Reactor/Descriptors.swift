@@ -11,11 +11,6 @@ package enum Descriptors {
     return Int(try SystemCallError.check(Int32(clamping: limit), "getrlimit"))
   }
 
-  /// Has everything but the standard streams closed when the process is replaced.
-  package static func closeOnReplacement() throws {
-    try SystemCallError.check(cplatform_descriptors_close_on_exec(3), "close_range")
-  }
-
   /// Takes the numbers of standard streams that are closed, so that no database gets them and is
   /// written to as if it were a log.
   package static func fillStandardStreams() {

@@ -18,7 +18,6 @@ package final class ServiceManager: Sendable {
   /// The longest time after which a silent process is taken for one that hangs, in microseconds.
   private static let watchdogMicrosecondsMax: UInt64 = 86_400_000_000
 
-  private let variables: [Variable]
   private let path: String
   private let sender: Int32
   /// How often the loop says that it turns; `nil` when nobody wants to know.
@@ -48,19 +47,12 @@ package final class ServiceManager: Sendable {
     // What watches another process has merely been inherited.
     let isWatched = value("WATCHDOG_PID").map { $0 == "\(getpid())" } ?? true
     let limit = isWatched ? value("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0 : 0
-    self.variables = variables
     self.path = path
     self.sender = sender
     beatNanoseconds = limit > 0 ? min(limit, ServiceManager.watchdogMicrosecondsMax) * 500 : nil
   }
 
   deinit { _ = cplatform_close(sender) }
-
-  /// Puts back into the environment what was taken, for the process that replaces this one. Nobody
-  /// else may work any more who reads the environment.
-  package func returnVariables() {
-    for variable in variables { setenv(variable.name, variable.value, 1) }
-  }
 
   // MARK: Before the loop runs, and after it
 
@@ -76,7 +68,7 @@ package final class ServiceManager: Sendable {
   }
 
   /// Asks for time to close what is open: the loop does not run any more, and the process is about
-  /// to replace itself, unless it was told to end.
+  /// to start its node again, unless it was told to end.
   package func leaveLoop() {
     book.withLock { $0.enter(.starting) }
     hear(.advanced)

@@ -37,12 +37,6 @@
 #define EVENTS_PER_WAIT 256
 #define MESSAGES_PER_SEND 64
 
-uint64_t cplatform_monotonic_nanoseconds(void) {
-  struct timespec time;
-  clock_gettime(CLOCK_MONOTONIC, &time);
-  return (uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec;
-}
-
 static int result_of(int value) { return value < 0 ? -errno : value; }
 
 // epoll

@@ -34,10 +34,6 @@ int64_t cplatform_descriptors_raise(int64_t wanted) {
   return limit.rlim_cur > INT32_MAX ? INT32_MAX : (int64_t)limit.rlim_cur;
 }
 
-int cplatform_descriptors_close_on_exec(int first) {
-  return result_of(close_range((unsigned)first, ~0u, CLOSE_RANGE_CLOEXEC));
-}
-
 void cplatform_descriptors_fill_standard(void) {
   for (int descriptor = 0; descriptor <= STDERR_FILENO; descriptor++) {
     if (fcntl(descriptor, F_GETFD) >= 0 || errno != EBADF)

@@ -19,9 +19,6 @@ typedef struct cplatform_event {
   uint32_t readiness;
 } cplatform_event;
 
-// Monotonic nanoseconds (CLOCK_MONOTONIC).
-uint64_t cplatform_monotonic_nanoseconds(void);
-
 int cplatform_poll_create(void);
 int cplatform_poll_add(int poll, int descriptor, uint32_t interest, uint64_t tag);
 int cplatform_poll_modify(int poll, int descriptor, uint32_t interest, uint64_t tag);
@@ -47,8 +44,6 @@ int cplatform_signals_next(int descriptor);
 int cplatform_close(int descriptor);
 // Raises the limit of open descriptors as far as this process may, up to `wanted`; gives the limit.
 int64_t cplatform_descriptors_raise(int64_t wanted);
-// Has every descriptor from `first` on closed when the process is replaced.
-int cplatform_descriptors_close_on_exec(int first);
 // Opens those of the three standard descriptors that are closed, so that no file gets their
 // numbers; reading from or writing to them fails as before.
 void cplatform_descriptors_fill_standard(void);
