@@ -85,7 +85,7 @@ let foundations: [Target] = [
   module("Wire", in: "Foundations", ["Primitives"]),
   module("Crypto", in: "Foundations", ["Primitives", "CSodium"]),
   module("Merkle", in: "Foundations", ["Primitives", "Crypto"]),
-  module("Telemetry", in: "Foundations", ["Primitives"]),
+  module("Telemetry", in: "Foundations", []),
   module("JSONText", in: "Foundations", ["Primitives"]),
   module("GraphQLText", in: "Foundations", ["JSONText"]),
   module("Records", in: "Foundations", ["Primitives", "Wire", "Crypto", "Merkle"]),
@@ -98,20 +98,20 @@ let cores: [Target] = [
   module("AnswerCore", in: "Cores", ["Primitives", "Crypto"]),
   module("DecisionCore", in: "Cores", ["Primitives"]),
   module(
-    "OperationCore", in: "Cores",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "AnswerCore", "DecisionCore"]),
+    "SwarmState", in: "Cores",
+    ["Primitives", "Wire", "Crypto", "Records", "AnswerCore", "DecisionCore", "Operations"]),
   module(
     "GossipCore", in: "Cores",
-    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks"]),
-  module("RaftCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
-  module("ControlCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
+    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
+  module("RaftCore", in: "Cores", ["Primitives", "Wire", "Records", "CoreKit"]),
+  module("ControlCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records"]),
   module("WebhookCore", in: "Cores", ["Primitives", "Records", "ControlCore"]),
   module("BFTCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module(
     "ExecutionCore", in: "Cores",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "AnswerCore", "DecisionCore",
-      "OperationCore",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "AnswerCore", "DecisionCore",
+      "SwarmState", "Operations",
     ]),
   module(
     "SnapshotCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
@@ -120,55 +120,61 @@ let cores: [Target] = [
   module("FeedCore", in: "Cores", ["Primitives", "Records"]),
   module(
     "MemoryCore", in: "Cores",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore"]),
+    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "Operations"]),
   module(
     "NodeCore", in: "Cores",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "AnswerCore",
-      "OperationCore", "GossipCore", "RaftCore", "ControlCore", "MembershipCore", "CoordinatorCore",
-      "BFTCore",
+      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "CausalClocks", "AnswerCore",
+      "SwarmState", "GossipCore", "RaftCore", "ControlCore", "MembershipCore", "CoordinatorCore",
+      "BFTCore", "Operations",
     ]),
+  module(
+    "Operations", in: "Cores",
+    ["AnswerCore", "Crypto", "DecisionCore", "Primitives", "Records", "Wire"]),
 ]
 
 let adapters: [Target] = [
-  module("Reactor", in: "Adapters", ["Primitives", "Telemetry", "CPlatform"]),
+  module("Reactor", in: "Adapters", ["CPlatform", "Platform"]),
   module("Platform", in: "Adapters", ["CPlatform"]),
   module(
     "LaneStorage", in: "Adapters",
     [
-      "Platform", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "CSQLite",
-      "CPlatform",
+      "Platform", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Database",
+      "Journal",
     ]),
   module(
     "QUICTransport", in: "Adapters",
-    ["Primitives", "Crypto", "Telemetry", "Reactor", "CPlatform", "CQUIC"]),
+    ["Primitives", "Reactor", "CPlatform", "CQUIC"]),
   module(
     "ControlStorage", in: "Adapters",
-    ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "CPlatform"]),
-  module(
-    "FinalityStorage", in: "Adapters",
-    [
-      "Platform", "ControlStorage", "LaneStorage", "Primitives", "Wire", "Crypto", "Merkle",
-      "Records", "Telemetry", "CPlatform",
-    ]),
+    ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "Journal"]),
   module(
     "MemoryStorage", in: "Adapters",
-    ["Platform", "LaneStorage", "Primitives", "Crypto", "Records"]),
-  module("AdminSocket", in: "Adapters", ["Primitives", "Telemetry", "Reactor", "CPlatform"]),
-  module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform"]),
-  module("HTTPServer", in: "Adapters", ["Primitives", "Telemetry", "JSONText", "CMicroHTTPD"]),
+    ["Platform", "Primitives", "Crypto", "Records", "Database"]),
+  module(
+    "AdminSocket", in: "Adapters", ["Primitives", "Telemetry", "Reactor", "CPlatform", "Platform"]),
+  module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
+  module("HTTPServer", in: "Adapters", ["Primitives", "JSONText", "CMicroHTTPD", "Platform"]),
   module("HTTPClient", in: "Adapters", ["Primitives", "Platform", "CCurl"]),
   module("Assets", in: "Adapters", ["CWebUI", "CScenarios"]),
   module("Certificates", in: "Adapters", ["CCertificates"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
+  module("Database", in: "Adapters", ["CPlatform", "CSQLite", "Platform", "Records"]),
+  module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire"]),
+  module(
+    "LedgerStorage", in: "Adapters",
+    ["Crypto", "Database", "Merkle", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
+  module(
+    "VoteStorage", in: "Adapters",
+    ["Crypto", "Journal", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
 ]
 
 let interfaces: [Target] = [
   module(
     "Configuration", in: "Interfaces",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText"]),
+    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "Platform"]),
   module(
     "ProofFiles", in: "Interfaces",
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText"]),
@@ -176,60 +182,92 @@ let interfaces: [Target] = [
     "Archives", in: "Interfaces",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
-      "SnapshotCore", "Compression", "FinalityStorage", "Configuration", "OperationCore",
-      "MemoryCore", "LaneStorage", "MemoryStorage",
+      "SnapshotCore", "Compression", "Configuration", "SwarmState", "MemoryCore", "MemoryStorage",
+      "Database", "LedgerStorage", "Operations",
     ]),
   module(
     "Memories", in: "Interfaces",
     [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit",
-      "OperationCore", "MemoryCore", "LaneStorage", "MemoryStorage", "TextSearch",
+      "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit", "SwarmState",
+      "MemoryCore", "MemoryStorage", "TextSearch", "Database", "Operations",
     ]),
   module(
     "AgentService", in: "Interfaces",
     [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "OperationCore",
+      "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "SwarmState",
       "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles", "FeedCore", "WebhookCore",
-      "MemoryCore", "Memories", "Configuration",
+      "ControlService", "MemoryService", "Operations", "ServiceKit", "SwarmQueries",
     ]),
   module(
     "AgentAPI", in: "Interfaces",
     [
-      "Primitives", "Records", "JSONText", "GraphQLText", "HTTPServer", "WebSockets",
-      "OperationCore", "ControlCore", "AgentService", "Assets",
+      "Primitives", "Records", "JSONText", "GraphQLText", "HTTPServer", "WebSockets", "ControlCore",
+      "AgentService", "Assets", "ControlService", "Operations", "ServiceKit", "SwarmState",
     ]),
+  module(
+    "ControlService", in: "Interfaces",
+    [
+      "Configuration", "ControlCore", "Crypto", "JSONText", "NodeCore", "Operations", "Primitives",
+      "Records", "ServiceKit", "SwarmState",
+    ]),
+  module(
+    "MemoryService", in: "Interfaces",
+    [
+      "ControlCore", "ControlService", "Crypto", "FeedCore", "JSONText", "Memories", "MemoryCore",
+      "Operations", "Primitives", "Records", "ServiceKit", "SwarmState",
+    ]),
+  module(
+    "ServiceKit", in: "Interfaces",
+    [
+      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "JSONText", "Operations",
+      "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState",
+    ]),
+  module(
+    "SwarmQueries", in: "Interfaces",
+    ["AnswerCore", "ExecutionCore", "Operations", "Primitives", "Records", "SwarmState", "Wire"]),
 ]
 
 /// What other packages may take as a library: it needs no C library but libcurl.
 let clients: [Target] = [
-  module("SwarmOracleClient", in: "Clients", ["JSONText", "HTTPClient"])
+  module("SwarmOracleClient", in: "Clients", ["JSONText", "HTTPClient", "Platform"])
 ]
 
 let runtime: [Target] = [
   module(
     "NodeRuntime", in: "Runtime",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "CoreKit",
-      "CausalClocks", "OperationCore", "GossipCore", "NodeCore", "AnswerCore", "Reactor",
-      "LaneStorage", "QUICTransport", "HTTPServer", "WebSockets", "Configuration", "AgentService",
-      "AgentAPI", "ControlCore", "MembershipCore", "RaftCore", "CoordinatorCore", "Platform",
-      "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore", "FinalityStorage",
+      "Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "CoreKit", "CausalClocks",
+      "GossipCore", "NodeCore", "Reactor", "QUICTransport", "HTTPServer", "WebSockets",
+      "Configuration", "AgentService", "AgentAPI", "ControlCore", "MembershipCore", "RaftCore",
+      "CoordinatorCore", "Platform", "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore",
       "SnapshotCore", "HTTPClient", "WebhookCore", "Archives", "ServiceNotices", "MemoryCore",
-      "Memories", "MemoryStorage", "TextSearch",
-    ])
+      "MemoryStorage", "ControlService", "Operations", "ServiceKit", "SwarmRuntime", "LaneStorage",
+      "SwarmState",
+    ]),
+  module(
+    "SwarmRuntime", in: "Runtime",
+    [
+      "AgentService", "AnswerCore", "Archives", "BFTCore", "CausalClocks", "Configuration",
+      "ControlCore", "ControlService", "ControlStorage", "CoreKit", "Crypto", "Database",
+      "ExecutionCore", "GossipCore", "HTTPClient", "JSONText", "LaneStorage", "LedgerStorage",
+      "MembershipCore", "Memories", "MemoryCore", "MemoryService", "MemoryStorage", "Merkle",
+      "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "Reactor", "Records",
+      "ServiceKit", "SnapshotCore", "SwarmQueries", "SwarmState", "Telemetry", "TextSearch",
+      "VoteStorage", "Wire",
+    ]),
 ]
 
 let simulations: [Target] = [
   .target(
-    name: "Histories", dependencies: ["Primitives", "JSONText"],
+    name: "Histories", dependencies: ["JSONText"],
     path: "Simulations/Histories", swiftSettings: settings + optimized),
   .target(
     name: "Simulator",
     dependencies: [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks",
-      "OperationCore", "GossipCore", "NodeCore", "AnswerCore", "RaftCore", "ControlCore",
-      "MembershipCore", "CoordinatorCore", "Histories", "BFTCore", "ExecutionCore", "FeedCore",
-      "MemoryCore",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "SwarmState",
+      "GossipCore", "NodeCore", "AnswerCore", "RaftCore", "ControlCore", "MembershipCore",
+      "CoordinatorCore", "Histories", "BFTCore", "ExecutionCore", "FeedCore", "MemoryCore",
+      "Operations",
     ],
     path: "Simulations/Simulator", swiftSettings: settings + optimized),
   .target(
@@ -242,28 +280,28 @@ let programs: [Target] = [
   module(
     "ProgramKit", in: "Programs",
     [
-      "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "OperationCore", "Platform", "ControlStorage", "LaneStorage", "AdminSocket",
-      "Reactor", "HTTPClient", "Configuration",
+      "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
+      "Platform", "LaneStorage", "AdminSocket", "Reactor", "HTTPClient", "Configuration",
+      "Database", "Operations",
     ]),
   module(
     "LoadKit", in: "Programs",
-    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration"]),
+    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration", "Reactor"]),
   module(
     "ScenarioKit", in: "Programs",
     ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets"]),
   module(
     "Benchmarks", in: "Programs",
     [
-      "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage",
-      "Reactor", "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit",
+      "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage", "Reactor",
+      "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit", "Database", "Records",
     ]),
   module(
     "Drills", in: "Programs",
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
       "Platform", "LaneStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
-      "HTTPClient",
+      "HTTPClient", "Database",
     ]),
   module(
     "Demo", in: "Programs",
@@ -274,8 +312,8 @@ let programs: [Target] = [
   module(
     "ModelAgents", in: "Programs",
     [
-      "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "OperationCore", "HTTPClient",
-      "Platform", "Configuration",
+      "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "HTTPClient", "Platform",
+      "Configuration", "Operations",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
@@ -283,11 +321,11 @@ let programs: [Target] = [
     [
       "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit", "ProgramKit", "Benchmarks",
       "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives", "Crypto", "Records", "Telemetry",
-      "HTTPServer",
-      "JSONText", "AnswerCore", "DecisionCore", "OperationCore", "ExecutionCore", "NodeCore",
-      "ControlStorage", "LaneStorage", "MemoryStorage", "FinalityStorage", "Reactor",
-      "Configuration", "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives",
-      "NodeRuntime", "Certificates", "ControlCore",
+      "HTTPServer", "JSONText", "AnswerCore", "DecisionCore", "SwarmState", "ExecutionCore",
+      "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
+      "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
+      "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
+      "Journal", "ServiceKit",
     ]),
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
@@ -308,75 +346,70 @@ let testTargets: [Target] = [
   tests("AnswerCoreTests", ["Primitives", "AnswerCore"], exclude: ["Golden"]),
   tests("DecisionCoreTests", ["Primitives", "DecisionCore"], exclude: ["Golden"]),
   tests(
-    "OperationCoreTests",
+    "SwarmStateTests",
     [
-      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore", "AnswerCore",
-      "DecisionCore",
+      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "AnswerCore", "DecisionCore",
+      "Operations",
     ]),
   tests(
     "GossipCoreTests",
-    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "GossipCore"]),
+    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "GossipCore"]),
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
   tests(
     "ExecutionCoreTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "OperationCore", "AnswerCore",
-      "ExecutionCore",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState", "AnswerCore",
+      "ExecutionCore", "Operations",
     ]),
   tests(
     "SnapshotCoreTests",
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "SnapshotCore"]),
   tests(
-    "FinalityStorageTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform",
-      "ControlStorage", "LaneStorage", "FinalityStorage",
-    ]),
-  tests(
     "FinalitySimulatorTests",
     ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore", "FinalitySimulator"]),
-  tests("ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "ControlCore"]),
+  tests("ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "ControlCore"]),
   tests("WebhookCoreTests", ["Primitives", "Records", "ControlCore", "WebhookCore"]),
   tests("MembershipCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "MembershipCore"]),
   tests(
     "CoordinatorCoreTests",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "CoordinatorCore"]),
+    ["Primitives", "Wire", "Records", "CoreKit", "CoordinatorCore"]),
   tests("FeedCoreTests", ["Primitives", "Records", "FeedCore"]),
   tests(
     "MemoryCoreTests",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "OperationCore", "MemoryCore"]),
+    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "MemoryCore", "Operations"]),
   tests(
     "ControlStorageTests",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "Platform", "ControlStorage"]),
+    ["Primitives", "Records", "Platform", "ControlStorage", "Journal", "StorageTestKit"]),
   tests(
     "MemoryStorageTests",
-    ["Platform", "LaneStorage", "Primitives", "Crypto", "Records", "MemoryStorage"]),
-  tests("AdminSocketTests", ["Primitives", "Telemetry", "Reactor", "AdminSocket"]),
+    ["Platform", "Primitives", "Crypto", "Records", "MemoryStorage", "Database"]),
+  tests("AdminSocketTests", ["Reactor", "AdminSocket"]),
   tests("ServiceNoticesTests", ["Telemetry", "Reactor", "ServiceNotices", "ServerTestKit"]),
   tests("HistoriesTests", ["Primitives", "JSONText", "Histories"]),
-  tests("ReactorTests", ["Primitives", "Reactor"]),
+  tests("ReactorTests", ["Reactor"]),
   tests(
     "LaneStorageTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform",
-      "LaneStorage", "CSQLite",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform", "LaneStorage",
+      "CSQLite", "Database", "StorageTestKit",
     ]),
-  tests("QUICTransportTests", ["Primitives", "Crypto", "Telemetry", "Reactor", "QUICTransport"]),
-  tests("HTTPServerTests", ["Primitives", "Telemetry", "JSONText", "HTTPServer", "HTTPClient"]),
+  tests("QUICTransportTests", ["Reactor", "QUICTransport"]),
+  tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
-  tests("TextSearchTests", ["Primitives", "Retrieval", "TextSearch", "CVectors"]),
-  tests("WebSocketsTests", ["Primitives", "Reactor", "WebSockets"]),
+  tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
+  tests("WebSocketsTests", ["Reactor", "WebSockets"]),
   tests(
     "ConfigurationTests",
     ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "Configuration"]),
   tests(
     "AgentAPITests",
     [
-      "GraphQLText", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "HTTPServer",
-      "OperationCore", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire",
-      "CSQLite", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories",
-      "MemoryStorage", "MemoryCore", "AllocationCounter", "Configuration",
+      "GraphQLText", "Primitives", "Crypto", "Records", "JSONText", "HTTPServer", "SwarmState",
+      "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire", "ExecutionCore",
+      "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage", "MemoryCore",
+      "AllocationCounter", "Configuration", "ControlService", "MemoryService", "Operations",
+      "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
     ], exclude: ["Golden"]),
   tests(
     "ProofFilesTests",
@@ -389,15 +422,15 @@ let testTargets: [Target] = [
   tests(
     "MemoriesTests",
     [
-      "Primitives", "Wire", "Crypto", "Records", "OperationCore", "MemoryCore", "LaneStorage",
-      "MemoryStorage", "Memories", "CoreKit",
+      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "MemoryCore", "MemoryStorage",
+      "Memories", "CoreKit", "Database", "Operations",
     ]),
   tests(
     "ArchivesTests",
     [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "OperationCore",
-      "ControlCore", "ExecutionCore", "SnapshotCore", "FinalityStorage", "Configuration",
-      "Archives", "MemoryCore", "MemoryStorage", "LaneStorage", "Platform",
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
+      "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database", "LedgerStorage",
+      "Operations",
     ], exclude: ["Golden"]),
   tests(
     "SimulatorTests",
@@ -409,16 +442,17 @@ let testTargets: [Target] = [
     "NodeCoreTests",
     [
       "Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore", "ControlCore",
-      "MembershipCore", "CoordinatorCore", "NodeCore", "BFTCore", "GossipCore", "OperationCore",
-      "AnswerCore",
+      "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState", "AnswerCore",
+      "Operations",
     ]),
   tests(
     "NodeRuntimeTests",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "GossipCore",
       "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer", "QUICTransport", "Reactor",
-      "AdminSocket", "AgentService", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
-      "ExecutionCore", "LaneStorage", "ServerTestKit",
+      "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
+      "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database", "Platform",
+      "ServiceKit", "SwarmRuntime",
     ], exclude: ["Golden"]),
   .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
@@ -432,16 +466,19 @@ let testTargets: [Target] = [
       "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry", "JSONText",
       "Configuration",
     ]),
-  tests("LoadKitTests", ["LoadKit"]),
+  tests("LoadKitTests", ["LoadKit", "ServerTestKit"]),
   tests(
     "ScenarioKitTests",
     [
       "ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Configuration",
-      "Simulator", "NodeRuntime", "QUICTransport", "Assets",
+      "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
     ]),
   tests(
     "BenchmarksTests",
-    ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText", "Simulator"]),
+    [
+      "Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText", "Simulator", "Database",
+      "ProgramTestKit",
+    ]),
   tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration"]),
   tests(
@@ -459,6 +496,29 @@ let testTargets: [Target] = [
       "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient", "Platform",
       "Archives",
     ], exclude: ["Golden"]),
+  tests("DatabaseTests", ["Database", "Platform", "Primitives", "Records", "StorageTestKit"]),
+  tests(
+    "JournalTests",
+    [
+      "ControlStorage", "Crypto", "Journal", "Platform", "Primitives", "Records", "StorageTestKit",
+      "Telemetry", "VoteStorage", "Wire",
+    ]),
+  tests(
+    "LedgerStorageTests",
+    [
+      "Crypto", "Database", "LedgerStorage", "Merkle", "Platform", "Primitives", "Records",
+      "StorageTestKit", "Telemetry", "Wire",
+    ]),
+  tests("PlatformTests", ["Platform", "StorageTestKit"]),
+  .target(
+    name: "StorageTestKit", dependencies: ["Platform"], path: "Tests/StorageTestKit",
+    swiftSettings: settings + unoptimized),
+  tests(
+    "VoteStorageTests",
+    [
+      "Crypto", "Journal", "Platform", "Primitives", "Records", "StorageTestKit", "Telemetry",
+      "VoteStorage",
+    ]),
 ]
 
 let everything =

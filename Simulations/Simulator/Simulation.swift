@@ -1,6 +1,7 @@
 package import Primitives
 
-/// One run of one scenario: a whole cluster in one process, in virtual time, from one seed.
+/// A deterministic simulation of one scenario: a whole cluster in one process, in virtual time,
+/// from one seed.
 ///
 /// The nodes are the product's own `NodeMachine`; network, disks, clocks and clients are made up
 /// here. Everything that happens by chance is drawn from generators seeded by the run's seed and

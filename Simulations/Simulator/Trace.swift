@@ -1,10 +1,10 @@
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-internal import OperationCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 extension NodeEvent {
   /// A number for the auditor: the kind of event and what names it.

@@ -1,9 +1,9 @@
-import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Answers, batches and tentative outcomes.

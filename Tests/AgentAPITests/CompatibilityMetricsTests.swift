@@ -1,4 +1,3 @@
-import AgentService
 import Testing
 
 /// Metrics under the names of others.

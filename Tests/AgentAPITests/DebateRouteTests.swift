@@ -1,9 +1,8 @@
-import AgentService
 import AnswerCore
 import ExecutionCore
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -1,9 +1,9 @@
 import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Outcomes are found out once, whoever asks, and again only when something has changed.

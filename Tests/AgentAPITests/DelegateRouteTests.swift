@@ -1,6 +1,6 @@
 import ExecutionCore
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -3,9 +3,10 @@ import Crypto
 import AnswerCore
 import ExecutionCore
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// Two nodes to which bundles and blocks come at their own pace, and clients that read slowly,

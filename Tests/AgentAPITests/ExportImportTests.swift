@@ -1,9 +1,7 @@
-import AgentService
 import HTTPServer
 import JSONText
 import Memories
 import MemoryStorage
-import OperationCore
 import Primitives
 import Records
 import Testing

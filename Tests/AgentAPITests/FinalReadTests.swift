@@ -2,9 +2,9 @@ import AgentService
 import Crypto
 import ExecutionCore
 import JSONText
-import OperationCore
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Reads of the final state.

@@ -1,7 +1,6 @@
-import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Testing
 

@@ -1,9 +1,7 @@
-import AgentService
 import AnswerCore
 import ExecutionCore
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
 import Testing

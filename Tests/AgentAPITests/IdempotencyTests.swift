@@ -1,8 +1,6 @@
-import AgentService
 import ControlCore
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
 import Testing

@@ -1,4 +1,3 @@
-import AgentService
 import ControlCore
 import HTTPServer
 import JSONText

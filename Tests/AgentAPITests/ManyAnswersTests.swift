@@ -1,7 +1,5 @@
-import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
 import Testing

@@ -1,4 +1,3 @@
-import AgentService
 import Configuration
 import ControlCore
 import HTTPServer

@@ -1,11 +1,11 @@
 import AgentAPI
-import AgentService
 import ControlCore
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// What agents remember, over HTTP.

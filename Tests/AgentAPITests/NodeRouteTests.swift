@@ -2,9 +2,9 @@ import AgentService
 import Crypto
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// Routes about the node: health, status, metrics, proofs, tickets.

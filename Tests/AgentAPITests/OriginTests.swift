@@ -1,6 +1,7 @@
 import AgentAPI
 import AgentService
 import HTTPServer
+import ServiceKit
 import Testing
 
 /// Which pages may use a node from within a browser.

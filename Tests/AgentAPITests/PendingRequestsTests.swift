@@ -1,5 +1,5 @@
-import AgentService
 import Primitives
+import ServiceKit
 import Testing
 
 /// The one place where requests wait.

@@ -1,8 +1,8 @@
 import HTTPServer
-import OperationCore
+import JSONText
+import Operations
 import Primitives
 import Records
-import JSONText
 import Testing
 
 /// Requests that name what they must see, and tokens that come a moment later than their bearers.

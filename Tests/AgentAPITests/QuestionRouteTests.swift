@@ -1,7 +1,7 @@
 import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -1,8 +1,8 @@
 import AgentAPI
-import AgentService
+import ControlService
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

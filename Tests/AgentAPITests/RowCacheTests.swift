@@ -1,7 +1,7 @@
-import AgentService
 import HTTPServer
 import JSONText
 import Records
+import SwarmQueries
 import Testing
 
 /// What was read of the rows, kept for as long as they stay as they are.

@@ -1,8 +1,7 @@
-import AgentService
 import Crypto
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -1,8 +1,7 @@
-import AgentService
 import Crypto
-import OperationCore
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// Tokens of sessions as text.

@@ -1,8 +1,8 @@
-import AgentService
 import Foundation
 import HTTPServer
 import JSONText
 import NodeCore
+import ServiceKit
 import Testing
 
 /// The states in which a node serves less than it should, and everywhere they are told.

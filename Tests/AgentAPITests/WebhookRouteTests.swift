@@ -1,5 +1,4 @@
 import AgentAPI
-import AgentService
 import ControlCore
 import HTTPServer
 import JSONText

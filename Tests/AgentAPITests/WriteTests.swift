@@ -1,4 +1,3 @@
-import AgentService
 import HTTPServer
 import JSONText
 import Primitives

@@ -1,5 +1,4 @@
 import Archives
-import Configuration
 import LedgerStorage
 import Primitives
 import Records

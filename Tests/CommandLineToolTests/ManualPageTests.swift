@@ -1,5 +1,4 @@
 import CommandLineTool
-import Configuration
 import ProgramKit
 import Testing
 

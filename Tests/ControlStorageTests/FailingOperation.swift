@@ -1,4 +1,3 @@
-import ControlStorage
 import Glibc
 import Platform
 import Synchronization

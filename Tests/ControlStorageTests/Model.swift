@@ -1,4 +1,3 @@
-import ControlStorage
 import Primitives
 import Records
 

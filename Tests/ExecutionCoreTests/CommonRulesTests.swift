@@ -1,6 +1,6 @@
 import AnswerCore
 import ExecutionCore
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

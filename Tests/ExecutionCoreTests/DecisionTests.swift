@@ -1,8 +1,9 @@
 import AnswerCore
 import ExecutionCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// How the ledger ends questions that have a policy, and what it stores and pays.

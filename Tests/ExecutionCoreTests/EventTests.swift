@@ -1,8 +1,9 @@
 import AnswerCore
 import ExecutionCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 import Wire
 

@@ -1,6 +1,5 @@
 import Crypto
 import ExecutionCore
-import OperationCore
 import Primitives
 import Records
 import Testing

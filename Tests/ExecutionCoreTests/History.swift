@@ -1,7 +1,7 @@
 import AnswerCore
 import Crypto
 import ExecutionCore
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Wire

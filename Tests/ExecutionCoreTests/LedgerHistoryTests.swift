@@ -1,5 +1,4 @@
 import ExecutionCore
-import OperationCore
 import Merkle
 import Primitives
 import Records

@@ -1,7 +1,6 @@
 import AnswerCore
 import Crypto
 import ExecutionCore
-import OperationCore
 import Merkle
 import Primitives
 import Records

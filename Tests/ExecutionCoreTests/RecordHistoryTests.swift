@@ -1,7 +1,8 @@
 import ExecutionCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// What the final state keeps of a record's past by the rules of the epoch.

@@ -1,9 +1,10 @@
 import Crypto
 import ExecutionCore
-import OperationCore
 import Merkle
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// The live tables that a final state leads to, beside those that its bundles lead to.

@@ -2,7 +2,7 @@ import AnswerCore
 import Crypto
 import ExecutionCore
 import Merkle
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

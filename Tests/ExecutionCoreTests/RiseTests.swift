@@ -1,8 +1,8 @@
 import AnswerCore
 import ExecutionCore
-import OperationCore
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Operations that are written before their rules are in force.

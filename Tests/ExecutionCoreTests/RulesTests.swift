@@ -1,7 +1,6 @@
 import AnswerCore
 import Crypto
 import ExecutionCore
-import OperationCore
 import Primitives
 import Records
 import Testing

@@ -1,9 +1,8 @@
 import Database
-import LaneStorage
 import Memories
 import MemoryCore
 import MemoryStorage
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

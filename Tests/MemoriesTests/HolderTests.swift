@@ -2,7 +2,7 @@ import Crypto
 import Memories
 import MemoryCore
 import MemoryStorage
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

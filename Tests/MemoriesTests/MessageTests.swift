@@ -1,6 +1,5 @@
 import Memories
 import MemoryCore
-import OperationCore
 import Primitives
 import Records
 import Testing

@@ -2,13 +2,13 @@ import CoreKit
 import Crypto
 import Database
 import Foundation
-import LaneStorage
 import Memories
 import MemoryCore
 import MemoryStorage
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Wire
 
 /// A library over tables in memory and texts in a directory of its own: a node without a network.

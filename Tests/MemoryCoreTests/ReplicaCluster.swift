@@ -1,6 +1,6 @@
 import CoreKit
 import MemoryCore
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -1,6 +1,6 @@
 import Crypto
 import MemoryCore
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

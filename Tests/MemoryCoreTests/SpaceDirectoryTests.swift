@@ -1,5 +1,5 @@
 import MemoryCore
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

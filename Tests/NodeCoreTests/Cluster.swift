@@ -3,7 +3,7 @@ import CoreKit
 import Crypto
 import MembershipCore
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import RaftCore
 import Records

@@ -1,9 +1,10 @@
 import CoreKit
 import Crypto
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// One swarm at a node that talks to nobody, with the answers that its disk holds.

@@ -1,8 +1,9 @@
 import AnswerCore
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Answers that a node seals, keeps to itself, and shows when their question takes no more.

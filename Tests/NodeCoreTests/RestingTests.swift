@@ -1,7 +1,8 @@
-import OperationCore
 import NodeCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Rows on a disk.

@@ -3,9 +3,10 @@ import CoreKit
 import Crypto
 import GossipCore
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 import Wire
 

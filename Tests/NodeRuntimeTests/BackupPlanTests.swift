@@ -1,9 +1,9 @@
 import Archives
 import Configuration
 import Crypto
-import NodeRuntime
 import Primitives
 import Records
+import SwarmRuntime
 import Testing
 
 /// What the next archive follows, and which archives go.

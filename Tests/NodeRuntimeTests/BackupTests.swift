@@ -4,8 +4,8 @@ import Configuration
 import Glibc
 import HTTPClient
 import JSONText
-import NodeRuntime
 import Records
+import SwarmRuntime
 import Telemetry
 import Testing
 

@@ -1,5 +1,5 @@
 import Configuration
-import NodeRuntime
+import SwarmRuntime
 import Testing
 
 struct EmbeddingTests {

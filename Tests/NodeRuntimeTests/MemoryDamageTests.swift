@@ -1,5 +1,4 @@
 import Database
-import Configuration
 import Foundation
 import HTTPClient
 import JSONText

@@ -1,5 +1,4 @@
 import CoreKit
-import NodeRuntime
 import Reactor
 import Testing
 

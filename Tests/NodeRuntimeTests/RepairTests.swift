@@ -1,11 +1,10 @@
-import Database
 import AdminSocket
 import Configuration
 import Crypto
+import Database
 import Foundation
 import HTTPClient
 import JSONText
-import LaneStorage
 import Primitives
 import Testing
 

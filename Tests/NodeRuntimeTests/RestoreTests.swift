@@ -3,9 +3,9 @@ import Configuration
 import Foundation
 import HTTPClient
 import JSONText
-import NodeRuntime
 import Primitives
 import Records
+import SwarmRuntime
 import Telemetry
 import Testing
 

@@ -1,5 +1,4 @@
 import AdminSocket
-import AgentService
 import Configuration
 import Crypto
 import Foundation
@@ -7,6 +6,7 @@ import HTTPClient
 import NodeRuntime
 import Primitives
 import ServerTestKit
+import ServiceKit
 import Testing
 
 /// What a node tells whoever has started it as a service.

@@ -1,8 +1,7 @@
-import Configuration
 import Foundation
 import HTTPClient
 import JSONText
-import NodeRuntime
+import SwarmRuntime
 import Testing
 
 @Suite(.waitsForNodes)

@@ -1,6 +1,7 @@
-import AgentService
 import NodeRuntime
 import Primitives
+import ServiceKit
+import SwarmRuntime
 import Testing
 
 /// Which troubles are told, and when.

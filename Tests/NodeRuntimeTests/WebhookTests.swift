@@ -1,4 +1,3 @@
-import Configuration
 import HTTPClient
 import JSONText
 import ServerTestKit

@@ -1,4 +1,3 @@
-import Configuration
 import JSONText
 import Primitives
 import ProofFiles

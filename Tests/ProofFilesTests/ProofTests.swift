@@ -1,4 +1,3 @@
-import Configuration
 import ExecutionCore
 import JSONText
 import Merkle

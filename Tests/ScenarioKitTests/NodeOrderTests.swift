@@ -1,4 +1,3 @@
-import Configuration
 import NodeRuntime
 import Primitives
 import ProgramKit
@@ -6,6 +5,7 @@ import QUICTransport
 import Records
 import ScenarioKit
 import Simulator
+import SwarmRuntime
 import Testing
 
 @Suite struct `What stands between nodes` {

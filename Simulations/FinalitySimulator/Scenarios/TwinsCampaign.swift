@@ -44,7 +44,8 @@ package struct TwinsRow: Hashable, Sendable {
   }
 }
 
-/// Schedules of partitions for validators of which some run twice, unmodified, with one key.
+/// Twins testing of the BFT core: partition schedules in which some validators run twice,
+/// unmodified, with one key.
 ///
 /// Bano et al., "Twins: BFT Systems Made Robust" (OPODIS 2021). A round is a view: a message gets
 /// through where the partition of the view it is about lets it, whenever it is sent. After the last

@@ -15,7 +15,6 @@ package struct EventHeap<Payload: Sendable>: Sendable {
   private var entries: [Entry] = []
   private var made: UInt64 = 0
 
-  /// Nothing happens yet.
   package init() {}
 
   /// How many events are to come.

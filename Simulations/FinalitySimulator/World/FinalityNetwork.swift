@@ -45,7 +45,6 @@ package struct FinalityNetwork: Sendable {
   /// reach with messages about that view, as bits.
   package var scripted: [[UInt64]] = []
 
-  /// A network that is well.
   package init() {}
 
   /// For each node those on other sides, as bits.

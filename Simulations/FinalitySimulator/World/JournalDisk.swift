@@ -20,7 +20,6 @@ package struct JournalDisk: Sendable {
   /// Whether votes were lost, and no durable step has ended that amnesia.
   private(set) var isAmnesiac = false
 
-  /// An empty disk.
   package init() {}
 
   /// The records that a start finds.

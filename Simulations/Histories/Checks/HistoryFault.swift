@@ -37,7 +37,6 @@ package struct HistoryFaults: Equatable, Sendable {
   /// All faults, the kept ones included.
   package private(set) var count = 0
 
-  /// Starts without faults.
   package init() {}
 
   /// Whether every promise was kept.

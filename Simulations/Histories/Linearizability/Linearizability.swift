@@ -1,4 +1,4 @@
-/// Judges whether a history of the control state is linearizable.
+/// A linearizability checker for histories of the control state.
 ///
 /// Each key is judged alone: a history is linearizable if its part for every key is (Herlihy and
 /// Wing 1990, locality; Horn and Kroening, "Faster linearizability checking via
@@ -29,7 +29,6 @@ package enum Linearizability {
     /// Steps for all keys.
     package var stepsMax = 200_000_000
 
-    /// The default limits.
     package init() {}
   }
 

@@ -80,7 +80,6 @@ package struct WatchEvent: Equatable, Sendable {
   /// The new value; `nil` when the key was removed.
   package let value: String?
 
-  /// Makes an event.
   package init(revision: UInt64, key: String, value: String?) {
     self.revision = revision
     self.key = key

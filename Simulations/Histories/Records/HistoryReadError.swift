@@ -7,7 +7,6 @@ package struct HistoryLimits: Equatable, Sendable {
   /// Bytes of one line, which bounds a watch's delivery too.
   package var lineBytesMax = 1 << 20
 
-  /// The default limits.
   package init() {}
 }
 

@@ -19,7 +19,6 @@ package struct ControlVerdict: Sendable {
     /// Whether that is what was expected.
     package let isMet: Bool
 
-    /// Makes an expectation.
     package init(_ text: String, found: String, isMet: Bool) {
       self.text = text
       self.found = found
@@ -36,7 +35,6 @@ package struct ControlVerdict: Sendable {
     /// What became of it.
     package let detail: String
 
-    /// Makes a conflict.
     package init(key: String, policy: String, detail: String) {
       self.key = key
       self.policy = policy

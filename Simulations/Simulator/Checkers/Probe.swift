@@ -116,7 +116,6 @@ package enum Probe: String, CaseIterable, Sendable {
 package struct ProbeCounts: Sendable, Hashable {
   private var counts = [UInt64](repeating: 0, count: Probe.allCases.count)
 
-  /// Nothing hit yet.
   package init() {}
 
   /// How often `probe` was hit.

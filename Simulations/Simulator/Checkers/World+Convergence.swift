@@ -1,8 +1,8 @@
 internal import GossipCore
-internal import OperationCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Whether all nodes hold the same, once everything is well again.
 extension World {

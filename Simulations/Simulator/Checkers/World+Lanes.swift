@@ -1,9 +1,9 @@
 internal import Crypto
 internal import GossipCore
-internal import OperationCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// What nodes apply and show: chains, causes, authors, and that equal frontiers are equal.
 extension World {

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Outcomes: what reads of the live tables and of the final state say of one question.
 extension World {

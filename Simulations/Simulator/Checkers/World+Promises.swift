@@ -1,8 +1,9 @@
-internal import OperationCore
 internal import NodeCore
+internal import Operations
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// What clients were promised.

@@ -2,7 +2,7 @@ internal import BFTCore
 internal import ControlCore
 internal import Crypto
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Records
 internal import Wire
 

@@ -1,9 +1,9 @@
 internal import Crypto
 internal import ExecutionCore
-internal import OperationCore
 internal import Merkle
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// The disk of one node: a log that is synced per group, and rows that may lag behind it.

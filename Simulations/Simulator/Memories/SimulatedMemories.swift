@@ -1,6 +1,5 @@
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
 internal import Primitives
 internal import Records
 

@@ -4,9 +4,10 @@ internal import GossipCore
 internal import MembershipCore
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// The simulator's driver of memory replication, the counterpart of `MemoryReplicator`.
 extension World {

@@ -1,6 +1,5 @@
 internal import Crypto
 internal import MemoryCore
-internal import OperationCore
 internal import Primitives
 internal import Records
 internal import Wire

@@ -1,7 +1,7 @@
 internal import Crypto
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

@@ -22,7 +22,6 @@ package struct ReachBook: Sendable {
   /// Bundles that some nodes lack: since when they are on the first disk, and on how many.
   private var spreading: [Digest: (since: Instant, count: Int)] = [:]
 
-  /// Counts nothing yet.
   package init() {}
 
   /// Takes note that a node has bundles on its disk.

@@ -1,11 +1,11 @@
 internal import CoreKit
 internal import GossipCore
-internal import OperationCore
 internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import SwarmState
 
 extension World {
   /// How many turns of one node may pass without time passing: more is a loop without an end.

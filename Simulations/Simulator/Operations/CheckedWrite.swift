@@ -1,8 +1,9 @@
 internal import ControlCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// One write of a `WriteKind` at one node and level: the client that a kind's requests go through.

@@ -4,7 +4,7 @@ internal import ExecutionCore
 internal import GossipCore
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import RaftCore
 internal import Records

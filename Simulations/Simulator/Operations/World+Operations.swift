@@ -3,9 +3,10 @@ internal import ControlCore
 internal import ExecutionCore
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// What operators do to nodes, and what a node does by itself in a cluster whose members change.
 extension World {

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import ControlCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// A kind of write that must succeed on every member after every episode of an `OperationsPlan`.
 ///

@@ -92,7 +92,6 @@ package struct Scenario: Sendable {
     /// Voters that learn for a while.
     package var roles = 0
 
-    /// No faults.
     package init() {}
   }
 

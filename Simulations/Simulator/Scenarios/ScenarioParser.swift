@@ -1,5 +1,5 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

@@ -1,6 +1,7 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// Changes of a few shared records, as a node's clients make them: a write names what the node

@@ -1,6 +1,6 @@
 internal import AnswerCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import Wire

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// What was promised to agents whose answers are hidden until a question ends.

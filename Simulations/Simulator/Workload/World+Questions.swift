@@ -2,9 +2,10 @@ internal import AnswerCore
 internal import CausalClocks
 internal import ExecutionCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// Questions with deadlines of seconds, to which three agents answer at different nodes. Most are

@@ -4,7 +4,7 @@ internal import Primitives
 package import Reactor
 package import Telemetry
 
-/// Serves a Unix stream socket to the operator of this node: a line in, a line out.
+/// The node's admin server: a line-based request-response protocol on a Unix stream socket.
 ///
 /// What a line says is its owner's business. The file belongs to the node's user alone (mode 0600),
 /// which is the whole access control. A file that a killed process has left is replaced, unless
@@ -26,7 +26,6 @@ package final class AdminServer {
     /// Quiet time after which a connection with nothing to wait for is closed, in nanoseconds.
     package var idleTimeout: UInt64 = 60_000_000_000
 
-    /// Makes the default limits.
     package init() {}
   }
 

@@ -1,6 +1,6 @@
 internal import CWebUI
 
-/// A file of the page that nodes show to people, as it was when the program was built.
+/// A static file of the web UI, embedded at build time.
 package struct Asset: Sendable {
   /// Its name, such as `app.js`.
   package let name: String

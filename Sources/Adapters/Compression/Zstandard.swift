@@ -1,6 +1,6 @@
 internal import CZstandard
 
-/// Zstandard (RFC 8878) for pieces of files, each by itself.
+/// Zstandard compression (RFC 8878) of independent chunks of a file.
 ///
 /// What it makes of the same bytes may change with the library, so nothing that nodes must agree on
 /// is compressed.

@@ -18,7 +18,6 @@ package struct ControlStorageOptions: Sendable {
   /// The smallest segment: one that holds the largest entry.
   package static let segmentBytesMin = SegmentHeader.byteCount + LogRecord.entryBytesMax
 
-  /// The default limits.
   package init() {}
 
   /// Refuses sizes that cannot work.

@@ -22,7 +22,6 @@ package struct SQLiteError: Error, Hashable, Sendable {
   /// The schema versions, when the failure is that a newer program wrote the file.
   package internal(set) var newerVersion: Versions?
 
-  /// Describes a failure.
   package init(code: Int32, message: String, context: String, path: String = "") {
     self.code = code
     self.message = message

@@ -25,7 +25,6 @@ package struct SetAside: Hashable, Sendable {
     self.init(directory: directory, mark: mark)
   }
 
-  /// Names files as an earlier finding did.
   package init(directory: String, mark: String) {
     self.directory = directory
     self.mark = mark

@@ -5,7 +5,6 @@ package struct HTTPClientField: Equatable, Sendable {
   /// The field value.
   package let value: String
 
-  /// Makes a field.
   package init(_ name: String, _ value: String) {
     self.name = name
     self.value = value

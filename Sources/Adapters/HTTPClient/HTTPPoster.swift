@@ -16,7 +16,6 @@ package struct HTTPPost: Sendable {
   /// What is posted.
   package let body: [UInt8]
 
-  /// Joins the parts.
   package init(
     number: UInt64, url: String, host: String, line: String, headers: [HTTPClientField],
     body: [UInt8]
@@ -47,7 +46,6 @@ package struct HTTPPostEnd: Hashable, Sendable {
   /// How it ended.
   package let outcome: Outcome
 
-  /// Joins both.
   package init(number: UInt64, outcome: Outcome) {
     self.number = number
     self.outcome = outcome

@@ -14,7 +14,6 @@ package final class ByteBudget {
   /// Called after bytes were released.
   package var onReleased: (() -> Void)?
 
-  /// Makes a budget of which nothing is used.
   package init(limit: Int = 128 << 20) { self.limit = limit }
 
   /// Reserves bytes, unless less than `headroom` would be left.

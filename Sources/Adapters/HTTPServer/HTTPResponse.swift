@@ -7,7 +7,6 @@ package struct HTTPField: Equatable, Sendable {
   /// The value, not empty and without line breaks.
   package let value: String
 
-  /// Makes a field.
   package init(_ name: String, _ value: String) {
     self.name = name
     self.value = value
@@ -25,7 +24,6 @@ package struct HTTPResponse: Sendable {
   /// The body.
   package var body: [UInt8]
 
-  /// Makes an answer from bytes.
   package init(
     status: Int, contentType: String? = nil, headers: [HTTPField] = [], body: [UInt8] = []
   ) {
@@ -66,7 +64,6 @@ package struct Problem: Equatable, Sendable {
   /// What went wrong this time.
   package var detail: String
 
-  /// Makes a problem.
   package init(type: String = "about:blank", title: String, status: Int, detail: String) {
     self.type = type
     self.title = title

@@ -44,7 +44,6 @@ package struct HTTPServerCertificate: Sendable {
   /// The private key as PEM text.
   package let privateKeyPEM: [UInt8]
 
-  /// Makes a pair.
   package init(certificatePEM: [UInt8], privateKeyPEM: [UInt8]) {
     self.certificatePEM = certificatePEM
     self.privateKeyPEM = privateKeyPEM
@@ -117,6 +116,5 @@ package struct HTTPServerCounters: Equatable, Sendable {
   /// Streams that are open.
   package var streamsNow = 0
 
-  /// All zero.
   package init() {}
 }

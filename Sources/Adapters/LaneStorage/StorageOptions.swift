@@ -25,6 +25,5 @@ package struct StorageOptions: Sendable {
   /// Where writes wait when the disk is full; without it they fail, and storage with them.
   package var reserve: DiskReserve?
 
-  /// The default limits.
   package init() {}
 }

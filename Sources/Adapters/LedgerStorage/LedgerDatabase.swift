@@ -15,7 +15,6 @@ package struct LedgerOptions: Sendable {
   /// Where writes wait when the disk is full; without it they fail, and the ledger with them.
   package var reserve: DiskReserve?
 
-  /// The default limits.
   package init() {}
 }
 

@@ -10,7 +10,6 @@ package struct BlockEvents: Hashable, Sendable {
   /// Its events.
   package let bytes: [UInt8]
 
-  /// Joins the parts.
   package init(height: UInt64, bytes: [UInt8]) {
     self.height = height
     self.bytes = bytes

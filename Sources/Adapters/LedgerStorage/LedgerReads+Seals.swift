@@ -26,7 +26,6 @@ package struct HandoverHistory: Sendable {
   package private(set) var epoch = LedgerTrust.firstEpoch
   private var validators: ValidatorSet?
 
-  /// Knows the first epoch alone.
   package init() {}
 
   /// Takes what a ledger has learnt since.

@@ -37,7 +37,6 @@ package struct LedgerScrub: Sendable {
   /// Passes over everything that have ended.
   package private(set) var passCount: UInt64 = 0
 
-  /// Begins with the first record.
   package init() {}
 
   /// Checks at most `limit` records, all of one table.

@@ -37,7 +37,6 @@ package struct ExecutedState: Hashable, Sendable {
   /// The root over the lanes.
   package let lanesRoot: Digest
 
-  /// Joins the roots.
   package init(height: UInt64, root: Digest, rowsRoot: Digest, lanesRoot: Digest) {
     self.height = height
     self.root = root
@@ -58,7 +57,6 @@ package struct BundleOutcome: Hashable, Sendable {
   /// codes.
   package let codes: [UInt32]
 
-  /// Joins the parts.
   package init(lane: LaneID, number: UInt64, height: UInt64, codes: [UInt32]) {
     self.lane = lane
     self.number = number
@@ -79,7 +77,6 @@ package struct LedgerEpoch: Hashable, Sendable {
   /// until a quorum has signed.
   package let handover: Certificate?
 
-  /// Joins the parts.
   package init(
     epoch: UInt64, parent: BlockReference, validators: ValidatorSet, handover: Certificate?
   ) {

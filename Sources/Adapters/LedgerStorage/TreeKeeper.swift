@@ -26,7 +26,6 @@ package struct TreeKeeper {
     /// Bytes of the disk that a file leaves to others.
     package var roomLeft = TreeFile.roomLeft
 
-    /// The default limits.
     package init() {}
   }
 

@@ -13,7 +13,6 @@ package struct EntryLabels: Equatable, Sendable {
   /// The labels of its tags and metadata values.
   package var others: [Int64] = []
 
-  /// Creates a value without labels.
   package init(_ position: ListPosition) { self.position = position }
 }
 

@@ -189,7 +189,6 @@ package struct MemoryStoreStatistics: Hashable, Sendable {
   package internal(set) var scrubBytes: UInt64 = 0
   package internal(set) var corruptRows: UInt64 = 0
 
-  /// Starts at zero.
   package init() {}
 }
 

@@ -13,7 +13,6 @@ extension MemoryStore {
     /// Bytes of the row.
     package let mark: [UInt8]
 
-    /// Names a place.
     package init(row: Int64, mark: [UInt8]) {
       self.row = row
       self.mark = mark

@@ -2,9 +2,6 @@ internal import Glibc
 
 /// File operations by path. Only those that say so are durable when they return.
 package enum FileSystem {
-  /// The former name.
-  package typealias Failure = IOError  // SHIM
-
   /// Creates a directory durably unless it exists. Its parent must exist; `operation` is for errors.
   package static func makeDirectory(
     _ path: String, operation: String = "create the directory"

@@ -99,7 +99,6 @@ package struct QUICConfiguration: Sendable {
   /// section 14), after packet and frame headers.
   package static let datagramBytesMax = 1_100
 
-  /// Makes a configuration with the default limits.
   package init(identitySeed: [UInt8], bindAddresses: [SocketAddress], jitterSeed: UInt64) {
     self.identitySeed = identitySeed
     self.bindAddresses = bindAddresses

@@ -69,7 +69,6 @@ package struct QUICCounters: Sendable, Equatable {
   /// Connections now, handshakes included.
   package var connections = 0
 
-  /// Makes counters at zero.
   package init() {}
 
   mutating func countFrameIn(_ channel: Channel) {

@@ -2,7 +2,8 @@ import CPlatform
 import Glibc
 import Platform
 
-/// Runs one thread's descriptors, timers and mailboxes over epoll, one batch of events per turn.
+/// An epoll event loop for one thread's descriptors, timers and mailboxes; each turn handles one
+/// batch of events.
 ///
 /// A turn is: wait, read the clock, drain mailboxes, call descriptor handlers, call due timers,
 /// call the turn-end hooks. Hooks are where batched work belongs: flushing sockets, driving a node

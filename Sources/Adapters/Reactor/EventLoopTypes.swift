@@ -6,7 +6,6 @@ import Platform
 package struct Interest: OptionSet, Sendable {
   /// The kernel-independent bits of the platform shim.
   package let rawValue: UInt32
-  /// Makes a set from its bits.
   package init(rawValue: UInt32) { self.rawValue = rawValue }
   /// Data, a connection or the end of the stream can be read.
   package static let readable = Interest(rawValue: CPLATFORM_READABLE)
@@ -18,7 +17,6 @@ package struct Interest: OptionSet, Sendable {
 package struct Readiness: OptionSet, Sendable {
   /// The kernel-independent bits of the platform shim.
   package let rawValue: UInt32
-  /// Makes a set from its bits.
   package init(rawValue: UInt32) { self.rawValue = rawValue }
   /// Reading will not block.
   package static let readable = Readiness(rawValue: CPLATFORM_READABLE)

@@ -5,8 +5,8 @@ package import Reactor
 internal import Synchronization
 package import Telemetry
 
-/// Whoever has started this process as a service, such as systemd, and is told by datagrams how it
-/// is: the protocol of sd_notify(3).
+/// A client of the sd_notify(3) protocol, which reports readiness and status to a service manager
+/// such as systemd.
 ///
 /// No call waits. What a socket that is full or gone does not take is said again at the next
 /// occasion.

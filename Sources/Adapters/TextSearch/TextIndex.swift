@@ -19,7 +19,7 @@ package struct TextMatch: Hashable, Sendable {
   package let cosine: Int32?
 }
 
-/// The texts of one space by words and by meaning.
+/// A hybrid search index, lexical and vector, over the texts of one memory space.
 ///
 /// A value: a copy shares what neither of them changes. A text takes some 400 bytes, 13 for each of
 /// its different words, and what words cost that few texts have.

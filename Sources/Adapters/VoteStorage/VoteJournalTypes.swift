@@ -20,7 +20,6 @@ package struct VoteJournalOptions: Sendable {
   /// and full disks.
   package var interception: FileInterception?
 
-  /// The default limits.
   package init() {}
 
   /// Refuses sizes that cannot work.

@@ -31,7 +31,6 @@ package struct SocketLimits: Sendable {
   /// What a message costs beside its bytes.
   static let textBytes = 64
 
-  /// The default limits.
   package init() {}
 }
 

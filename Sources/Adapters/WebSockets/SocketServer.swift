@@ -2,7 +2,7 @@ package import Primitives
 package import Reactor
 internal import Synchronization
 
-/// The WebSockets of a process (RFC 6455), for whose upgrade somebody else has answered.
+/// A WebSocket server (RFC 6455) for connections that the HTTP server has upgraded.
 ///
 /// All sockets live on one thread, which reads, checks, frames, sends and keeps time; their owner's
 /// loop only exchanges whole messages with it, in batches. So 10,000 clients cost the owner nothing

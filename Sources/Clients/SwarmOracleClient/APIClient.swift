@@ -1,8 +1,8 @@
 internal import HTTPClient
 package import JSONText
+internal import Platform
 
-/// The client of the agents' API: of people's commands, of the demonstration, of drills and of
-/// measurements.
+/// The HTTP client of the agent API that commands, the demo, drills and benchmarks share.
 ///
 /// It asks one of several nodes, and the next one when that is gone; ``RetryPolicy`` says what else
 /// it puts up with. Whatever it repeats is the same to the last byte and may be repeated: a read,
@@ -236,7 +236,7 @@ package final class APIClient {
 
   /// Stores a position, once a second at most: in less time other nodes have what came last anyway.
   private func keep(_ position: String, in files: any PositionKeeping) {
-    let now = MonotonicClock.milliseconds
+    let now = SystemClock.milliseconds
     if let keptAt, now - keptAt < 1_000 { return }
     keptAt = now
     files.write(position)
@@ -256,6 +256,5 @@ package struct Interruption: Error, CustomStringConvertible {
   /// One word.
   package let description = "interrupted"
 
-  /// Makes the error.
   package init() {}
 }

@@ -10,7 +10,6 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
   /// The problem's explanation.
   public let detail: String
 
-  /// Describes a refusal.
   package init(status: Int, kind: String, detail: String) {
     self.status = status
     self.kind = kind

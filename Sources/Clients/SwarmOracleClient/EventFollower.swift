@@ -1,4 +1,5 @@
 internal import HTTPClient
+internal import Platform
 internal import Synchronization
 
 /// Reads a stream of server-sent events, and resumes it at the next node when it breaks.
@@ -10,10 +11,10 @@ final class EventFollower {
   private final class Watchdog: Sendable {
     private let deadline = Atomic(0)
 
-    var hasExpired: Bool { MonotonicClock.milliseconds > deadline.load(ordering: .relaxed) }
+    var hasExpired: Bool { SystemClock.milliseconds > deadline.load(ordering: .relaxed) }
 
     func allow(milliseconds: Int) {
-      deadline.store(MonotonicClock.milliseconds + milliseconds, ordering: .relaxed)
+      deadline.store(SystemClock.milliseconds + milliseconds, ordering: .relaxed)
     }
   }
 

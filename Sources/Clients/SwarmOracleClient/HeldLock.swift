@@ -15,6 +15,5 @@ public struct LockLost: Error, Hashable, Sendable {
   /// The lock's name.
   public let name: String
 
-  /// Names the lock.
   package init(name: String) { self.name = name }
 }

@@ -1,5 +1,6 @@
 internal import Dispatch
 internal import Glibc
+internal import Platform
 internal import Synchronization
 
 /// Renews a lease on a thread of its own, three times per TTL.
@@ -16,13 +17,13 @@ final class LeaseKeeper: Sendable {
     expiry = Mutex(requestedAt + ttlMilliseconds)
   }
 
-  var isLost: Bool { expiry.withLock { MonotonicClock.milliseconds >= $0 } }
+  var isLost: Bool { expiry.withLock { SystemClock.milliseconds >= $0 } }
 
   var path: String { "/v1/leases/\(lease)/keepalive" }
 
   /// Counts the TTL from a renewal that the caller makes before the lease is in use.
   func restart(renewing renew: () throws -> Void) rethrows {
-    let sent = MonotonicClock.milliseconds
+    let sent = SystemClock.milliseconds
     try renew()
     expiry.withLock { $0 = sent + ttlMilliseconds }
   }
@@ -46,10 +47,10 @@ final class LeaseKeeper: Sendable {
   func stop() { stopped.signal() }
 
   private func renew(with client: APIClient) -> Bool {
-    let sent = MonotonicClock.milliseconds
+    let sent = SystemClock.milliseconds
     do {
       _ = try client.send("POST", path)
-      expiry.withLock { if MonotonicClock.milliseconds < $0 { $0 = sent + ttlMilliseconds } }
+      expiry.withLock { if SystemClock.milliseconds < $0 { $0 = sent + ttlMilliseconds } }
       return true
     } catch {
       if (error as? APIRefusal)?.kind == "not-found" { expiry.withLock { $0 = .min } }

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Platform
 
 extension SwarmClient {
   private struct Granted: Decodable { let lease: Int }
@@ -21,13 +22,13 @@ extension SwarmClient {
     _ name: String, ttlMilliseconds: Int = 15_000, waitMilliseconds: Int? = nil,
     _ body: (HeldLock) throws -> Result
   ) throws -> Result {
-    let (process, requestedAt) = (getpid(), MonotonicClock.milliseconds)
+    let (process, requestedAt) = (getpid(), SystemClock.milliseconds)
     let lease = try send(["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: Granted.self)
       .lease
     let keeper = LeaseKeeper(
       lease: lease, ttlMilliseconds: ttlMilliseconds, requestedAt: requestedAt)
     // A failover during the grant may have used up much of the TTL as this side counts it.
-    if MonotonicClock.milliseconds - requestedAt > ttlMilliseconds / 3 {
+    if SystemClock.milliseconds - requestedAt > ttlMilliseconds / 3 {
       try keeper.restart { _ = try reaching { try client.send("POST", keeper.path) } }
     }
     keeper.start(like: client)

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// The life of a question: until when it takes answers, and what becomes of it.
+/// The lifecycle of a question: its deadlines for answers, and its phases.
 ///
 /// ```
 ///        deadline                       enough agree      true answer
@@ -45,7 +45,6 @@ package struct QuestionLifecycle: Hashable, Sendable {
   /// The lead that the first answer had in the end, in millionths of the weight.
   package private(set) var marginMillionths: UInt32
 
-  /// Describes a life as it was kept.
   package init(
     phase: QuestionPhase, round: UInt8, ends: UInt64, window: UInt64, winner: AnswerKey?,
     marginMillionths: UInt32

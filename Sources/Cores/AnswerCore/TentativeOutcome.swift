@@ -11,7 +11,6 @@ package struct WeighedAnswer: Hashable, Sendable {
   /// How it is written, see `AnswerSpelling`.
   package var spelling: UInt16
 
-  /// Describes an answer.
   package init(key: AnswerKey, resolved: UInt32, correct: UInt32, spelling: UInt16 = 0) {
     self.key = key
     self.spelling = spelling
@@ -29,7 +28,6 @@ package struct WrittenAnswer: Hashable, Sendable {
   /// Whether it says more than its group does, so that others are shown for the group first.
   package let isAbsorbed: Bool
 
-  /// Describes an answer.
   package init(key: AnswerKey, spelling: UInt16, isAbsorbed: Bool = false) {
     self.key = key
     self.spelling = spelling
@@ -55,7 +53,6 @@ package struct AnswerWeighing: Sendable {
     self.isByEqualVotes = isByEqualVotes
   }
 
-  /// Describes what a rule has found.
   package init(weights: [FixedPoint], probabilities: [Int64]? = nil) {
     self.weights = weights
     self.probabilities = probabilities
@@ -88,7 +85,6 @@ package struct AnswerGroup: Hashable, Sendable {
   /// Their part of the whole weight, or how likely they are right, in millionths, rounded down.
   package let shareMillionths: UInt32
 
-  /// Describes a group.
   package init(
     key: AnswerKey, first: Int, representative: Int, weight: FixedPoint, count: Int,
     shareMillionths: UInt32

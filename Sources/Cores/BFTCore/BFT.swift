@@ -3,7 +3,8 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// Agreement on a chain of blocks among n validators of which f = (n - 1) / 3 may lie.
+/// Byzantine fault-tolerant consensus on a chain of blocks among n validators, of which f = (n - 1)
+/// / 3 may be faulty.
 ///
 /// Simplex (Chan and Pass, "Simplex Consensus: A Simple and Fast Consensus Protocol", TCC 2023).
 /// Every view has one leader; a view ends with a notarized block, or nullified, and nothing is

@@ -41,7 +41,6 @@ package struct BFTConfiguration: Sendable {
   /// Records after which the journal is rewritten.
   package var checkpointRecords = 1_024
 
-  /// Describes an engine with default timing.
   package init(chain: ChainID, genesis: ValidatorSet, key: SigningKey) {
     self.chain = chain
     self.genesis = genesis

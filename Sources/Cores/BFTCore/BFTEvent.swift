@@ -63,7 +63,6 @@ package struct FinalizedBlock: Hashable, Sendable {
   /// Whether it is the last one of its epoch.
   package let endsEpoch: Bool
 
-  /// Joins the parts.
   package init(
     block: Block, certificate: Certificate?, descendants: [Block] = [], endsEpoch: Bool = false
   ) {
@@ -86,7 +85,6 @@ package struct JournalStep: Hashable, Sendable {
   /// amnesiac.
   package let endsAmnesia: Bool
 
-  /// Joins the parts.
   package init(sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool, endsAmnesia: Bool = false)
   {
     self.sequence = sequence
@@ -105,7 +103,6 @@ package struct BodyWanted: Hashable, Sendable {
   /// The blocks above the final one, up to the parent, ascending.
   package let parentChain: [Block]
 
-  /// Joins the parts.
   package init(view: UInt64, parent: BlockReference, parentChain: [Block]) {
     self.view = view
     self.parent = parent
@@ -120,7 +117,6 @@ package struct CheckWanted: Hashable, Sendable {
   /// The blocks above the final one, up to its parent, ascending.
   package let parentChain: [Block]
 
-  /// Joins the parts.
   package init(block: Block, parentChain: [Block]) {
     self.block = block
     self.parentChain = parentChain
@@ -138,7 +134,6 @@ package struct BlocksWanted: Hashable, Sendable {
   /// The peer.
   package let peer: PeerIndex
 
-  /// Joins the parts.
   package init(first: UInt64, count: Int, peer: PeerIndex) {
     hash = nil
     self.first = first
@@ -146,7 +141,6 @@ package struct BlocksWanted: Hashable, Sendable {
     self.peer = peer
   }
 
-  /// Names one block.
   package init(_ hash: Digest, peer: PeerIndex) {
     self.hash = hash
     first = 0
@@ -192,7 +186,6 @@ package struct BFTEffects: Sendable {
   /// News for operators and others.
   package var notices: [BFTNotice] = []
 
-  /// No effects.
   package init() {}
 
   /// Forgets everything and keeps the room.

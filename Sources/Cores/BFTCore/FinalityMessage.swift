@@ -14,7 +14,6 @@ package struct FinalityStatus: Hashable, Sendable {
   /// That block.
   package let finalizedHash: Digest
 
-  /// Joins the parts.
   package init(
     epoch: UInt64, view: UInt64, finalizedView: UInt64, finalizedHeight: UInt64,
     finalizedHash: Digest

@@ -19,7 +19,6 @@ package struct Proposal: Hashable, Sendable {
   /// Nullifications that a proposal carries.
   package static let carriedMax = 64
 
-  /// Joins the parts.
   package init(
     block: Block, leaderSignature: Signature, parentCertificate: Certificate?,
     nullifications: [Certificate]

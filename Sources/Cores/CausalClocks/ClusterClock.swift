@@ -2,8 +2,8 @@ package import CoreKit
 package import Primitives
 package import Records
 
-/// The one time by which the nodes of a cluster stamp, judge stamps, end questions and date blocks:
-/// the median of the clocks that its voters tell.
+/// Cluster time: the median of the voters' clocks. Nodes use it to issue and validate timestamps,
+/// end questions and date blocks.
 ///
 /// A clock that is wrong, or jumps, thus does no harm while most are right; and when most were
 /// wrong and are corrected, the time they have written down goes on from where it was.

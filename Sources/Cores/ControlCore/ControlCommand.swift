@@ -19,7 +19,6 @@ package struct ControlSession: Hashable, Sendable {
   /// No session: the command is applied each time that it is committed.
   package static let none = ControlSession(number: 0, openedAt: 0)
 
-  /// Joins the parts.
   package init(number: UInt64, openedAt: UInt64) {
     self.number = number
     self.openedAt = openedAt

@@ -34,7 +34,6 @@ package struct ControlEventRecord: Hashable, Sendable {
   /// The event.
   package let event: ControlEvent
 
-  /// Joins the parts.
   package init(revision: UInt64, event: ControlEvent) {
     self.revision = revision
     self.event = event
@@ -50,7 +49,6 @@ package struct ControlFilter: Hashable, Sendable {
   /// Leases that are gone.
   package var leases: Bool
 
-  /// Joins the parts.
   package init(keyPrefixes: [[UInt8]] = [], lockPrefixes: [[UInt8]] = [], leases: Bool = false) {
     self.keyPrefixes = keyPrefixes
     self.lockPrefixes = lockPrefixes

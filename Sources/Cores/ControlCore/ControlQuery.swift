@@ -57,7 +57,6 @@ package struct ControlAnswer: Hashable, Sendable {
     case webhooks([Webhook], more: Bool)
   }
 
-  /// Joins the parts.
   package init(revision: UInt64, content: Content) {
     self.revision = revision
     self.content = content
@@ -79,7 +78,6 @@ package struct ControlEntry: Hashable, Sendable {
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   package let owner: AgentID?
 
-  /// Joins the parts.
   package init(
     key: ControlName, value: [UInt8], version: UInt64, created: UInt64, lease: LeaseID?,
     owner: AgentID? = nil
@@ -106,7 +104,6 @@ package struct ControlLease: Hashable, Sendable {
   /// The agent that created it; `nil` for the operator, and before protocol version 7.
   package let owner: AgentID?
 
-  /// Joins the parts.
   package init(
     id: LeaseID, ttlMilliseconds: UInt32, renewals: UInt64, attachments: UInt32,
     owner: AgentID? = nil
@@ -130,7 +127,6 @@ package struct ControlLock: Hashable, Sendable {
   /// Who waits, first come first.
   package let waiters: [LeaseID]
 
-  /// Joins the parts.
   package init(name: ControlName, holder: LeaseID, token: UInt64, waiters: [LeaseID]) {
     self.name = name
     self.holder = holder
@@ -146,7 +142,6 @@ package struct ControlMember: Hashable, Sendable {
   /// What it is to be; `nil`: it was removed.
   package let role: ControlRole?
 
-  /// Joins the parts.
   package init(node: NodeID, role: ControlRole?) {
     self.node = node
     self.role = role
@@ -169,7 +164,6 @@ package struct ControlSettings: Hashable, Sendable {
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
-  /// The standard settings.
   package init() {}
 
   /// Whether a setting of access control has its restrictive value.

@@ -5,7 +5,6 @@ package struct ControlResult: Hashable, Sendable {
   /// What happened.
   package let outcome: ControlOutcome
 
-  /// Joins the parts.
   package init(revision: UInt64, outcome: ControlOutcome) {
     self.revision = revision
     self.outcome = outcome

@@ -3,7 +3,7 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// What committed commands have led to: keys, leases, locks, members, settings and webhooks.
+/// The state machine that Raft replicates: keys, leases, locks, members, settings and webhooks.
 ///
 /// The state is replicated by applying the same commands in the same order (Schneider,
 /// "Implementing Fault-Tolerant Services Using the State Machine Approach", 1990), so it has no

@@ -3,8 +3,8 @@ internal import Crypto
 package import Primitives
 package import Records
 
-/// Decides who coordinates the nodes that reach each other, who compares frontiers with whom, and
-/// which way bundles go.
+/// Coordinator election within a partition, the anti-entropy schedule, and the dissemination
+/// topology for bundles.
 ///
 /// Purpose: every connected component, down to one node, has a coordinator that makes anti-entropy
 /// systematic; and an origin whose bundles exceed its egress budget is helped by relays.

@@ -56,7 +56,6 @@ package struct CoordinatorEffects: Sendable {
   /// What others are to hear of.
   package var notices: [CoordinatorNotice] = []
 
-  /// No effects.
   package init() {}
 
   /// Forgets everything and keeps the room.
@@ -77,7 +76,6 @@ package struct CoordinatorCounters: Hashable, Sendable {
   package var yields: UInt64 = 0
   package var modeChanges: UInt64 = 0
 
-  /// Nothing counted.
   package init() {}
 }
 

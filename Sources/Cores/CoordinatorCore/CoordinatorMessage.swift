@@ -23,7 +23,6 @@ package enum CoordinatorMessage: Hashable, Sendable {
     /// With whom to compare; `nil` for who is left over when their number is odd.
     package let partner: NodeID?
 
-    /// Joins the parts.
     package init(
       identity: CoordinatorIdentity, priority: UInt32, round: UInt64, partner: NodeID?
     ) {

@@ -53,7 +53,6 @@ package struct CoordinatorIdentity: Hashable, Sendable {
   /// The coordinator.
   package let node: NodeID
 
-  /// Joins the parts.
   package init(
     viewHash: UInt64, baseTerm: UInt64, baseCommitIndex: UInt64, sequence: UInt64, node: NodeID
   ) {
@@ -112,7 +111,6 @@ package struct CoordinatorLeader: Hashable, Sendable {
   /// The index up to which the control log is committed.
   package var commitIndex: UInt64
 
-  /// Joins the parts.
   package init(node: NodeID?, isQuorumAlive: Bool, term: UInt64, commitIndex: UInt64) {
     self.node = node
     self.isQuorumAlive = isQuorumAlive
@@ -138,7 +136,6 @@ package struct CoordinatorSettings: Hashable, Sendable {
   /// How often a node that needs relays or gateways says so again.
   package var refreshPeriod = TimeSpan.seconds(3)
 
-  /// The defaults.
   package init() {}
 
   /// How long members and leader must have stayed the same.

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// What every protocol core is: a value that takes one step per event.
+/// The interface of a protocol core: a deterministic state machine that takes one step per event.
 ///
 /// A core has no I/O, reads no clock and draws no randomness but from a generator seeded at its
 /// making. The node and the simulator drive the same cores, so whatever one can do the other can

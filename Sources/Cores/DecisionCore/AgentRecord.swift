@@ -10,7 +10,6 @@ package struct AgentRecord: Sendable {
   /// Which errors it made.
   var errors = ErrorSketch()
 
-  /// Knows nothing yet.
   package init() {}
 
   /// Takes a record as it was kept: answers, how many of them were right, and the sums of the

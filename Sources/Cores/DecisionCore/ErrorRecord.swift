@@ -18,7 +18,6 @@ package struct ErrorRecord: Hashable, Sendable {
   /// The sum of their relative errors, in 1/65,536.
   package private(set) var relativeErrorSum: UInt64 = 0
 
-  /// Knows no errors.
   package init() {}
 
   /// Takes a record as it was stored; the cells must be sound.

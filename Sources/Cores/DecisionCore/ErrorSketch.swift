@@ -14,7 +14,6 @@ package struct ErrorSketch: Sendable {
   /// None before the first error. They are not in the value itself, since decisions copy thousands.
   private var sums: [Int32] = []
 
-  /// Knows no errors.
   init() {}
 
   init(count: Int32, sums: [Int32]) {

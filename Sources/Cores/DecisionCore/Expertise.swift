@@ -1,5 +1,5 @@
-/// What declared truths have shown about the agents of one topic, and the rule that decides on
-/// answers by it.
+/// Weighted voting for one topic: each agent's accuracy as learned from declared truths, and the
+/// decision rule that uses it.
 ///
 /// A decision blends two opinions. **Records** weigh each answer by the log-odds that its agent is
 /// right (Nitzan and Paroush 1982), from a prior of three right answers and two wrong ones.

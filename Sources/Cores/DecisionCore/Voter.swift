@@ -22,7 +22,6 @@ package struct Voter: Sendable {
   /// Its confusion matrix, one row per true choice; `nil` unless the choices recur.
   package var table: [UInt32]?
 
-  /// A newcomer.
   package init() {}
 
   /// Whether it has a track record: at least three right answers, and more right than wrong ones.

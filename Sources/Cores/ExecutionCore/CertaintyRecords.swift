@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 
 /// How often outcomes were right, by how certain they were: of questions with a form whose true
 /// answer was declared after an outcome was there.
@@ -27,7 +27,6 @@ package struct CertaintyRecords: Hashable, Sendable {
     steps.map { Tally(leastMillionths: $0) }
   }
 
-  /// Begins without questions.
   package init() {}
 
   /// Questions counted.

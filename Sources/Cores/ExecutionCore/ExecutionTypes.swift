@@ -18,7 +18,6 @@ package struct BlockToExecute: Sendable {
   /// were checked.
   package let bundles: [SignedBundle]
 
-  /// Joins the parts.
   package init(
     epoch: UInt64, height: UInt64, timestamp: UInt64, endsEpoch: Bool, body: BlockBody,
     bundles: [SignedBundle]
@@ -120,6 +119,5 @@ package struct LedgerChanges: Sendable {
   /// The heads of the lanes that moved, as they were before; `nil` where a lane begins.
   package var replacedHeads: [(lane: LaneID, head: LaneHead?)] = []
 
-  /// Holds nothing.
   package init() {}
 }

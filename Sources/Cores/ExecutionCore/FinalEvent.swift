@@ -28,7 +28,6 @@ package struct FinalEvent: Hashable, Sendable {
   /// What happened.
   package private(set) var kind: Kind
 
-  /// Describes an event.
   package init(height: UInt64, place: UInt32, milliseconds: UInt64, kind: Kind) {
     self.height = height
     self.place = place
@@ -59,7 +58,6 @@ package struct ReachedOutcome: Hashable, Sendable {
   /// Whether it holds more than two thirds.
   package let isCarried: Bool
 
-  /// Describes an outcome.
   package init(
     winner: String, shareMillionths: UInt32, marginMillionths: UInt32, answersCounted: UInt32,
     isCarried: Bool
@@ -83,7 +81,6 @@ package struct ChangedRecord: Hashable, Sendable {
   /// How many there are.
   package let resolvedAnswers: UInt32
 
-  /// Describes a record.
   package init(question: QuestionID, isRight: Bool, correct: UInt32, resolvedAnswers: UInt32) {
     self.question = question
     self.isRight = isRight

@@ -1,7 +1,8 @@
 package import AnswerCore
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
+package import SwarmState
 
 /// What is asked of the final state so often that nobody reads rows for it; copies share what they
 /// hold.
@@ -18,7 +19,6 @@ package struct FinalSummary: Sendable {
   /// Another number whenever something changed.
   package private(set) var version = 0
 
-  /// Begins without anything.
   package init() {}
 
   /// Who answers new questions of a category that have delegates, in ascending order.

@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Sealed answers, delegates and debates: what becomes of a question by what is said, and not by
 /// time alone.

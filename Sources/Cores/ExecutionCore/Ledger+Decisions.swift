@@ -1,6 +1,7 @@
-package import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 
 /// Decisions: what a question ended with and the weight of every answer, stored by the block that
 /// ended it. Later truths change the records of agents, so neither could be computed again.

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import Crypto
 internal import DecisionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 internal import Wire
 
 /// Who answers new questions of one category that have delegates.

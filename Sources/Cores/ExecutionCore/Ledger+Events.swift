@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Events: what whoever follows the ledger is told of a block, in the order of execution.
 ///

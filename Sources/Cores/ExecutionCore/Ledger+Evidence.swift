@@ -1,7 +1,7 @@
 internal import AnswerCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// What blocks of rules 1 and 2 go by in place of the scores of live tables: evidence that decays,
 /// and to which a consensus adds.

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import Crypto
-internal import OperationCore
 internal import Merkle
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// Operations: each is accepted, or changes nothing and gets a code.
 extension Ledger {

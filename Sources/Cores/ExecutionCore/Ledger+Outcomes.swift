@@ -1,7 +1,8 @@
 package import AnswerCore
-package import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 
 /// What a question with a form came to when it was decided on last: at its end, after a debate, or
 /// when its true answer was declared before.

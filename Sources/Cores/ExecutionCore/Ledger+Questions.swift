@@ -1,7 +1,8 @@
 package import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// Questions: what `QuestionLifecycle` says of them by the time of blocks, stakes, and records.
 extension Ledger {

@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// What execution refused and the live tables took all the same.
 ///

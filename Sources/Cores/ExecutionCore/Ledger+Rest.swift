@@ -1,7 +1,8 @@
 internal import AnswerCore
-package import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 
 /// Rest: of a question that is over execution needs no answer and no stake, unless its true answer
 /// is still declared. They leave the memory once their rows are stored, and are given back then.

@@ -1,8 +1,8 @@
 package import AnswerCore
 internal import Merkle
-package import OperationCore
 internal import Primitives
 package import Records
+package import SwarmState
 internal import Wire
 
 /// Loading: the newest row of every key, in any order, give the state that wrote them; see

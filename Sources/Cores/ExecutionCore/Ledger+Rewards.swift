@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// What the asker of a question has put up for right answers.
 struct Reward: Hashable, Sendable {

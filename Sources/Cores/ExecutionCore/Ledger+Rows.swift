@@ -1,8 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
 internal import Merkle
 internal import Primitives
 package import Records
+internal import SwarmState
 internal import Wire
 
 /// The tables of the ledger beside those of `LiveTables`, from number 32 on.

@@ -1,8 +1,8 @@
 internal import AnswerCore
 internal import Crypto
-package import OperationCore
 internal import Primitives
 package import Records
+package import SwarmState
 
 /// Which rules are in force from which epoch on, see `ProtocolVersion`.
 extension Ledger {

@@ -1,12 +1,13 @@
 internal import AnswerCore
 internal import Crypto
 package import Merkle
-package import OperationCore
+internal import Operations
 package import Primitives
 package import Records
+package import SwarmState
 internal import Wire
 
-/// The finalized state of a swarm, and how blocks change it.
+/// The finalized state of a swarm, and the deterministic execution of blocks on it.
 ///
 /// A pure function of the blocks: bundles between two cuts are executed in the order of their
 /// operations' stamps, and the first operation to be *executed* under a key wins, so an antedated

@@ -82,7 +82,6 @@ package struct ChangeHeight: Hashable, Sendable {
   /// The height.
   package let height: UInt64
 
-  /// Joins the parts.
   package init(epoch: UInt64, height: UInt64) {
     self.epoch = epoch
     self.height = height

@@ -31,7 +31,6 @@ package struct LedgerHistory: Sendable {
     /// The root over the lanes.
     package let lanes: Digest
 
-    /// Joins the parts.
     package init(height: UInt64, rows: Digest, lanes: Digest) {
       self.height = height
       self.rows = rows
@@ -47,7 +46,6 @@ package struct LedgerHistory: Sendable {
     /// Bytes of these rows.
     package fileprivate(set) var byteCount = 0
 
-    /// Holds nothing.
     package init() {}
   }
 

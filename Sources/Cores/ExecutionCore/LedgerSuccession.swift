@@ -1,6 +1,6 @@
-internal import OperationCore
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// How a chain begins with the state of another one, whose validators are gone.
 ///

@@ -1,7 +1,8 @@
-package import OperationCore
 package import Merkle
+internal import Operations
 package import Primitives
 package import Records
+package import SwarmState
 
 /// A final state on its way from stored rows back into memory: the newest row of every key, in any
 /// order, each once.

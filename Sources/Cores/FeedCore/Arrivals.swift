@@ -8,7 +8,6 @@ package struct ArrivalLimits: Sendable {
   /// Bytes of them.
   package var bytes = 32 << 20
 
-  /// What a node keeps.
   package init() {}
 }
 

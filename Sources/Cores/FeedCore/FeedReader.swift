@@ -10,7 +10,8 @@ package enum ResetReason: String, CaseIterable, Sendable {
   case forked
 }
 
-/// One follower's way through what a node holds. It begins behind a cursor that any node has given.
+/// One subscriber's reader of a node's change feed. It resumes after a cursor that any node has
+/// issued.
 ///
 /// The follower goes through this node's order of arrival, is shown what it has not seen, and
 /// passes over what it was shown elsewhere: its cursor may be ahead of this node, and may name

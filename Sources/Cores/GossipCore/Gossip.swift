@@ -4,7 +4,7 @@ internal import Merkle
 package import Primitives
 package import Records
 
-/// Spreads signed lanes to every member and repairs what is missing.
+/// Gossip replication of signed lanes: push to every member, and anti-entropy for what is missing.
 ///
 /// Purpose: every node ends with every bundle of every lane, whatever is lost on the way, and no
 /// node ever takes two different bundles for one place of a lane.

@@ -82,7 +82,6 @@ package struct GossipEffects: Sendable {
   /// time, and writing on would fork the lane.
   package var ownLaneAhead: LanePosition?
 
-  /// No effects.
   package init() {}
 
   /// Forgets everything and keeps the room.
@@ -119,7 +118,6 @@ package struct GossipCounters: Hashable, Sendable {
   /// Times a peer became pull-only because its push channel was full.
   package var pushesBlocked: UInt64 = 0
 
-  /// Nothing counted.
   package init() {}
 }
 

@@ -40,6 +40,5 @@ package struct GossipLimits: Hashable, Sendable {
   /// Recent signed headers kept per lane: the other half of an equivocation proof.
   package var recentHeadersMax = 64
 
-  /// The defaults.
   package init() {}
 }

@@ -31,7 +31,6 @@ package struct VotersMark: Hashable, Sendable {
   /// A hash of what it says: until it is committed another entry may take its place.
   package let content: UInt64
 
-  /// Joins the parts.
   package init(index: UInt64, content: UInt64) {
     self.index = index
     self.content = content
@@ -61,7 +60,6 @@ package enum GossipMessage: Hashable, Sendable {
     /// The whole frontier.
     package let progress: [LaneProgress]
 
-    /// Joins the parts.
     package init(version: UInt16, cluster: ClusterID, swarm: SwarmID, progress: [LaneProgress]) {
       self.version = version
       self.cluster = cluster

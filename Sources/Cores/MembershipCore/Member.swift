@@ -42,7 +42,6 @@ package struct Member: Hashable, Sendable {
   /// The smoothed time of a question and its answer; `nil` before the first one.
   package var roundTrip: TimeSpan?
 
-  /// Joins the parts.
   package init(
     node: NodeID, state: MemberState, incarnation: UInt64, attributes: MemberAttributes,
     load: UInt16, since: Instant, isConnected: Bool, roundTrip: TimeSpan?
@@ -65,7 +64,6 @@ package struct KnownMember: Hashable, Sendable {
   /// What is known of it before it speaks for itself.
   package let attributes: MemberAttributes
 
-  /// Joins the parts.
   package init(node: NodeID, attributes: MemberAttributes) {
     self.node = node
     self.attributes = attributes

@@ -2,7 +2,7 @@ package import CoreKit
 package import Primitives
 package import Records
 
-/// Finds out which members of a cluster are alive, and sees to it that all believe the same.
+/// SWIM membership: failure detection, and dissemination of its results to all members.
 ///
 /// Purpose: every member learns within seconds that another is gone, nobody is called gone because
 /// messages were lost or a node was busy, and after any partition, however long, all views are one.

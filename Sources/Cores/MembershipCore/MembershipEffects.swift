@@ -32,7 +32,6 @@ package struct MembershipEffects: Sendable {
   /// A number to make durable; answered by `.incarnationPersisted`. A later one replaces it.
   package var persistIncarnation: UInt64?
 
-  /// No effects.
   package init() {}
 
   /// Forgets everything and keeps the room.
@@ -66,7 +65,6 @@ package struct MembershipCounters: Hashable, Sendable {
   package var datagrams: UInt64 = 0
   package var reliables: UInt64 = 0
 
-  /// Nothing counted.
   package init() {}
 }
 

@@ -61,6 +61,5 @@ package struct MembershipLimits: Hashable, Sendable {
   /// Nodes with a connection, members or not.
   package var connectionsMax = 1_024
 
-  /// The defaults.
   package init() {}
 }

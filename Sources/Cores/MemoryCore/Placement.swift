@@ -9,7 +9,6 @@ package struct PlacedNode: Hashable, Sendable {
   /// What it is for.
   package let labels: [String]
 
-  /// Describes a node.
   package init(node: NodeID, labels: [String]) {
     self.node = node
     self.labels = labels

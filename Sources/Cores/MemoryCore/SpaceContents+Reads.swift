@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 

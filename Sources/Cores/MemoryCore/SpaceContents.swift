@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 
@@ -165,7 +165,6 @@ package struct MemoryTally: Hashable, Sendable {
   private var millisecondSum: Int64 = 0
   private var tokenSum: Int64 = 0
 
-  /// Nobody has used it.
   package init() {}
 
   // Each number is below 2^41, and nobody writes 2^22 operations about one memory within one life

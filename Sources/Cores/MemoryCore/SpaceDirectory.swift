@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 
@@ -54,7 +54,6 @@ package struct SpaceDirectory: Sendable {
   /// Spaces that somebody wants forgotten.
   private var doubtful: [SpaceID] = []
 
-  /// Knows no space.
   package init() {}
 
   /// How many spaces there are.

@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 
@@ -18,7 +18,6 @@ package struct SpaceExport: Sendable {
     /// How many of its items are on earlier pages.
     package let offset: Int
 
-    /// Names a place.
     package init(memory: MemoryID, offset: Int) {
       self.memory = memory
       self.offset = offset

@@ -1,4 +1,4 @@
-internal import OperationCore
+internal import Operations
 
 /// How much better something goes with a memory than without it, by what was observed.
 package struct Uplift: Hashable, Sendable {

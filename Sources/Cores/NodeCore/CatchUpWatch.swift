@@ -2,10 +2,10 @@ internal import ControlCore
 internal import CoreKit
 internal import GossipCore
 internal import MembershipCore
-internal import OperationCore
 package import Primitives
 internal import RaftCore
 internal import Records
+internal import SwarmState
 
 /// An observer that decides whether a node has caught up with the lanes and the Raft log.
 ///

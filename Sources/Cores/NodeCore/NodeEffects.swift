@@ -11,7 +11,6 @@ package struct NodeEffects: Sendable {
   /// has changed.
   package var isClockOff: Bool?
 
-  /// No effects.
   package init() {}
 
   /// What `main` asks for.

@@ -4,11 +4,12 @@ internal import CoordinatorCore
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-internal import OperationCore
 internal import MembershipCore
+internal import Operations
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// Where swarms and control plane meet: members, voters, rules, and the ways that bundles take.

@@ -39,7 +39,6 @@ package struct AgentRegistration: OperationBody {
   /// The digest of its bearer token, under the tag for tokens.
   package var tokenDigest = Digest.zero
 
-  /// Says nothing yet.
   package init() {}
 
   /// Describes a new agent; the specialties are put in order and repetitions dropped.

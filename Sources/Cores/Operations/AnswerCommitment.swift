@@ -28,12 +28,10 @@ package struct AnswerCommitment: OperationBody {
   /// The answer for the validators, should its node be lost. No row has it.
   package var escrow: AnswerEscrow?
 
-  /// Says nothing yet.
   init(escrow: AnswerEscrow? = nil) {
     self.escrow = escrow
   }
 
-  /// Describes a sealed answer.
   package init(question: QuestionID, agent: AgentID, seal: AnswerSeal, stakeMillionths: UInt64) {
     self.question = question
     self.agent = agent
@@ -74,7 +72,6 @@ package struct AnswerReveal: OperationBody {
   /// from its escrow.
   package var sealStamp: OperationStamp?
 
-  /// Describes what was sealed.
   package init(_ posting: AnswerPosting, salt: AnswerSalt, sealStamp: OperationStamp? = nil) {
     self.sealStamp = sealStamp
     self.posting = posting

@@ -39,7 +39,6 @@ package struct AnswerEscrow: Hashable, Sendable {
     max(2, validators.faultsTolerated + 1)
   }
 
-  /// Says nothing yet.
   init() {}
 
   /// Encrypts an answer.
@@ -126,7 +125,6 @@ package struct ReleasedShare: OperationBody {
   /// The pad that unmasks the share.
   package var pad = SharePad(high: 0, low: 0)
 
-  /// Says nothing yet.
   init() {}
 
   /// Releases a share.

@@ -23,12 +23,10 @@ package struct AnswerPosting: OperationBody {
   /// What the agent puts at stake, in millionths of a unit, up to a million units.
   package var stakeMillionths: UInt64 = 0
 
-  /// Says nothing yet.
   package init(form: AnswerFormat? = nil) {
     self.form = form
   }
 
-  /// Describes an answer.
   package init(
     question: QuestionID, agent: AgentID, form: AnswerFormat? = nil, value: String, content: String,
     reasoning: String, confidenceMillionths: UInt32, stakeMillionths: UInt64

@@ -36,10 +36,8 @@ package struct CollectionDefinition: OperationBody {
   /// Who defines it.
   package var agent = AgentID(high: 0, low: 0)
 
-  /// Says nothing yet.
   package init() {}
 
-  /// Describes a collection.
   package init(name: String, policy: CollectionPolicy, agent: AgentID) {
     self.name = name
     self.policy = policy

@@ -16,7 +16,6 @@ package struct KeyReplacement: OperationBody {
   /// The digest of the new key, under the tag for tokens.
   package var tokenDigest = Digest.zero
 
-  /// Says nothing yet.
   package init() {}
 
   /// Replaces the key of a generation, which is 0 for that of the registration.

@@ -20,10 +20,8 @@ package struct MemberAnnouncement: OperationBody {
   /// Where it serves agents: `http://address:port`.
   package var apiAddress = ""
 
-  /// Says nothing yet.
   package init() {}
 
-  /// Describes a member.
   package init(node: NodeID, role: MemberRole, transportAddress: String, apiAddress: String) {
     self.node = node
     self.role = role

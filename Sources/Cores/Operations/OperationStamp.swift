@@ -15,7 +15,6 @@ package struct OperationStamp: Hashable, Comparable, Sendable {
   /// The index within the bundle.
   package let index: Int
 
-  /// Names a place and a time.
   package init(time: HybridTime, lane: LaneID, number: UInt64, index: Int) {
     self.time = time
     self.lane = lane

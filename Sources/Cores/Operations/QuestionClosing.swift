@@ -11,7 +11,6 @@ package struct QuestionClosing: OperationBody {
   /// Its asker; `nil` for the operator.
   package var closer: AgentID?
 
-  /// Says nothing yet.
   init() {}
 
   /// Closes a question.

@@ -34,12 +34,10 @@ package struct QuestionPosting: OperationBody {
   /// The allowed answers, 2 to 64 of up to 200 characters; empty for free text.
   package var choices: [String] = []
 
-  /// Says nothing yet.
   package init(terms: QuestionTerms? = nil) {
     self.terms = terms
   }
 
-  /// Describes a new question.
   package init(
     question: QuestionID, asker: AgentID, terms: QuestionTerms? = nil, text: String,
     category: QuestionCategory, deadlineMilliseconds: UInt64, minimumAnswers: UInt32,

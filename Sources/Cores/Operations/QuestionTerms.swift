@@ -33,7 +33,6 @@ package struct QuestionPolicy: Hashable, Sendable {
   /// The part of a wrong answer's stake that goes to the treasury, in millionths.
   package var forfeitMillionths: UInt32
 
-  /// Describes a policy.
   package init(closeAfterAnswers: UInt32 = 0, forfeitMillionths: UInt32 = 0) {
     self.closeAfterAnswers = closeAfterAnswers
     self.forfeitMillionths = forfeitMillionths

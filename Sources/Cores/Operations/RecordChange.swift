@@ -21,7 +21,6 @@ package struct RecordName: Hashable, Sendable {
   /// The key: one line of 1 to 256 bytes.
   package var key: String
 
-  /// Names a record.
   package init(collection: String, key: String) {
     self.collection = collection
     self.key = key
@@ -92,7 +91,6 @@ package struct RecordChange: OperationBody {
   /// What is done.
   package var action: RecordAction
 
-  /// Describes a change.
   package init(name: RecordName, agent: AgentID, request: RecordRequestID?, action: RecordAction) {
     self.name = name
     self.agent = agent

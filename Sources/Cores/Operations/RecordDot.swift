@@ -8,7 +8,6 @@ package struct RecordDot: Hashable, Comparable, Sendable {
   /// The timestamp of the operation in it.
   package let time: HybridTime
 
-  /// Names a write.
   package init(lane: LaneID, time: HybridTime) {
     self.lane = lane
     self.time = time

@@ -24,7 +24,6 @@ package struct RequestRecord: OperationBody {
   /// The values of the response that do not follow from the request, separated by spaces.
   package var result = ""
 
-  /// Creates a blank record, for decoding.
   package init() {}
 
   /// Records a request.

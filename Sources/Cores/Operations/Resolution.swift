@@ -15,7 +15,6 @@ package struct Resolution: OperationBody {
   /// Other answers that are right, too; only for questions with a form.
   package var aliases: [String] = []
 
-  /// Says nothing yet.
   package init(form: AnswerFormat? = nil, aliases: [String] = []) {
     self.form = form
     self.aliases = aliases

@@ -11,7 +11,6 @@ package struct SessionsEnd: OperationBody {
   /// The moment, in milliseconds since 1970.
   package var beforeMilliseconds: UInt64 = 0
 
-  /// Says nothing yet.
   init() {}
 
   /// Ends an agent's sessions.

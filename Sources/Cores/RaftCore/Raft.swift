@@ -2,7 +2,7 @@ package import CoreKit
 internal import Primitives
 package import Records
 
-/// One member of the control log: elects a leader and replicates what the leader appends.
+/// One Raft peer of the control log: leader election and log replication.
 ///
 /// Purpose: whatever one member emits as committed, every other emits at the same index, in the
 /// same order, whichever minority crashes, is cut off or forgets what it had not yet synced.

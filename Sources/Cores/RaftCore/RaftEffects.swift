@@ -152,7 +152,6 @@ package struct RaftEffects: Sendable {
   /// What others are to hear of.
   package var notices: [RaftNotice] = []
 
-  /// No effects.
   package init() {}
 
   /// Whether nothing is asked for.

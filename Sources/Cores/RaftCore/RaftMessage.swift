@@ -13,7 +13,6 @@ package struct RaftMessage: Hashable, Sendable {
     /// Contiguous entries, maybe none.
     package let entries: [RaftEntry]
 
-    /// Joins the parts.
     package init(
       previousIndex: UInt64, previousTerm: UInt64, commit: UInt64, entries: [RaftEntry]
     ) {
@@ -37,7 +36,6 @@ package struct RaftMessage: Hashable, Sendable {
     /// The voters but the leader, the one that should succeed it first.
     package let ranks: [RaftID]
 
-    /// Joins the parts.
     package init(
       commit: UInt64, lag: UInt64, round: UInt64, intervalMilliseconds: UInt16, ranks: [RaftID]
     ) {
@@ -95,7 +93,6 @@ package struct RaftMessage: Hashable, Sendable {
   /// What is said.
   package let body: Body
 
-  /// Joins the parts.
   package init(from: RaftID, to: RaftID, term: UInt64, body: Body) {
     self.from = from
     self.to = to

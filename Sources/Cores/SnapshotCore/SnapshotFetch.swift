@@ -14,7 +14,8 @@ package struct SnapshotRequestID: Hashable, Comparable, Sendable {
   }
 }
 
-/// Fetches a snapshot from several peers at once, of whom any may lie.
+/// State sync: downloads and verifies a snapshot from several peers in parallel, any of which may
+/// be Byzantine.
 ///
 /// ```
 ///  peers ── offer ──► the highest ── manifest ──► checked against genesis ──► parts, in parallel
@@ -84,7 +85,6 @@ package struct SnapshotFetch: ProtocolCore {
     /// Everything is stored.
     package var isComplete = false
 
-    /// No effects.
     package init() {}
 
     /// Forgets everything.
@@ -275,6 +275,5 @@ package struct SnapshotCounters: Hashable, Sendable {
   /// Times another snapshot was begun because the one at work did not come.
   package var restarts: UInt64 = 0
 
-  /// Nothing counted.
   package init() {}
 }

@@ -35,6 +35,5 @@ package struct SnapshotLimits: Hashable, Sendable {
   /// How often peers that serve nothing useful are asked again what they have.
   package var offerPeriod = TimeSpan.seconds(5)
 
-  /// The defaults.
   package init() {}
 }

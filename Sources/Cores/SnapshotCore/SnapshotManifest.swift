@@ -23,7 +23,6 @@ package struct SnapshotManifest: Hashable, Sendable {
     /// What a quorum of those before signed.
     package let handover: Certificate
 
-    /// Joins the parts.
     package init(boundary: BlockHeader, validators: ValidatorSet, handover: Certificate) {
       self.boundary = boundary
       self.validators = validators
@@ -38,7 +37,6 @@ package struct SnapshotManifest: Hashable, Sendable {
     /// The hash they amount to; zero for none.
     package let hash: Digest
 
-    /// Describes a part.
     package init(rowCount: UInt64, hash: Digest) {
       self.rowCount = rowCount
       self.hash = hash
@@ -72,7 +70,6 @@ package struct SnapshotManifest: Hashable, Sendable {
   /// The parts, a power of two of them, in the order of their bits.
   package let parts: [Part]
 
-  /// Joins the parts.
   package init(
     block: Block, lanesRoot: Digest, links: [BlockHeader], certificate: Certificate,
     epochs: [EpochLink], form: HandoverLinks = .epochs, parts: [Part]

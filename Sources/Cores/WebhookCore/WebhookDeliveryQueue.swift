@@ -1,8 +1,8 @@
 package import ControlCore
 internal import Records
 
-/// The deliveries of one webhook: its events in their order, one at a time, each until its receiver
-/// takes it or it is given up.
+/// The delivery queue of one webhook: events in order, one at a time, each retried until it is
+/// accepted or abandoned.
 ///
 /// ```
 /// events ─► waiting ─► under way ─► taken: the next one
@@ -40,7 +40,6 @@ package struct WebhookDeliveryQueue: Sendable {
     /// What it says.
     package let body: [UInt8]
 
-    /// Joins the parts.
     package init(event: String, body: [UInt8]) {
       self.event = event
       self.body = body

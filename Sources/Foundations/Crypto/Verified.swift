@@ -91,7 +91,6 @@ package struct SignatureMemo: Sendable {
   /// Signatures known from before.
   package private(set) var hits: UInt64 = 0
 
-  /// Makes an empty memory.
   package init() {}
 
   /// Whether the part's signature is its signer's.

@@ -7,7 +7,6 @@ package struct GraphQLPlace: Hashable, Sendable {
   /// Its place in the line, from 1.
   package let column: Int
 
-  /// Names a character.
   package init(line: Int, column: Int) {
     self.line = line
     self.column = column

@@ -10,8 +10,7 @@ package struct GraphQLCall: Sendable {
   package let parent: JSONValue
 }
 
-/// An answer in the making, without I/O: it says what has to be loaded next, and goes on when that
-/// has come.
+/// A GraphQL executor without I/O: it names the data to load next, and resumes when that arrives.
 ///
 /// ```
 /// calls ──► whoever loads them ──► answer(_:) ──► calls … none: response

@@ -9,7 +9,6 @@ package struct GraphQLRequest: Sendable {
   /// The values of its variables, an object.
   package let variables: JSONValue?
 
-  /// Joins the parts.
   package init(_ document: String, operation: String? = nil, variables: JSONValue? = nil) {
     self.document = document
     self.operation = operation

@@ -22,7 +22,6 @@ package struct GraphQLType: Sendable {
   /// What it means; `nil` where the name says it.
   package let note: String?
 
-  /// Names a type.
   package init(_ name: String, _ kind: Kind, note: String? = nil) {
     self.name = name
     self.kind = kind
@@ -41,7 +40,6 @@ package struct GraphQLInput: Sendable {
   /// What it means.
   package let note: String?
 
-  /// Describes an input.
   package init(
     _ name: String, _ type: GraphQLTypeReference, fallback: String? = nil, note: String? = nil
   ) {

@@ -20,7 +20,6 @@ package struct JSONLimits: Equatable, Sendable {
   /// Whether half of a surrogate pair reads as U+FFFD instead of being refused.
   package var replacesLoneSurrogates = false
 
-  /// The default limits.
   package init() {}
 
   /// The limits for a client's request. JavaScript and Java truncate strings in UTF-16, and so

@@ -1,4 +1,4 @@
-/// A JSON text as a value (RFC 8259): exact numbers, object members in their written order.
+/// A JSON value (RFC 8259) with exact numbers, and object fields in their written order.
 ///
 /// Numbers never pass through floating point. An integer literal that fits is `.integer`; every
 /// other number keeps its text in `.decimal`, to be read with `fixedPoint(scale:)`.
@@ -26,7 +26,6 @@ package struct JSONMember: Equatable, Sendable {
   /// The value behind the key.
   package var value: JSONValue
 
-  /// Makes a member.
   package init(key: String, value: JSONValue) {
     self.key = key
     self.value = value

@@ -48,7 +48,6 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
 
   private let hasher: Hasher
 
-  /// Makes the functions for one kind of tree.
   package init(_ hasher: Hasher) {
     self.hasher = hasher
   }

@@ -78,7 +78,6 @@ package struct SparseMerkleTrie: Sendable {
   /// Where the tree was taken from, as far as it has not changed since; `nil` when it grew here.
   package let file: (any TrieLeaves)?
 
-  /// Makes a tree without leaves.
   package init() { file = nil }
 
   init(_ top: Part, from file: (any TrieLeaves)?) {

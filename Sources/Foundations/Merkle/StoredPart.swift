@@ -11,7 +11,6 @@ package struct TrieFault: Error, Hashable, Sendable, CustomStringConvertible {
   /// What is wrong.
   package let description: String
 
-  /// Says what is wrong.
   package init(_ description: String) {
     self.description = description
   }

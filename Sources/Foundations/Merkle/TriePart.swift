@@ -21,7 +21,6 @@ package enum TriePart: Hashable, Sendable {
     /// The value.
     package let value: Digest
 
-    /// Joins key and value.
     package init(key: Digest, value: Digest) {
       self.key = key
       self.value = value

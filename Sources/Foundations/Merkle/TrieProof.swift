@@ -18,7 +18,6 @@ package struct TrieProof: Hashable, Sendable {
   /// What the way ends in.
   package let ending: Ending
 
-  /// Joins the parts.
   package init(siblings: [Digest], ending: Ending) {
     self.siblings = siblings
     self.ending = ending

@@ -16,7 +16,6 @@ package struct TrieSection: Hashable, Sendable {
   /// What they amount to.
   package let hash: Digest
 
-  /// Joins the parts.
   package init(depth: Int, count: Int, hash: Digest) {
     self.depth = depth
     self.count = count

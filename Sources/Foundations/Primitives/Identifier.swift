@@ -9,7 +9,6 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable {
   /// The last eight bytes, big-endian.
   package let low: UInt64
 
-  /// Makes an identifier of two big-endian words.
   package init(high: UInt64, low: UInt64) {
     self.high = high
     self.low = low

@@ -20,7 +20,7 @@ package enum BundleLimits {
   package static let bytesMax = headerBytesMax + bodyBytesMax + 128
 }
 
-/// What a node signs when it extends its lane: one group commit of operations.
+/// The signed header of a bundle: one group commit of operations that extends a lane.
 ///
 /// ```
 /// version 1 | node 32 | epoch 16 | swarm 16 | number var | firstSequence var | count 2

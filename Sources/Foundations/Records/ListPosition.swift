@@ -9,7 +9,6 @@ package struct ListPosition: Hashable, Comparable, Sendable {
   /// Tells apart memories that were written at the same time.
   package var tie: Int64
 
-  /// Names a place.
   package init(time: Int64, sequence: Int64, tie: Int64) {
     self.time = time
     self.sequence = sequence

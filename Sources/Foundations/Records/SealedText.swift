@@ -10,7 +10,6 @@ package struct SealedText: Hashable, Sendable {
   /// The text, encrypted with a key of the space.
   package let bytes: [UInt8]
 
-  /// Describes an encrypted text.
   package init(memory: MemoryID, space: SpaceID, bytes: [UInt8]) {
     self.memory = memory
     self.space = space

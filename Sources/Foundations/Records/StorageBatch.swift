@@ -49,7 +49,6 @@ package struct LaneTile: Hashable, Sendable {
   /// Its hash.
   package let hash: Digest
 
-  /// Names a subtree's hash.
   package init(lane: LaneID, subtree: SubtreeReference, hash: Digest) {
     self.lane = lane
     self.subtree = subtree
@@ -81,7 +80,6 @@ package struct StorageBatch: Sendable {
   /// The rows that were counted so far, and about how much memory they take.
   private var counted = (rows: 0, bytes: 0)
 
-  /// Makes an empty step.
   package init(sequence: UInt64) {
     self.sequence = sequence
   }

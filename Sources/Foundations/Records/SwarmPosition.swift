@@ -42,7 +42,6 @@ package struct SwarmPosition: Equatable, Sendable {
   /// The last revision of the control state; 0 before the first.
   package var revision: UInt64 = 0
 
-  /// The position before everything.
   package init() {}
 
   /// The lanes in ascending order, each with the number of its last bundle.

@@ -1,4 +1,4 @@
-/// What a text is found by: numbers that stand for the stems of its words.
+/// The index terms of a text for lexical search: numbers that stand for the stems of its words.
 ///
 /// English words count by their stems, and words in camelCase also by their parts. Words with other
 /// letters count as they are and by their beginning, which stands in for a stem: always two terms,

@@ -23,7 +23,6 @@ package struct WordIndex: Sendable {
   private var occurrences: [[UInt64]] = []
   private var totalLength = 0
 
-  /// Makes an index without texts.
   package init() {}
 
   /// The number of texts.

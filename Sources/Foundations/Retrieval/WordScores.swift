@@ -16,7 +16,6 @@ package struct WordScores: Sendable {
   /// The score of a text of average length that has every term of the question once.
   private var ideal: UInt64 = 0
 
-  /// Makes room for nothing yet.
   package init() {}
 
   /// The score of a slot in millionths of the ideal; short texts and repetitions reach up to 2.2.

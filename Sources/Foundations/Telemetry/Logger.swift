@@ -21,7 +21,6 @@ package struct LogField: Hashable, Sendable {
   /// The value as text.
   package let value: String
 
-  /// Names a detail.
   package init(_ name: String, _ value: String) {
     self.name = name
     self.value = value
@@ -46,7 +45,7 @@ package enum WorkProgress: Hashable, Sendable {
   case advanced
 }
 
-/// Writes log lines to a sink that its maker chose; a value handed down, never global.
+/// A structured logger with an injected sink; passed down as a value, never global.
 package struct Logger: Sendable {
   /// Lines below this level are not made.
   package let level: LogLevel

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// Writes values in the one canonical form, little-endian, into a growing buffer.
+/// The encoder of the canonical binary format: little-endian, into a growing buffer.
 package struct WireWriter: Sendable {
   /// What was written so far.
   package private(set) var bytes: [UInt8] = []

@@ -1,4 +1,4 @@
-internal import AgentService
+internal import ServiceKit
 
 /// Counts and durations per route, in flat arrays that never grow.
 struct APIMetrics {

@@ -1,8 +1,10 @@
 package import AgentService
+internal import ControlService
 package import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 package import WebSockets
 
 /// The ways to answer one request: exactly one is used, once.

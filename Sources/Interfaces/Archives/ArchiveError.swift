@@ -5,7 +5,6 @@ package struct ArchiveError: Error, Hashable, Sendable, CustomStringConvertible 
   /// What is wrong, and what would help where that is known.
   package let reason: String
 
-  /// Describes one refusal.
   package init(path: String, reason: String) {
     self.path = path
     self.reason = reason

@@ -11,7 +11,6 @@ package struct ArchiveLink: Hashable, Sendable {
   /// The last height in it.
   package let height: UInt64
 
-  /// Names an archive.
   package init(digest: Digest, height: UInt64) {
     self.digest = digest
     self.height = height

@@ -26,7 +26,6 @@ package struct ArchiveMark: Hashable, Sendable {
   /// Whether reading it takes a secret.
   package var isSealed: Bool { !recipients.isEmpty }
 
-  /// Describes an archive.
   package init(
     path: String, heading: ArchiveHeading, link: ArchiveLink, bytes: UInt64,
     recipients: [ArchiveRecipient], inventory: MemoryInventory? = nil

@@ -28,7 +28,6 @@ package struct BackupSettings: Hashable, Sendable {
   /// A program that is given the path of each archive; seen from the node's directory.
   package var command: String?
 
-  /// Names the directory and keeps every default.
   package init(directory: String) { self.directory = directory }
 
   init(_ given: JSONFields) throws {

@@ -31,7 +31,6 @@ package struct ClusterFile: Hashable, Sendable {
     /// The node's directory, from the root.
     package var dir: String
 
-    /// Describes a node.
     package init(
       index: Int, id: String, pid: Int32, startTicks: Int64, api: String, quic: String,
       dir: String
@@ -53,7 +52,6 @@ package struct ClusterFile: Hashable, Sendable {
   /// The nodes by index.
   package var nodes: [Node]
 
-  /// Describes a cluster.
   package init(cluster: String, operatorTokenFile: String, nodes: [Node]) {
     self.cluster = cluster
     self.operatorTokenFile = operatorTokenFile

@@ -11,7 +11,6 @@ package struct ConfigurationError: Error, Hashable, Sendable, CustomStringConver
   /// What is wrong and what would be right.
   package let reason: String
 
-  /// Describes one refusal.
   package init(source: String, key: String = "", value: String = "", reason: String) {
     self.source = source
     self.key = key
@@ -37,7 +36,6 @@ package struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The error number of the system.
   package let code: Int32
 
-  /// Describes one failed call.
   package init(operation: String, path: String, code: Int32) {
     self.operation = operation
     self.path = path

@@ -24,7 +24,6 @@ package struct EmbeddingSettings: Hashable, Sendable {
     return [address.url, address.unversionedURL].compactMap(\.self)
   }
 
-  /// Names a server and a model.
   package init(url: String, model: String) {
     self.url = url
     self.model = model

@@ -17,7 +17,6 @@ package struct Voter: Hashable, Sendable {
   /// Whether only seeds lead to it: its address was not known on the first day.
   package var isFoundByName: Bool { transport == .nowhere }
 
-  /// Names a voter.
   package init(
     node: NodeID, transport: NetworkAddress, api: NetworkAddress, validates: Bool = true
   ) {
@@ -37,7 +36,6 @@ package struct GenesisBase: Hashable, Sendable {
   /// The execution root of the new chain at height 0. Whoever begins it has rows that lead there.
   package let root: Digest
 
-  /// Names a state.
   package init(chain: ChainID, height: UInt64, root: Digest) {
     self.chain = chain
     self.height = height

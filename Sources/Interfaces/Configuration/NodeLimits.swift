@@ -18,7 +18,6 @@ package struct NodeLimits: Hashable, Sendable {
   /// a snapshot is fetched from all who have it.
   package var snapshotBlocks = 1_024
 
-  /// The default limits.
   package init() {}
 
   /// One limit: its key, what it may be and where it is kept.

@@ -26,7 +26,6 @@ package struct NodeSettings: Hashable, Sendable {
     /// The PEM file of the private key.
     package var privateKey: String
 
-    /// Names both files.
     package init(certificate: String, privateKey: String) {
       self.certificate = certificate
       self.privateKey = privateKey

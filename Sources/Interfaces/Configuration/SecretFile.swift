@@ -14,7 +14,6 @@ package enum SecretFile {
     /// The group's number.
     package var group: UInt32
 
-    /// Describes a file.
     package init(mode: UInt32, owner: UInt32, group: UInt32) {
       self.mode = mode
       self.owner = owner

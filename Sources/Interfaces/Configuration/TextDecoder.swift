@@ -17,7 +17,6 @@ package struct TextDecoder: Sendable {
   private var held: [UInt8] = []
   private var endsWithReturn = false
 
-  /// Begins a text.
   package init() {}
 
   /// Decodes a whole text.

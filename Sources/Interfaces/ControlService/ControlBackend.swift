@@ -57,7 +57,6 @@ package struct ControlStatus: Sendable {
     /// How far its log is known to match this node's, which leads; `nil` elsewhere.
     package var match: UInt64?
 
-    /// Describes a member.
     package init(node: NodeID, life: UInt64, isVoter: Bool, match: UInt64?) {
       self.node = node
       self.life = life
@@ -118,7 +117,6 @@ package struct ControlStatus: Sendable {
     /// The highest rules that its program knows; 0 while that was not heard.
     package var rules: UInt16
 
-    /// Describes a node.
     package init(
       node: NodeID, state: String, role: String?, incarnation: UInt64, region: String,
       zone: String, load: UInt16, sinceMilliseconds: UInt64, rules: UInt16
@@ -135,7 +133,6 @@ package struct ControlStatus: Sendable {
     }
   }
 
-  /// Describes a control plane.
   package init(
     role: String, term: UInt64, leader: NodeID?, commit: UInt64, applied: UInt64,
     lastIndex: UInt64, revision: UInt64, staleMilliseconds: UInt64?, members: [Voter],

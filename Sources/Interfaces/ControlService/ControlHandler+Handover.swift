@@ -1,5 +1,5 @@
 internal import ControlCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit

@@ -1,10 +1,10 @@
 package import ControlCore
 internal import JSONText
 package import NodeCore
-internal import OperationCore
 package import Primitives
 package import Records
 package import ServiceKit
+internal import SwarmState
 
 /// When a command was carried out.
 package struct OrderedAt: DescribedObject {

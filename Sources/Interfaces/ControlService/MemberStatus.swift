@@ -24,7 +24,6 @@ package struct MemberStatus: Sendable {
   /// Whether it leads.
   package var isLeader: Bool
 
-  /// Describes a member.
   package init(
     node: NodeID, name: String, role: String?, transportAddress: String, apiAddress: String,
     isReachable: Bool, view: ControlStatus.MemberView?, life: UInt64?, votes: Bool, isLeader: Bool

@@ -1,6 +1,6 @@
 internal import Crypto
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import TextSearch

@@ -1,6 +1,6 @@
-package import OperationCore
 internal import Primitives
 package import Records
+package import SwarmState
 
 /// Runs a query over the rows of the live state: its text, its parameters, and how many rows to
 /// read at most.

@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 
@@ -17,7 +17,6 @@ package struct ImportBatch: Sendable {
     /// Whether it is another text for a memory that the target space has replaced.
     package var isOutdated = false
 
-    /// Describes a memory to be imported.
     package init(_ content: NewMemory, isPlaceholder: Bool, isSupported: Bool) {
       self.content = content
       self.isPlaceholder = isPlaceholder
@@ -38,7 +37,6 @@ package struct ImportBatch: Sendable {
   /// Whether source ids that are free are kept.
   package var keepsIDs = true
 
-  /// Creates an empty batch.
   package init() {}
 }
 
@@ -61,6 +59,5 @@ package struct ImportCounts: Sendable {
   /// Uses, links and observations of memories that the space does not have.
   package var skipped = 0
 
-  /// Counts nothing.
   package init() {}
 }

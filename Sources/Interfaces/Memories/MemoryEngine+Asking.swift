@@ -1,10 +1,11 @@
 internal import Crypto
 package import MemoryCore
 internal import MemoryStorage
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 internal import Retrieval
+internal import SwarmState
 internal import TextSearch
 
 /// Asking: what an agent may see, and what a holder answers.

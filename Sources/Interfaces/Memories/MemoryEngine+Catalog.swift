@@ -1,11 +1,11 @@
 internal import Crypto
 internal import Database
-internal import LaneStorage
 internal import MemoryCore
 internal import MemoryStorage
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// The progress of a library's catalog and its search indexes.

@@ -1,9 +1,7 @@
 internal import Crypto
 internal import Database
-internal import LaneStorage
 internal import MemoryCore
 internal import MemoryStorage
-internal import OperationCore
 internal import Primitives
 package import Records
 internal import TextSearch
@@ -15,7 +13,6 @@ package struct Embedding: Hashable, Sendable {
   /// The `EmbeddingModel.tag` of the model; 0 from a program that does not say.
   package let model: Int64
 
-  /// Describes a vector.
   package init(numbers: [Int8], model: Int64) {
     self.numbers = numbers
     self.model = model

@@ -1,7 +1,8 @@
 package import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// One page of an export, without its texts.
 package struct ExportPage: Sendable {

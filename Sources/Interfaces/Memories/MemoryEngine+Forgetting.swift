@@ -1,5 +1,5 @@
 internal import MemoryCore
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 

@@ -1,6 +1,6 @@
 package import MemoryCore
 internal import MemoryStorage
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 

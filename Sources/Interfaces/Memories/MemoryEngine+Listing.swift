@@ -1,6 +1,6 @@
 internal import MemoryCore
 internal import MemoryStorage
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

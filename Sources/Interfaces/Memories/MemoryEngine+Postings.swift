@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Database
-internal import LaneStorage
 internal import MemoryStorage
 internal import Primitives
 internal import Records

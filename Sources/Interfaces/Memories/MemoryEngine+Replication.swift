@@ -1,12 +1,11 @@
 package import CoreKit
 internal import Crypto
 internal import Database
-internal import LaneStorage
 package import MemoryCore
 internal import MemoryStorage
-internal import OperationCore
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// Running `MemoryReplication` against the databases, and keeping the indexes in step with it.
 extension MemoryEngine {

@@ -1,7 +1,7 @@
 internal import Crypto
 package import MemoryCore
 internal import MemoryStorage
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 
@@ -21,7 +21,6 @@ package struct NewMemory: Sendable {
   /// Memories that it takes the place of, ascending.
   package var replaced: [MemoryID]
 
-  /// Describes something to be remembered.
   package init(
     memory: MemoryID, form: MemoryForm, text: [UInt8], expiresMilliseconds: UInt64?,
     replaced: [MemoryID]

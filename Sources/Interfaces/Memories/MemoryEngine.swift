@@ -1,9 +1,10 @@
 internal import Crypto
 package import MemoryCore
 package import MemoryStorage
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// Why a library does not do what it was asked for.
 package enum LibraryFault: Error, Hashable, Sendable {
@@ -33,8 +34,8 @@ package enum LibraryFault: Error, Hashable, Sendable {
   case noFreeID(MemoryID)
 }
 
-/// What a node knows of memories: the facts in its live tables, and the texts of the spaces that it
-/// holds.
+/// The engine of agent memory at one node: metadata from the live tables, and the texts of the
+/// spaces that it replicates.
 ///
 /// ```
 /// state.db: facts ──► SpaceDirectory                whose is it, who may read it

@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 internal import Wire
@@ -32,7 +32,6 @@ package struct MemoryFilter: Hashable, Sendable {
   /// Whether a recall ranks each memory without its neighbours in its session.
   package var ignoresNeighbours = false
 
-  /// Leaves nothing out.
   package init() {}
 
   /// Whether it has a condition that programs before protocol version 7 do not know.

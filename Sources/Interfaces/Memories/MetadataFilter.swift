@@ -52,7 +52,6 @@ package struct MetadataFilter: Hashable, Sendable {
   package private(set) var json: [UInt8] = []
   private var conditions: [Condition] = []
 
-  /// Leaves nothing out.
   package init() {}
 
   /// Reads a filter.

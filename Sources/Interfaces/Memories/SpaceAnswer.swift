@@ -1,4 +1,4 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
 internal import Retrieval
@@ -15,7 +15,6 @@ package struct SpaceFinding: Hashable, Sendable {
   /// Its text, if that was asked for.
   package var text: [UInt8] = []
 
-  /// Names a memory.
   package init(
     _ memory: MemoryID, at position: ListPosition = ListPosition(time: 0, sequence: 0, tie: 0)
   ) {
@@ -47,7 +46,6 @@ package struct SpaceAnswer: Hashable, Sendable {
   /// Where a page goes on that ended early because its filter had passed over many memories.
   package var scannedThrough: ListPosition?
 
-  /// Has found nothing.
   package init() {}
 
   /// The extent to which another replica may have a more complete answer.

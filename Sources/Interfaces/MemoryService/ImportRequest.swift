@@ -1,10 +1,11 @@
 internal import Crypto
 internal import JSONText
 internal import Memories
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 /// Memories, uses, links and observations to be imported, as a client sends them.
 struct ImportRequest: Request {

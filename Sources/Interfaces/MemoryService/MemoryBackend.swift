@@ -1,9 +1,9 @@
 package import Memories
 package import MemoryCore
-package import OperationCore
 package import Primitives
 package import Records
 package import ServiceKit
+package import SwarmState
 
 /// Why something about memories could not be found out.
 package enum MemoryFault: Error, Sendable {

@@ -1,6 +1,6 @@
 package import JSONText
 internal import Memories
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
 package import ServiceKit

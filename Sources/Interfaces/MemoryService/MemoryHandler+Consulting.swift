@@ -1,10 +1,11 @@
 internal import FeedCore
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 /// What requests about memories have in common.
 extension MemoryHandler {

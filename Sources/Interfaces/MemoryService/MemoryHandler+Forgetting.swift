@@ -1,10 +1,11 @@
 internal import Crypto
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 /// `null` is refused here: it would be a condition that was lost, and delete more than was meant.
 private struct ForgetRequest: Request {

@@ -1,12 +1,13 @@
 internal import ControlCore
+internal import ControlService
 internal import Crypto
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
-internal import ControlService
+internal import SwarmState
 
 private struct ImportView: DescribedObject {
   /// The counts in the order in which a request records them.

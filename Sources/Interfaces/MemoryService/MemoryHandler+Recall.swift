@@ -1,9 +1,10 @@
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 private struct RecallRequest: Request {
   var query = ""

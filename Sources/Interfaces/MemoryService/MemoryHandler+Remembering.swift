@@ -1,10 +1,11 @@
 internal import JSONText
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 /// Something to be remembered, as a client says it.
 struct MemoryRequest: Request {

@@ -2,10 +2,11 @@ internal import Crypto
 internal import JSONText
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmState
 
 extension SpaceReaders {
   var name: String {

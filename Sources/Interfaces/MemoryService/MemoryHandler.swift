@@ -1,8 +1,8 @@
 package import ControlService
-internal import OperationCore
 internal import Primitives
 internal import Records
 package import ServiceKit
+internal import SwarmState
 
 /// The handler of one request about memories.
 ///

@@ -1,7 +1,7 @@
 internal import JSONText
 internal import Memories
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit

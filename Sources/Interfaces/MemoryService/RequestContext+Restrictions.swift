@@ -1,7 +1,8 @@
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Records
 package import ServiceKit
+internal import SwarmState
 
 extension RequestContext {
   /// Endpoints that erase a space or give others access to it, which outlasts any session.

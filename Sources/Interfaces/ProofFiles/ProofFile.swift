@@ -5,7 +5,7 @@ internal import Primitives
 package import Records
 internal import Wire
 
-/// The forms of files in which proofs, receipts and whole ledgers leave a node.
+/// The file formats of exported proofs, receipts and ledgers.
 package enum ProofFile {
   /// The form of a proof.
   package static func proofFormat(_ links: HandoverLinks) -> String {

@@ -10,7 +10,6 @@ package struct ReceiptFile: Hashable, Sendable {
   /// The proof beside it.
   package var proof: LedgerProof?
 
-  /// Joins the parts.
   package init(receipt: OperationReceipt, proof: LedgerProof? = nil) {
     self.receipt = receipt
     self.proof = proof

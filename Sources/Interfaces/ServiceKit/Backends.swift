@@ -1,8 +1,9 @@
 package import ControlCore
 package import Crypto
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
+package import SwarmState
 
 /// The node's clocks, its event loop and its protocol version.
 ///

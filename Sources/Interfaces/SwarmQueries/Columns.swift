@@ -1,6 +1,6 @@
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 extension TableSchema {
   /// The select list of all columns, with an expression in place of those that are not to be read.

@@ -1,8 +1,9 @@
 internal import AnswerCore
 package import ExecutionCore
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 internal import Wire
 
 /// The most answers to one question that a query reads.

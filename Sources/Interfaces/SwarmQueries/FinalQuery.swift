@@ -1,6 +1,6 @@
-internal import OperationCore
 package import Primitives
 package import Records
+internal import SwarmState
 
 /// A typed read of the finalized state: key lookups, and the decoder of what they find.
 package struct FinalQuery<Value> {
@@ -82,7 +82,6 @@ package struct FinalRows: Hashable, Sendable {
   /// The rows that answer each query, each with all columns of its table.
   package var rows: [[Row]]
 
-  /// Joins rows with their height.
   package init(height: UInt64, executedRoot: Digest, rows: [[Row]]) {
     self.height = height
     self.executedRoot = executedRoot

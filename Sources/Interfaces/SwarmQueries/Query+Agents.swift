@@ -1,6 +1,7 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 
 private let agentColumns = AgentRow.schema.selection()
 private let rankColumns = ScoreRow.schema.selection("s.") + ", a.name"

@@ -1,7 +1,8 @@
 package import AnswerCore
-package import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 
 private let answerColumns = AnswerRow.schema.selection()
 private let debateColumns = DebateRow.schema.selection()

@@ -1,7 +1,8 @@
 package import AnswerCore
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// The filters of a list of questions that SQL can apply or narrow.
 package struct QuestionConditions: Sendable {
@@ -20,7 +21,6 @@ package struct QuestionConditions: Sendable {
   /// The first and the last ID.
   package var idBounds: [ColumnValue]?
 
-  /// Admits every question.
   package init() {}
 }
 

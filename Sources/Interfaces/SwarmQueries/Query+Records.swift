@@ -1,6 +1,7 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
+package import SwarmState
 
 private let collectionColumns = CollectionRow.schema.selection()
 /// No reader needs the clock, which grows with the number of lanes.

@@ -1,5 +1,5 @@
-internal import OperationCore
 package import Records
+internal import SwarmState
 
 /// A typed read of a swarm's live tables: one SQL statement and the decoder of its rows.
 ///

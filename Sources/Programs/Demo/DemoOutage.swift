@@ -38,26 +38,26 @@ struct DemoOutageDrill: Sendable {
     guard awaitSettled(settings.killPlace) else { return nil }
     let last = try inspection.state(victim).frontier
     try nodes.kill(victim)
-    let killed = MonotonicClock.milliseconds
+    let killed = SystemClock.milliseconds
     let before = board.value.acknowledged
     report("killed node-\(victim + 1) with SIGKILL; its agents fail over to the next node")
     guard awaitSettled(settings.restartPlace) else { return nil }
     let target = try inspection.state(0).frontier
     let missed = NodeState.missing(last, of: target)
     let meanwhile = board.value.acknowledged - before
-    let started = MonotonicClock.milliseconds
+    let started = SystemClock.milliseconds
     report(
       "restarting node-\(victim + 1) after \(started - killed) ms; it missed \(missed) "
         + "bundles")
     try nodes.start([victim])
-    let ready = MonotonicClock.milliseconds
+    let ready = SystemClock.milliseconds
     var patience = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while NodeState.missing(try inspection.state(victim).frontier, of: target) > 0 {
       guard patience.pause() else {
         throw WorkFailure("node-\(victim + 1) did not catch up in time")
       }
     }
-    let level = MonotonicClock.milliseconds
+    let level = SystemClock.milliseconds
     report("node-\(victim + 1) caught up \(level - started) ms after its restart")
     return DemoOutage(
       node: victim + 1, question: settings.killPlace + 1,

@@ -29,11 +29,11 @@ struct DemoRun: Sendable {
     progress.tell(
       "asking \(cast.agents.count) \(panel.kind) \(questions.count) questions; answers and ground "
         + "truth are written at consistency level final …")
-    let start = MonotonicClock.milliseconds
+    let start = SystemClock.milliseconds
     let operationsBefore = try operations()
     let names = try ask(cast)
     let (verdicts, outage) = try settle(names, cast, start)
-    let milliseconds = MonotonicClock.milliseconds - start
+    let milliseconds = SystemClock.milliseconds - start
     return try inspect(
       names, cast, verdicts: verdicts, outage: outage, milliseconds: milliseconds,
       operationsBefore: operationsBefore)

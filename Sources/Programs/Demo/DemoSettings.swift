@@ -28,7 +28,6 @@ package struct DemoSettings: Sendable {
   /// The place of the node that is killed; the clients of the demonstration itself use the first.
   package static let victim = 2
 
-  /// The defaults.
   package init() {}
 
   /// The question, by its place, before whose settling the node is killed.

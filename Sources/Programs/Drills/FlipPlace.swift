@@ -1,4 +1,3 @@
-internal import Configuration
 internal import Database
 internal import Glibc
 internal import LaneStorage
@@ -61,7 +60,7 @@ struct FlipPlace {
     let path = "\(directory)/\(file.name)"
     let descriptor = open(path, O_RDWR | O_CLOEXEC)
     guard descriptor >= 0 else {
-      throw WorkFailure("\(path) cannot be opened: \(SystemText.describe(errno))")
+      throw WorkFailure("\(path) cannot be opened: \(SystemError.text(errno))")
     }
     defer { close(descriptor) }
     var byte: UInt8 = 0

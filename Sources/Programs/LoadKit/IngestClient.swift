@@ -22,7 +22,6 @@ package struct AnswerPattern: Sendable {
   /// the one before is answered.
   package var paceNanoseconds: UInt64?
 
-  /// Describes a pattern.
   package init(
     phase: IngestPhase, batchCount: Int = 100, level: String = "quorum",
     paceNanoseconds: UInt64? = nil

@@ -11,7 +11,6 @@ package struct PlainRequest: Sendable {
   /// The body; a request without one sends no content type.
   package var body: [UInt8]
 
-  /// Describes a request.
   package init(
     _ method: String, _ target: String, token: String? = nil, key: String? = nil,
     body: [UInt8] = []

@@ -18,7 +18,6 @@ package struct ResponseReader {
     /// What is wrong.
     package let description: String
 
-    /// Says what is wrong.
     package init(description: String) { self.description = description }
   }
 

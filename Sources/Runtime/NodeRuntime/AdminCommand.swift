@@ -4,6 +4,7 @@ internal import JSONText
 internal import Primitives
 package import QUICTransport
 package import Records
+package import SwarmRuntime
 
 /// What the operator of one node asks of it through its admin socket: one JSON object per line.
 package enum AdminCommand: Equatable, Sendable {

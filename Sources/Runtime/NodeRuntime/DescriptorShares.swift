@@ -1,6 +1,6 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import Configuration
+internal import ServiceKit
+internal import SwarmRuntime
 
 /// How many clients a node serves at a time.
 struct ClientPlaces {

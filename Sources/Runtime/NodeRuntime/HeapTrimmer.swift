@@ -13,7 +13,6 @@ package struct MemoryWatch {
   private var least = 0
   private var last = 0
 
-  /// Begins before the first look.
   package init() {}
 
   /// Takes a look at how many bytes the process holds; whether freed ones should be given back,

@@ -1,7 +1,7 @@
-internal import SwarmRuntime
 internal import AdminSocket
 internal import AgentService
 internal import Configuration
+internal import ControlService
 internal import ExecutionCore
 internal import JSONText
 internal import LaneStorage
@@ -10,6 +10,7 @@ internal import Primitives
 internal import QUICTransport
 internal import RaftCore
 internal import Records
+internal import SwarmRuntime
 internal import Telemetry
 
 /// What the operator may ask of this node on its own host, through a socket in its directory.

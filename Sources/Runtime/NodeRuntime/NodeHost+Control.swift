@@ -1,6 +1,6 @@
-internal import SwarmRuntime
 internal import AgentService
 internal import ControlCore
+internal import ControlService
 internal import ControlStorage
 internal import CoreKit
 internal import MembershipCore
@@ -11,6 +11,8 @@ internal import QUICTransport
 internal import RaftCore
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
 internal import Telemetry
 internal import Wire
 

@@ -1,6 +1,5 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import ControlCore
+internal import ControlService
 internal import CoordinatorCore
 internal import CoreKit
 internal import MembershipCore
@@ -8,6 +7,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import SwarmRuntime
 
 /// What the control plane says about itself.
 extension NodeHost {

@@ -1,11 +1,10 @@
-internal import Platform
-internal import SwarmRuntime
-internal import AgentService
 internal import CoreKit
 internal import ExecutionCore
-internal import LaneStorage
-internal import OperationCore
+internal import Platform
 internal import Primitives
+internal import ServiceKit
+internal import SwarmRuntime
+internal import SwarmState
 
 /// What this process takes, and the rest of what others have names for: see `CompatibilityMetrics`.
 extension NodeHost {

@@ -1,15 +1,15 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
 internal import Crypto
-internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import QUICTransport
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
+internal import SwarmState
 internal import Telemetry
 internal import Wire
 

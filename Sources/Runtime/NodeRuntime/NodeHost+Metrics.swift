@@ -1,18 +1,16 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import CausalClocks
 internal import ControlCore
 internal import ControlStorage
 internal import CoordinatorCore
-internal import FinalityStorage
 internal import GossipCore
-internal import LaneStorage
 internal import MembershipCore
 internal import MemoryStorage
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
+internal import ServiceKit
+internal import SwarmRuntime
 
 extension NodeHost: Measured {
   static let metrics: Metrics<NodeHost> = [

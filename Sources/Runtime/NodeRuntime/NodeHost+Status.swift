@@ -1,16 +1,17 @@
-internal import SwarmRuntime
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
+internal import ControlService
 internal import GossipCore
-internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
 internal import Primitives
 internal import QUICTransport
 internal import RaftCore
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
+internal import SwarmState
 
 extension NodeHost {
   /// What the node says about itself.

@@ -1,14 +1,13 @@
-internal import SwarmRuntime
 internal import AgentService
 internal import BFTCore
 internal import Configuration
 internal import Crypto
-internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import SwarmRuntime
 internal import Wire
 
 /// A ticket that is out.

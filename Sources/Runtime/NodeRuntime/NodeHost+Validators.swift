@@ -1,13 +1,14 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import BFTCore
 internal import Configuration
+internal import ControlService
 internal import CoreKit
 internal import ExecutionCore
 internal import JSONText
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
 internal import Telemetry
 
 /// What this node's operator says on who validates blocks.

@@ -1,7 +1,7 @@
-internal import SwarmRuntime
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
+internal import ControlService
 internal import ControlStorage
 internal import CoreKit
 internal import NodeCore
@@ -9,7 +9,9 @@ internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import ServiceKit
 internal import ServiceNotices
+internal import SwarmRuntime
 internal import Telemetry
 
 /// Runs a `NodeMachine` against the real world: one loop thread that owns everything here.

@@ -1,21 +1,21 @@
-package import Configuration
-package import Telemetry
-package import AgentService
-package import Reactor
-internal import SwarmRuntime
 internal import AdminSocket
 internal import AgentAPI
+package import AgentService
+package import Configuration
+internal import ControlStorage
+internal import CoreKit
 internal import HTTPServer
-internal import LaneStorage
 internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
+package import Reactor
 internal import Records
+internal import ServiceKit
 internal import ServiceNotices
+internal import SwarmRuntime
+package import Telemetry
 internal import WebSockets
-internal import ControlStorage
-internal import CoreKit
 
 /// The parts of a running node, in the order in which they stop.
 package final class NodeProcess {

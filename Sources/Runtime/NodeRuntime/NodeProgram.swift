@@ -1,10 +1,7 @@
-internal import SwarmRuntime
 internal import AdminSocket
 internal import AgentAPI
-internal import AgentService
 package import Configuration
 internal import HTTPServer
-internal import LaneStorage
 internal import NodeCore
 internal import Platform
 internal import Primitives
@@ -12,6 +9,7 @@ internal import QUICTransport
 internal import Reactor
 internal import Records
 internal import ServiceNotices
+internal import SwarmRuntime
 internal import Telemetry
 internal import WebSockets
 

@@ -1,5 +1,3 @@
-internal import SwarmRuntime
-internal import SnapshotCore
 internal import AgentService
 internal import BFTCore
 internal import Configuration
@@ -10,15 +8,17 @@ internal import Crypto
 internal import Glibc
 internal import GossipCore
 internal import HTTPServer
-internal import LaneStorage
 internal import MembershipCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SnapshotCore
+internal import SwarmRuntime
 internal import Telemetry
 internal import WebSockets
 

@@ -1,14 +1,12 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import ExecutionCore
-internal import FinalityStorage
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
 internal import SnapshotCore
+internal import SwarmRuntime
 internal import Telemetry
 internal import Wire
 

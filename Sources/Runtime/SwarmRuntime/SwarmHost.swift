@@ -1,16 +1,18 @@
-package import Primitives
-package import NodeCore
-package import Reactor
 package import AgentService
-package import Records
 internal import Configuration
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
 internal import LaneStorage
-internal import OperationCore
+package import NodeCore
 internal import Platform
+package import Primitives
 internal import QUICTransport
+package import Reactor
+package import Records
+package import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
 internal import Telemetry
 internal import Wire
 

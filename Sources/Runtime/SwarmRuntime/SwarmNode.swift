@@ -1,10 +1,12 @@
-package import Records
-package import CoreKit
-package import QUICTransport
-package import NodeCore
-package import Primitives
 package import AgentService
 internal import ControlCore
+package import ControlService
+package import CoreKit
+package import NodeCore
+package import Primitives
+package import QUICTransport
+package import Records
+package import ServiceKit
 
 /// The node as a swarm sees it. Everything is called on the loop thread.
 package protocol SwarmNode: NodeFacts {

@@ -1,7 +1,7 @@
-internal import MemoryStorage
 internal import Configuration
-internal import ControlStorage
 internal import LaneStorage
+internal import MemoryStorage
+internal import Platform
 
 /// The locations of one swarm's files.
 ///

@@ -1,16 +1,17 @@
-package import NodeCore
-package import CoreKit
 internal import AgentService
 internal import Configuration
+package import CoreKit
 internal import Crypto
+internal import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
-internal import OperationCore
+package import NodeCore
+internal import Platform
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 internal import Telemetry
-internal import ExecutionCore
-internal import Platform
 
 /// A swarm's open stores and the state recovered from them, until a `SwarmHost` runs them.
 package final class OpenedSwarm: Sendable {

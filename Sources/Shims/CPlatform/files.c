@@ -4,12 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <spawn.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-static int result_of(int value) { return value < 0 ? -errno : value; }
 
 int cplatform_direct_flag(void) { return O_DIRECT; }
 

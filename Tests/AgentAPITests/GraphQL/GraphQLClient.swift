@@ -4,7 +4,7 @@ import Crypto
 import Foundation
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

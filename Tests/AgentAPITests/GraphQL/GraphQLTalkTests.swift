@@ -3,7 +3,7 @@ import AgentService
 import GraphQLText
 import HTTPServer
 import JSONText
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

@@ -1,5 +1,4 @@
 import AgentAPI
-import AgentService
 import HTTPServer
 import JSONText
 import Testing

@@ -1,9 +1,9 @@
 import AgentAPI
-import AgentService
 import HTTPServer
 import JSONText
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// A node at the latest protocol version with a caller of every kind.

@@ -1,12 +1,13 @@
-import AgentService
 import Crypto
 import Foundation
 import Memories
 import MemoryCore
+import MemoryService
 import MemoryStorage
-import OperationCore
 import Primitives
 import Records
+import ServiceKit
+import SwarmQueries
 
 /// A real `MemoryEngine` in a temporary directory, with faults in place of its replicas.
 final class LocalMemories: MemoryBackend {

@@ -1,8 +1,6 @@
 import AgentAPI
-import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
 import Testing

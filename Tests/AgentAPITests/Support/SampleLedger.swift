@@ -4,6 +4,8 @@ import ExecutionCore
 import Merkle
 import Primitives
 import Records
+import ServiceKit
+import SwarmQueries
 import Wire
 
 /// A sample chain of four validators, with blocks, proofs and rows for the API to render. Receipts

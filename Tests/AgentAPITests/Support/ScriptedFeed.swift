@@ -2,6 +2,7 @@ import AgentAPI
 import AgentService
 import Primitives
 import Records
+import ServiceKit
 
 /// A scripted input for `RoomRegistry`.
 ///

@@ -1,7 +1,8 @@
 import AgentService
 import Database
-import OperationCore
+import Operations
 import Records
+import SwarmState
 
 /// The state tables in an in-memory SQLite database, so that the API's SQL is really run.
 final class StateDatabase: RowSource {

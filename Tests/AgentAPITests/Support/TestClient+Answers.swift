@@ -1,4 +1,4 @@
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

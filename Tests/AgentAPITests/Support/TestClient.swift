@@ -2,7 +2,6 @@ import AgentAPI
 import AgentService
 import HTTPServer
 import JSONText
-import OperationCore
 import Primitives
 import Records
 import Testing

@@ -5,9 +5,10 @@ import Crypto
 import ExecutionCore
 import GossipCore
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Wire
 
 /// A record of the service's calls to a node.

@@ -1,5 +1,5 @@
-import AgentService
 import ControlCore
+import ControlService
 import Crypto
 import NodeCore
 import Primitives

@@ -1,11 +1,12 @@
 import AgentService
 import Crypto
-import Merkle
 import GossipCore
+import Merkle
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 
 /// Sample values for what a node's process reports and the API only renders.
 struct SampleHost {

@@ -6,9 +6,10 @@ import Crypto
 import ExecutionCore
 import GossipCore
 import NodeCore
-import OperationCore
+import Operations
 import Primitives
 import Records
+import SwarmState
 
 /// A node without threads, files or sockets: it drives a real `SwarmMachine`, `ControlState` and
 /// `Ledger` on a manual clock, and performs their effects in memory.

@@ -2,7 +2,7 @@ import Archives
 import Configuration
 import Crypto
 import LedgerStorage
-import OperationCore
+import Operations
 import Primitives
 import Records
 import Testing

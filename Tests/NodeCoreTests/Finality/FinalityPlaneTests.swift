@@ -2,7 +2,6 @@ import BFTCore
 import CoreKit
 import Crypto
 import GossipCore
-import OperationCore
 import NodeCore
 import Primitives
 import Records

@@ -26,7 +26,6 @@ package struct QuestionWords: Hashable, Sendable {
   /// Ascending.
   private var stems: [UInt32] = []
 
-  /// Knows nothing of a question.
   package init() {}
 
   /// Reads a question.

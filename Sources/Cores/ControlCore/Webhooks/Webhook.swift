@@ -26,7 +26,6 @@ package struct WebhookTerms: Hashable, Sendable {
   /// What events are signed with.
   package let secret: Digest
 
-  /// Joins the parts.
   package init(
     id: WebhookID, owner: AgentID?, url: String, rooms: [String], types: [String], secret: Digest
   ) {
@@ -77,7 +76,6 @@ package struct WebhookProgress: Hashable, Sendable {
     /// Why it has failed last.
     package var reason: WebhookReason
 
-    /// Joins the parts.
     package init(event: String, count: UInt8, retryMilliseconds: UInt64, reason: WebhookReason) {
       self.event = event
       self.count = count
@@ -95,7 +93,6 @@ package struct WebhookProgress: Hashable, Sendable {
     /// Why it has failed last.
     package let reason: WebhookReason
 
-    /// Joins the parts.
     package init(event: String, milliseconds: UInt64, reason: WebhookReason) {
       self.event = event
       self.milliseconds = milliseconds

@@ -14,7 +14,6 @@ package struct KeepReceipt: Hashable, Sendable {
   /// Spaces of which the responder is no replica, as far as it knows.
   package var foreign: [SpaceID] = []
 
-  /// Creates a receipt without reservations.
   package init() {}
 }
 

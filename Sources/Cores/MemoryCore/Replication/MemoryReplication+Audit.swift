@@ -1,6 +1,6 @@
 internal import CoreKit
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

@@ -1,6 +1,6 @@
 internal import CoreKit
 package import Crypto
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 

@@ -1,5 +1,5 @@
 package import CoreKit
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 

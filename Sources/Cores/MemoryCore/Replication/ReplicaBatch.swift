@@ -1,4 +1,4 @@
-internal import OperationCore
+internal import Operations
 package import Primitives
 package import Records
 package import Wire
@@ -12,7 +12,6 @@ package struct ReplicaBatch: Hashable, Sendable {
     /// What its keys are derived from.
     package let seed: Digest
 
-    /// Names a secret.
     package init(space: SpaceID, seed: Digest) {
       self.space = space
       self.seed = seed
@@ -30,7 +29,6 @@ package struct ReplicaBatch: Hashable, Sendable {
   /// Texts, sealed.
   package var texts: [SealedText] = []
 
-  /// Holds nothing.
   package init() {}
 
   /// Whether there is nothing in it.
@@ -73,7 +71,6 @@ package struct ReplicaFetch: Hashable, Sendable {
   /// Memories whose texts it lacks.
   package var texts: [MemoryID] = []
 
-  /// Lacks nothing.
   package init() {}
 
   /// Whether it lacks nothing.

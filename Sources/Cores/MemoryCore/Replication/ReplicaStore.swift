@@ -1,5 +1,5 @@
 package import Crypto
-package import OperationCore
+package import Operations
 internal import Primitives
 package import Records
 
@@ -10,7 +10,6 @@ package struct MemoryReference: Hashable, Sendable {
   /// Its space.
   package let space: SpaceID
 
-  /// Names a memory in a space.
   package init(_ memory: MemoryID, in space: SpaceID) {
     self.memory = memory
     self.space = space
@@ -26,7 +25,6 @@ package struct MemoryFact: Sendable {
   /// Its timestamp.
   package let stamp: OperationStamp
 
-  /// Describes a stored operation.
   package init(row: Int64, operation: MemoryOperation?, stamp: OperationStamp) {
     self.row = row
     self.operation = operation
@@ -41,7 +39,6 @@ package struct ScanCheckpoint: Hashable, Sendable {
   /// A fingerprint of that fact and of the spaces that the node replicated.
   package let mark: [UInt8]
 
-  /// Describes a checkpoint.
   package init(row: Int64, mark: [UInt8]) {
     self.row = row
     self.mark = mark

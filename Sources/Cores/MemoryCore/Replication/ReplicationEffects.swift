@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 package import Records
 
 /// The outputs of `MemoryReplication`. The driver syncs the store before it carries them out.
@@ -14,7 +14,6 @@ package struct ReplicationEffects: Sendable {
   /// Spaces whose stored keys changed.
   package var changedKeys: [SpaceID] = []
 
-  /// Creates an empty buffer.
   package init() {}
 }
 
@@ -59,6 +58,5 @@ package struct ReplicationCounters: Hashable, Sendable {
   /// Parcels that were not sent because too much was queued for a member.
   package var parcelsDropped: UInt64 = 0
 
-  /// Creates counters at zero.
   package init() {}
 }

@@ -26,7 +26,6 @@ package struct ReplicaMember: Hashable, Sendable {
   /// Whether it is connected and alive.
   package var isReachable: Bool
 
-  /// Describes a member.
   package init(node: NodeID, lanes: [LaneID], isEdge: Bool = false, isReachable: Bool = true) {
     self.node = node
     self.lanes = lanes
@@ -50,7 +49,6 @@ package struct ReplicaView: Hashable, Sendable {
   /// An instant such that this node has every bundle that any member had then.
   package var completeAsOf: Instant?
 
-  /// Describes the cluster.
   package init(
     members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [], rules: UInt16 = 0,
     isCaughtUp: Bool = false, completeAsOf: Instant? = nil
@@ -75,7 +73,6 @@ package struct ReplicaWrite: Sendable {
   /// When it fails.
   package let deadline: Instant
 
-  /// Describes a write.
   package init(id: UInt64, parcel: ReplicaBatch, isQuorum: Bool, deadline: Instant) {
     self.id = id
     self.parcel = parcel
@@ -109,7 +106,6 @@ package struct ReplicaRequest: Hashable, Sendable {
   /// The encoded argument.
   package let body: [UInt8]
 
-  /// Describes a request.
   package init(_ kind: Kind, body: [UInt8]) {
     self.kind = kind
     self.body = body

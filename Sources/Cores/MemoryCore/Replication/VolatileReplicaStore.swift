@@ -1,5 +1,5 @@
 package import Crypto
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 
@@ -19,7 +19,6 @@ package struct VolatileReplicaStore: ReplicaStore, Sendable {
   private var texts = Texts()
   private var synced = Texts()
 
-  /// Creates an empty store.
   package init() {}
 
   /// A stand-in for encryption, which is random: the header of a sealed text, then `body` as it is.

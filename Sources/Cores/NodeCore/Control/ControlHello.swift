@@ -13,7 +13,6 @@ package struct ControlHello: Hashable, Sendable, WireCodable {
   /// Which life of its control log the speaker is in.
   package let life: UInt64
 
-  /// Joins the parts.
   package init(version: UInt16 = ControlHello.version, cluster: ClusterID, life: UInt64) {
     self.version = version
     self.cluster = cluster
@@ -40,7 +39,6 @@ package struct ForwardedCommand: Hashable, Sendable, WireCodable {
   /// How long its submitter still waits, in milliseconds.
   package let remainingMilliseconds: UInt32
 
-  /// Joins the parts.
   package init(command: [UInt8], remainingMilliseconds: UInt32) {
     self.command = command
     self.remainingMilliseconds = remainingMilliseconds
@@ -74,7 +72,6 @@ package struct ForwardRefusal: Hashable, Sendable, WireCodable {
   /// Why.
   package let reason: Reason
 
-  /// Joins the parts.
   package init(sequence: UInt64, reason: Reason) {
     self.sequence = sequence
     self.reason = reason

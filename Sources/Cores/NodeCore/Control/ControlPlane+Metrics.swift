@@ -38,7 +38,6 @@ package struct ControlPlaneCounters: Hashable, Sendable {
   package var diskHandovers: UInt64 = 0
   package var sessionsReopened: UInt64 = 0
 
-  /// Nothing counted.
   package init() {}
 }
 

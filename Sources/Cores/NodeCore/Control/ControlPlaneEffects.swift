@@ -17,7 +17,6 @@ package struct ControlPlaneEffects: Sendable {
     /// Whether it may be lost and overtaken: it is small, and the next one makes it worthless.
     package let isDatagram: Bool
 
-    /// Joins the parts.
     package init(peer: PeerIndex, message: ControlMessage, isDatagram: Bool) {
       self.peer = peer
       self.message = message
@@ -57,7 +56,6 @@ package struct ControlPlaneEffects: Sendable {
   /// Entries that were applied, for the simulator's checkers; filled only when asked for.
   package var applied: [RaftEntry] = []
 
-  /// No effects.
   package init() {}
 
   /// Drops what was to be said to a peer whose connection is gone: another one may have taken its

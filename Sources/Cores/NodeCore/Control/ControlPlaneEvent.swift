@@ -56,7 +56,6 @@ package struct ControlFreshness: Hashable, Sendable {
   /// The leader, as far as this node knows.
   package let leader: NodeID?
 
-  /// Joins the parts.
   package init(staleMilliseconds: UInt64?, index: UInt64, leader: NodeID?) {
     self.staleMilliseconds = staleMilliseconds
     self.index = index

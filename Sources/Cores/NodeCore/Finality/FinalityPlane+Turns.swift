@@ -1,9 +1,9 @@
 internal import BFTCore
 package import CoreKit
 package import GossipCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// What a turn does: answers the engine, and hands out what is final.
 ///

@@ -1,9 +1,9 @@
 package import BFTCore
 package import CoreKit
 internal import Crypto
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// The finality of a swarm at one node: which cut to propose, which to vote for, and what to
 /// execute.
@@ -264,6 +264,5 @@ package struct FinalityCounters: Hashable, Sendable {
   /// Blocks whose cut this node did not hold when they came.
   package var cutsAwaited: UInt64 = 0
 
-  /// Counters at zero.
   package init() {}
 }

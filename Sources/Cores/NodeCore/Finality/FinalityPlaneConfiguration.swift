@@ -1,9 +1,9 @@
+package import BFTCore
 package import CoreKit
 package import Crypto
-package import BFTCore
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// What the finality of a node's swarm is made with.
 package struct FinalityPlaneConfiguration: Sendable {
@@ -21,7 +21,6 @@ package struct FinalityPlaneConfiguration: Sendable {
   /// What these blocks may take in memory, in bytes, give or take one.
   package var backlogBytesMax = 64 << 20
 
-  /// Describes the finality of a chain.
   package init(engine: BFTConfiguration) {
     self.engine = engine
   }
@@ -44,7 +43,6 @@ package struct FinalityRecovery: Sendable {
   /// The rules of the next block.
   package var rules = RulesInForce.released
 
-  /// Joins the parts.
   package init(engine: BFTRecovery) {
     self.engine = engine
   }
@@ -91,7 +89,6 @@ package struct BlockRange: Sendable {
   /// A quorum's word on the end of the epoch before, when the first one begins its own.
   package let ending: Certificate?
 
-  /// Joins the parts.
   package init(
     first: UInt64, blocks: [Block], certificate: Certificate?, ending: Certificate? = nil
   ) {
@@ -115,7 +112,6 @@ package struct ExecutionReport: Hashable, Sendable {
   /// The rules of the next block.
   package let rules: RulesInForce
 
-  /// Joins the parts.
   package init(
     height: UInt64, root: Digest, nextDue: UInt64?, nextValidators: ValidatorSet?,
     rules: RulesInForce
@@ -160,7 +156,6 @@ package struct FinalityPlaneEffects: Sendable {
   /// to be taken out of the log, and the node to begin anew from what remains.
   package var withdrawal: LanePosition?
 
-  /// No effects.
   package init() {}
 
   /// Forgets everything and keeps the room.

@@ -56,7 +56,6 @@ package struct LaneWindow: Sendable {
   /// Whether outlines were asked for and have not come.
   var isLoading = false
 
-  /// Knows of nothing yet.
   package init() {}
 
   /// The last bundle that is in memory.

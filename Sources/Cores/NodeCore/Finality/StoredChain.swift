@@ -1,7 +1,7 @@
 package import BFTCore
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// What a node's ledger holds of its chain: from it follows where agreement goes on.
 package struct StoredChain: Sendable {
@@ -22,7 +22,6 @@ package struct StoredChain: Sendable {
     /// A quorum's word on the end of the epoch before, once it is here.
     package var handover: Certificate?
 
-    /// Joins the parts.
     package init(
       number: UInt64, parent: BlockReference, validators: ValidatorSet,
       handover: Certificate? = nil
@@ -57,7 +56,6 @@ package struct StoredChain: Sendable {
   /// The rules of the next block.
   package var rules = RulesInForce.released
 
-  /// Holds nothing.
   package init() {}
 
   /// The earliest epoch whose end no quorum has confirmed, if there is one.

@@ -22,6 +22,5 @@ package struct ClusterView: Hashable, Sendable {
   /// Until when nothing should be stamped: the host's clock may be wrong.
   package var doubtEnds: Instant?
 
-  /// Knows nobody.
   package init() {}
 }

@@ -1,8 +1,9 @@
 internal import AnswerCore
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// A hidden answer of another node, of whose key this node holds a share.

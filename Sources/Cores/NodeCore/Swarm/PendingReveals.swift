@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// An answer that nobody but its agent and this node knows.
 struct KeptAnswer: Sendable {

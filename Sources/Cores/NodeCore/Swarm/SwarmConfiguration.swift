@@ -1,8 +1,8 @@
 package import Crypto
 package import GossipCore
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// What a node is in a swarm, and its bounds.
 package struct SwarmConfiguration: Sendable {
@@ -39,7 +39,6 @@ package struct SwarmConfiguration: Sendable {
   /// For every choice by chance.
   package var seed: UInt64
 
-  /// Describes a swarm with default bounds.
   package init(
     key: SigningKey, epoch: Identifier<LaneEpoch>, cluster: ClusterID, swarm: SwarmID,
     seed: UInt64

@@ -1,7 +1,7 @@
 package import CoreKit
 package import GossipCore
-package import OperationCore
 package import Records
+package import SwarmState
 
 /// How a write ended for its submitter.
 package enum WriteOutcome: Hashable, Sendable {
@@ -45,7 +45,6 @@ package struct SwarmEffects: Sendable {
     /// The bundle on the wire.
     package let bytes: [UInt8]
 
-    /// Joins the parts.
     package init(peers: [PeerIndex], bytes: [UInt8]) {
       self.peers = peers
       self.bytes = bytes
@@ -73,7 +72,6 @@ package struct SwarmEffects: Sendable {
   /// What finality asks for.
   package var finality = FinalityPlaneEffects()
 
-  /// No effects.
   package init() {}
 
   /// Drops what was to be said to a peer whose connection is gone: another one may have taken its

@@ -1,9 +1,9 @@
 package import CoreKit
 package import Crypto
 package import GossipCore
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// A write as its submitter knows it.
 package struct WriteID: Hashable, Comparable, Sendable {

@@ -2,9 +2,9 @@ internal import CausalClocks
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// How the live tables follow the lanes: with a bounded effort in each turn, since one operation
 /// can concern every answer to a question.

@@ -1,8 +1,8 @@
 internal import BFTCore
 internal import CausalClocks
 internal import GossipCore
-internal import OperationCore
 internal import Records
+internal import SwarmState
 
 /// What a swarm does with what its node tells it of the cluster.
 extension SwarmMachine {

@@ -1,8 +1,9 @@
 internal import BFTCore
 internal import CoreKit
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Escrows: how a hidden answer outlives the node that took it. See `AnswerEscrow` and
 /// `HeldEscrows`.

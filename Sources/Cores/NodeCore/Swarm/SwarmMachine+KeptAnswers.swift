@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import CoreKit
 internal import GossipCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// Answers that are hidden until nobody can follow them any more (S7).
 ///

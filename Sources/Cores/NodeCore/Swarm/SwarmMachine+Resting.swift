@@ -1,7 +1,7 @@
 internal import CoreKit
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Answers to questions that are over leave the memory, a few now and then, and come back when an
 /// operation needs them.

@@ -2,9 +2,10 @@ internal import CausalClocks
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-package import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
+package import SwarmState
 internal import Wire
 
 /// A write that is queued for the next own bundle.

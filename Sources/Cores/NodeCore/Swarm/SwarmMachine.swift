@@ -2,9 +2,9 @@ internal import CausalClocks
 package import CoreKit
 internal import Crypto
 package import GossipCore
-package import OperationCore
 package import Primitives
 internal import Records
+package import SwarmState
 internal import Wire
 
 /// One swarm at one node: lanes, live tables, quorums and the group commit of its own operations.

@@ -40,10 +40,8 @@ package struct MemoryMetadata: OperationBody {
   /// The first protocol version with restricted cards, removed links, keys and metadata.
   package static let keyRules: UInt16 = 7
 
-  /// Says nothing yet.
   init(isRestricted: Bool = false) { self.isRestricted = isRestricted }
 
-  /// Describes a memory.
   package init(
     agent: AgentID, space: SpaceID, memory: MemoryID, form: MemoryForm,
     expiresMilliseconds: UInt64 = 0, replaced: [MemoryID] = [], digest: Digest, byteCount: UInt32
@@ -87,10 +85,8 @@ package struct InsightSupport: OperationBody {
   /// Whether the agent stands by it.
   package var isSupporting = true
 
-  /// Says nothing yet.
   init() {}
 
-  /// Says whether an agent stands by an insight.
   package init(agent: AgentID, space: SpaceID, memory: MemoryID, isSupporting: Bool) {
     self.agent = agent
     self.space = space

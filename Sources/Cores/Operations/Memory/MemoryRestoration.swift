@@ -18,7 +18,6 @@ package struct MemoryRestoration: OperationBody {
   /// The card that names the new text.
   package var copy = MemoryID(high: 0, low: 0)
 
-  /// Creates a blank restoration, for decoding.
   init() {}
 
   /// Restores the text of a memory.

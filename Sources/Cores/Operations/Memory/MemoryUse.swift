@@ -43,10 +43,8 @@ package struct MemoryUse: OperationBody {
   /// How many tokens of a model it took.
   package var tokens: UInt64 = 0
 
-  /// Says nothing yet.
   init() {}
 
-  /// Describes a use.
   package init(
     agent: AgentID, space: SpaceID, memory: MemoryID, request: CountRequestID, isSuccess: Bool,
     reward: SignedShare, milliseconds: UInt64, tokens: UInt64
@@ -98,7 +96,6 @@ package struct MemoryLink: OperationBody {
   /// Whether the agent withdraws its claim; only the ends and the relation count then.
   package private(set) var isRemoved = false
 
-  /// Says nothing yet.
   init(isRemoved: Bool = false) { self.isRemoved = isRemoved }
 
   /// Withdraws an agent's claim of a link.
@@ -111,7 +108,6 @@ package struct MemoryLink: OperationBody {
     isRemoved = true
   }
 
-  /// Describes a link.
   package init(
     agent: AgentID, space: SpaceID, source: MemoryID, target: MemoryID, relation: String,
     uplift: SignedShare, confidenceMillionths: UInt32, reason: MemoryID?
@@ -163,10 +159,8 @@ package struct MemoryObservation: OperationBody {
   /// What came of it.
   package var outcome = SignedShare(0)
 
-  /// Says nothing yet.
   init() {}
 
-  /// Describes an observation.
   package init(
     agent: AgentID, space: SpaceID, source: MemoryID, target: MemoryID, request: CountRequestID,
     isWith: Bool, outcome: SignedShare

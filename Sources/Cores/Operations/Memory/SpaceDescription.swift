@@ -44,10 +44,8 @@ package struct SpaceDescription: OperationBody {
   /// The public key to which texts are sealed for its holders.
   package var key = Digest.zero
 
-  /// Says nothing yet.
   init() {}
 
-  /// Describes a space.
   package init(
     agent: AgentID, space: SpaceID, name: String, readers: SpaceReaders, label: String = "",
     holders: UInt8 = 0, lifetimeSeconds: UInt64 = 0, key: Digest
@@ -89,7 +87,6 @@ package struct SpaceAdmission: OperationBody {
   /// What that agent may do.
   package var right = SpaceRight.nothing
 
-  /// Says nothing yet.
   init() {}
 
   /// Lets an agent in, or out.
@@ -121,7 +118,6 @@ package struct Forgetting: OperationBody {
   /// The memory; `nil`: the space and all that it holds.
   package var memory: MemoryID?
 
-  /// Says nothing yet.
   init() {}
 
   /// Forgets a memory, or a whole space.
@@ -148,7 +144,6 @@ package struct SpaceErasure: OperationBody {
   /// The space.
   package var space = SpaceID(high: 0, low: 0)
 
-  /// Says nothing yet.
   init() {}
 
   /// Confirms that nothing is left of a space.
@@ -170,7 +165,6 @@ package struct NodeLabels: OperationBody {
   /// The labels, with a space between two; or nothing.
   package var labels = ""
 
-  /// Says nothing yet.
   init() {}
 
   /// Says what a node is for.

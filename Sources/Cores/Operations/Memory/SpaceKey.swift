@@ -13,10 +13,8 @@ package struct SpaceKey: OperationBody {
   /// The public key.
   package var key = Digest.zero
 
-  /// Creates a blank for decoding.
   init() {}
 
-  /// Names an additional key.
   package init(agent: AgentID, space: SpaceID, key: Digest) {
     self.agent = agent
     self.space = space

@@ -67,7 +67,6 @@ package struct RaftHardState: Hashable, Sendable {
   /// An index that is known to be committed: may lag behind, never ahead.
   package var commit: UInt64
 
-  /// Joins the parts.
   package init(term: UInt64 = 0, vote: RaftID? = nil, commit: UInt64 = 0) {
     self.term = term
     self.vote = vote

@@ -20,7 +20,6 @@ package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
   /// The digest of each chunk, in order: each can be verified when it comes.
   package let chunkDigests: [Digest]
 
-  /// Joins the parts.
   package init(
     index: UInt64, term: UInt64, configuration: RaftConfiguration, byteCount: UInt64,
     chunkDigests: [Digest]

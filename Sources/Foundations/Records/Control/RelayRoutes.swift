@@ -27,7 +27,6 @@ package struct RelayDuty: Hashable, Sendable {
   /// To whom it is handed on.
   package let children: [RelayBranch]
 
-  /// Joins the parts.
   package init(parents: [NodeID], children: [RelayBranch]) {
     self.parents = parents
     self.children = children
@@ -41,7 +40,6 @@ package struct RelayRoutes: Hashable, Sendable {
   /// The duties by origin. An origin without an entry reaches everybody without help from here.
   package var duties: SortedMap<NodeID, RelayDuty>
 
-  /// Joins the parts.
   package init(own: [RelayBranch]?, duties: SortedMap<NodeID, RelayDuty>) {
     self.own = own
     self.duties = duties

@@ -51,7 +51,6 @@ package struct BlockHeader: Hashable, Sendable {
   /// The validators of the epoch.
   package var validatorSetHash: Digest
 
-  /// Joins the fields.
   package init(
     chain: ChainID, epoch: UInt64, height: UInt64, view: UInt64, parentView: UInt64,
     parentHash: Digest, proposer: UInt16, timestamp: UInt64, bodyRoot: Digest,
@@ -92,7 +91,6 @@ package struct CutAdvance: Hashable, Sendable {
   /// That bundle's header digest, which fixes everything before it in the lane.
   package let digest: Digest
 
-  /// Names the new end of a lane.
   package init(lane: LaneID, number: UInt64, digest: Digest) {
     self.lane = lane
     self.number = number

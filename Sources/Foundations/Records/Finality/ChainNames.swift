@@ -31,7 +31,6 @@ package struct BlockReference: Hashable, Sendable {
   /// The digest of its header; for height 0 the chain's name.
   package let hash: Digest
 
-  /// Names a block.
   package init(epoch: UInt64, view: UInt64, height: UInt64, hash: Digest) {
     self.epoch = epoch
     self.view = view

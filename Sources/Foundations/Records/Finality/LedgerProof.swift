@@ -36,7 +36,6 @@ package struct EpochHandover: Hashable, Sendable {
   /// The signatures of a quorum of those before.
   package var certificate: Certificate
 
-  /// Joins the parts.
   package init(boundary: Digest, validators: ValidatorSet, certificate: Certificate) {
     self.boundary = boundary
     self.validators = validators
@@ -63,7 +62,6 @@ package struct FinalRowPath: Hashable, Sendable {
   /// The way through the tree over rows.
   package var path: TrieProof
 
-  /// Joins the parts.
   package init(table: UInt16, key: [ColumnValue], values: [ColumnValue]?, path: TrieProof) {
     self.table = table
     self.key = key
@@ -133,7 +131,6 @@ package struct LedgerProof: Hashable, Sendable {
   /// What is shown.
   package var subject: LedgerProofSubject
 
-  /// Joins the parts.
   package init(
     chain: ChainID, height: UInt64, rowsRoot: Digest, lanesRoot: Digest, headers: [BlockHeader],
     certificate: Certificate?, handovers: [EpochHandover], links: HandoverLinks = .epochs,

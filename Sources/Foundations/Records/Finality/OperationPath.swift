@@ -9,7 +9,6 @@ package struct PathStep: Hashable, Sendable {
   /// The other hash.
   package let hash: Digest
 
-  /// Makes a step.
   package init(isLeft: Bool, hash: Digest) {
     self.isLeft = isLeft
     self.hash = hash
@@ -45,7 +44,6 @@ package struct OperationPath: Hashable, Sendable {
   /// nothing, so the steps say their side and not a place.
   package var lanesPath: [PathStep]
 
-  /// Joins the parts.
   package init(
     operation: [UInt8], index: Int, operationPath: [Digest], header: SignedHeader,
     laneCount: UInt64, lastSequence: UInt64, lanePath: [Digest], lanesPath: [PathStep]

@@ -33,7 +33,6 @@ package struct RowProof: Hashable, Sendable {
   /// The way through the tree over rows.
   package let path: TrieProof
 
-  /// Joins the parts.
   package init(height: UInt64, rowsRoot: Digest, lanesRoot: Digest, path: TrieProof) {
     self.height = height
     self.rowsRoot = rowsRoot

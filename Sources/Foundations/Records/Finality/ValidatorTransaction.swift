@@ -58,7 +58,6 @@ package struct Reconfiguration: Hashable, Sendable {
   /// The consent: a certificate whose hash is that of the two lists.
   package let consent: Certificate
 
-  /// Joins the parts.
   package init(added: [NodeID], removed: [NodeID], consent: Certificate) {
     self.added = added
     self.removed = removed
@@ -114,7 +113,6 @@ package struct ProposedChange: Hashable, Sendable {
   /// Who consents, ascending.
   package let consenting: [NodeID]
 
-  /// Joins the parts.
   package init(added: [NodeID], removed: [NodeID], consenting: [NodeID]) {
     self.added = added
     self.removed = removed

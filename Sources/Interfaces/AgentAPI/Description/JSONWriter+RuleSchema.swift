@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 /// The words in which the schema of a request is written.
 enum SchemaDialect {

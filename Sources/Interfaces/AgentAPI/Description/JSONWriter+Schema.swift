@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 /// Shapes of answers as JSON Schema.
 extension JSONWriter {

@@ -1,9 +1,11 @@
 internal import AgentService
 internal import ControlCore
+internal import ControlService
 internal import HTTPServer
 internal import JSONText
-internal import OperationCore
+internal import Operations
 internal import Records
+internal import ServiceKit
 
 /// The OpenAPI description of the interface, made from the routes' own rules.
 struct OpenAPIDocument {

@@ -3,6 +3,7 @@ internal import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// A request for an endpoint that a door has read from a message of its own, and not from a path.
 struct OperationCall {

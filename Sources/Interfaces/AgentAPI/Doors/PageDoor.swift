@@ -1,6 +1,7 @@
 internal import AgentService
 internal import Assets
 internal import HTTPServer
+internal import ServiceKit
 
 /// The page for people: files that are part of the program.
 ///

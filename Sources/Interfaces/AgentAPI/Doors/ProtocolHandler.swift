@@ -1,5 +1,5 @@
-internal import AgentService
 internal import HTTPServer
+internal import ServiceKit
 
 /// What serves the requests of a route in a form of its own.
 ///

@@ -1,6 +1,6 @@
-internal import AgentService
 internal import GraphQLText
 internal import JSONText
+internal import ServiceKit
 
 /// What requests say, as arguments.
 extension GraphQLBuilder {

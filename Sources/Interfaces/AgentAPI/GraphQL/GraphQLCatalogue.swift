@@ -1,6 +1,7 @@
 internal import AgentService
 package import GraphQLText
 internal import JSONText
+internal import ServiceKit
 
 /// The schema that clients of GraphQL see, and how its fields are loaded.
 package struct GraphQLCatalogue: Sendable {

@@ -2,6 +2,7 @@ internal import AgentService
 internal import GraphQLText
 internal import HTTPServer
 internal import JSONText
+internal import ServiceKit
 
 extension Route {
   static let graphQL = Route(

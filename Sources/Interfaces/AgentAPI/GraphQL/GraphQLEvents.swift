@@ -2,6 +2,7 @@ package import AgentService
 package import GraphQLText
 internal import JSONText
 internal import Records
+internal import ServiceKit
 
 /// The one subscription: events of rooms, in batches.
 enum GraphQLEvents {

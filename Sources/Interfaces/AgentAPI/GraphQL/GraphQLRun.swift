@@ -3,6 +3,7 @@ internal import GraphQLText
 internal import HTTPServer
 internal import JSONText
 internal import Records
+internal import ServiceKit
 
 /// Who sent a request, and what it has seen.
 struct GraphQLCaller {

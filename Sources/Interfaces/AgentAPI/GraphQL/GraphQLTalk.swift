@@ -2,6 +2,7 @@ internal import AgentService
 internal import GraphQLText
 internal import JSONText
 internal import Primitives
+internal import ServiceKit
 
 /// A conversation in the subprotocol `graphql-transport-ws`: queries, mutations and the
 /// subscription, each under a name that the client gives it.

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 extension FieldRule {
   /// Converts a tool argument to the declared type where hosts and models are known to send

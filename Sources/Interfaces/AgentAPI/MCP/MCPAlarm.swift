@@ -1,5 +1,5 @@
-internal import AgentService
 internal import Primitives
+internal import ServiceKit
 
 /// One instant at which somebody who follows events does something.
 final class MCPAlarm {

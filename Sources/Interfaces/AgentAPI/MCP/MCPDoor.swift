@@ -2,6 +2,7 @@ internal import AgentService
 internal import HTTPServer
 internal import JSONText
 internal import Records
+internal import ServiceKit
 
 extension Route {
   static let mcp = Route(

@@ -2,6 +2,7 @@ internal import AgentService
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// Collects what happens in rooms for one answer: what comes close together, after a wait for the
 /// first of it.

@@ -3,6 +3,7 @@ internal import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 extension MCPExchange {
   /// Does what a model asks for. Whatever stands against that is a result, too.

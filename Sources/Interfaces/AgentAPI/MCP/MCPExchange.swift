@@ -1,6 +1,7 @@
 internal import AgentService
 internal import HTTPServer
 internal import JSONText
+internal import ServiceKit
 
 /// A request of a client with all that it takes to answer it.
 struct MCPExchange {

@@ -1,4 +1,3 @@
-internal import AgentService
 internal import HTTPServer
 internal import JSONText
 

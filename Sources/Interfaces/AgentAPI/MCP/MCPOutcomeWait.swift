@@ -1,6 +1,7 @@
 internal import AgentService
 internal import JSONText
 internal import Primitives
+internal import ServiceKit
 
 /// Waits until a question is settled, for as long as a client surely waits.
 ///

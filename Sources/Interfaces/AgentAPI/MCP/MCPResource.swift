@@ -1,6 +1,7 @@
 internal import AgentService
 internal import HTTPServer
 internal import JSONText
+internal import ServiceKit
 
 /// Something that clients can read under an address and hear of when it changes.
 struct MCPResource {

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 /// The result of a request, before it is said which generation of clients gets it.
 struct MCPResult {

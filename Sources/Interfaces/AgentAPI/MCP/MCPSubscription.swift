@@ -2,6 +2,7 @@ internal import AgentService
 internal import HTTPServer
 internal import JSONText
 internal import Primitives
+internal import ServiceKit
 
 /// One client that hears of resources that change, on the stream that answers its request.
 final class MCPSubscription: EventFollower {

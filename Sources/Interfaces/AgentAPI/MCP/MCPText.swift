@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 /// Results as text that models read well: a line for each member, without the marks of JSON.
 ///

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import JSONText
+internal import ServiceKit
 
 /// Something that a model can have done, with the endpoints that do it.
 struct MCPTool: Sendable {

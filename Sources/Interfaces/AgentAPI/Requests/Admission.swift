@@ -1,6 +1,7 @@
 internal import AgentService
 internal import HTTPServer
 internal import Primitives
+internal import ServiceKit
 
 /// Lets reads with large results start once the node's byte budget has room for them.
 ///

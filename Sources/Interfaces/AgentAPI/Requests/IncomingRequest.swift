@@ -1,8 +1,8 @@
-internal import AgentService
 internal import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// A request on its way in, and how what HTTP says is read from it.
 struct IncomingRequest {

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import HTTPServer
+internal import ServiceKit
 
 /// Content negotiation, as much of it as an interface of one media type needs.
 enum MediaTypes {

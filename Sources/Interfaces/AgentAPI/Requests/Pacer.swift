@@ -1,5 +1,6 @@
 internal import AgentService
 internal import Primitives
+internal import ServiceKit
 
 /// Spreads expensive work over turns of the event loop, so that heartbeats and health checks run in
 /// between. Costs are estimates in microseconds: the loop's clock stands still during a turn.

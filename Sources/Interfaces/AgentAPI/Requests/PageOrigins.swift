@@ -1,5 +1,5 @@
-package import AgentService
 package import HTTPServer
+package import ServiceKit
 
 /// Which pages may use a node from within a browser (RFC 6454, and the Fetch standard's CORS).
 ///

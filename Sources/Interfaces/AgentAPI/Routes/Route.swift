@@ -1,5 +1,6 @@
 internal import AgentService
 internal import HTTPServer
+internal import ServiceKit
 
 /// One part of a route's path.
 enum PathPart: Equatable, Sendable {

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import HTTPServer
+internal import ServiceKit
 
 /// Finds the route of a request without looking at every one: routes are grouped by the first part
 /// of their path that tells them apart, the one behind `/v1`.

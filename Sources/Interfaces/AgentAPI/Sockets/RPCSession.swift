@@ -1,7 +1,8 @@
 internal import AgentService
 internal import JSONText
-internal import OperationCore
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// A conversation in `swarmoracle.v1`: one JSON object in each message.
 ///

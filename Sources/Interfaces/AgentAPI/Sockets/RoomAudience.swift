@@ -1,5 +1,6 @@
 internal import AgentService
 internal import Records
+internal import ServiceKit
 
 /// All who are at the present end of a room.
 final class RoomAudience: EventFollower {

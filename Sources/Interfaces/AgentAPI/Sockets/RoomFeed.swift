@@ -1,5 +1,6 @@
 package import AgentService
 package import Records
+package import ServiceKit
 
 /// Where rooms are followed: the node's events, or what stands for them in a test.
 package protocol RoomFeed: AnyObject {

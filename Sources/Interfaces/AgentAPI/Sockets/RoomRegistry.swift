@@ -2,6 +2,7 @@ internal import AgentService
 internal import JSONText
 package import Primitives
 internal import Records
+internal import ServiceKit
 
 /// The rooms that clients follow over sockets.
 ///

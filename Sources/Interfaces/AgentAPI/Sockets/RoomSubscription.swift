@@ -1,5 +1,6 @@
 internal import AgentService
 internal import Records
+internal import ServiceKit
 
 /// One client's place in a room.
 final class RoomSubscription: EventFollower {

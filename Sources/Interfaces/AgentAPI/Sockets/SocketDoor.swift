@@ -1,5 +1,6 @@
 internal import AgentService
 internal import HTTPServer
+internal import ServiceKit
 
 extension Route {
   static let socket = Route(

@@ -3,6 +3,7 @@ internal import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// A client that follows rooms over server-sent events.
 ///

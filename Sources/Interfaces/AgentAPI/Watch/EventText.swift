@@ -1,5 +1,5 @@
-internal import AgentService
 internal import ControlCore
+internal import ControlService
 internal import JSONText
 internal import Records
 

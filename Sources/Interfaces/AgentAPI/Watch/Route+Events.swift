@@ -1,6 +1,7 @@
 internal import AgentService
 internal import HTTPServer
 internal import Records
+internal import ServiceKit
 
 /// Which rooms a route for events is about.
 enum RoomsAsked: Sendable {

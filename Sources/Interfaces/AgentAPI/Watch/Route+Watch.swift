@@ -1,6 +1,7 @@
 internal import AgentService
 internal import ControlCore
 internal import HTTPServer
+internal import ServiceKit
 
 // What this door gives in a form of its own.
 

@@ -1,8 +1,10 @@
 internal import AgentService
 internal import ControlCore
+internal import ControlService
 internal import HTTPServer
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// The watches of the control state, and the streams of events, which share its places and its
 /// time.

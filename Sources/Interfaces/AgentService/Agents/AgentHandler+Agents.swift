@@ -1,8 +1,10 @@
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 extension Endpoint<AgentHandler> {
   static let agents: [Endpoint] = [

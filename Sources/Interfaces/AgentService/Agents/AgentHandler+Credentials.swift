@@ -1,8 +1,11 @@
 internal import ControlCore
+internal import ControlService
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 extension Endpoint<AgentHandler> {
   static let credentials: [Endpoint] = [

@@ -1,7 +1,8 @@
-internal import OperationCore
 internal import Primitives
 internal import Records
+package import ServiceKit
 package import SwarmQueries
+internal import SwarmState
 
 extension Correlation: DescribedObject {
   /// Cohen's kappa: 1 for always the same, 0 for no more often than by chance.

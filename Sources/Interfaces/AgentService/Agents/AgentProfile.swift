@@ -1,7 +1,9 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
 package import SwarmQueries
+internal import SwarmState
 
 /// What an agent says of itself.
 struct AgentProfile: Request {

@@ -1,5 +1,6 @@
 package import JSONText
-internal import OperationCore
+internal import Operations
+package import ServiceKit
 
 /// The words for categories.
 enum CategoryNames {

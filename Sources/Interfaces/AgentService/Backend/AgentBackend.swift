@@ -1,9 +1,14 @@
 package import AnswerCore
+package import ControlService
 internal import Crypto
 package import ExecutionCore
-package import OperationCore
+package import MemoryService
+package import Operations
 package import Primitives
 package import Records
+package import ServiceKit
+package import SwarmQueries
+package import SwarmState
 
 /// All that the services need of a node. Code that needs less depends on one of the parts.
 ///
@@ -126,7 +131,6 @@ package struct Ticketing: Sendable {
   /// When it ends, in milliseconds since 1970.
   package var expiresMilliseconds: UInt64
 
-  /// Describes a ticket.
   package init(text: String, expiresMilliseconds: UInt64) {
     self.text = text
     self.expiresMilliseconds = expiresMilliseconds

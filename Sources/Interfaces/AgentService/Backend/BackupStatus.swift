@@ -30,6 +30,5 @@ package struct BackupStatus: Sendable {
   /// The newest first.
   package var backups: [Backup] = []
 
-  /// Describes a node without a schedule.
   package init() {}
 }

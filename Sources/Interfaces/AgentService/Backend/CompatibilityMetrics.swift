@@ -1,8 +1,11 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
 
 /// What a node counts under names that others have chosen: dashboards and alarms that were made for
 /// those show this node, too.

@@ -1,6 +1,7 @@
 package import ExecutionCore
 package import Primitives
 package import Records
+package import ServiceKit
 package import SwarmQueries
 
 /// The final ledger of the node as the agents' door needs it.
@@ -83,7 +84,6 @@ package struct LedgerHead: Hashable, Sendable {
   /// The last height whose execution root a final block vouches for: proofs are of this height.
   package var provenHeight: UInt64
 
-  /// Describes a chain.
   package init(
     chain: ChainID, stopped: String?, isValidator: Bool, epoch: UInt64, validators: ValidatorSet,
     lastHeight: UInt64, isEnding: Bool, changes: [ProposedChange], view: UInt64,
@@ -114,7 +114,6 @@ package struct LedgerBlock: Hashable, Sendable {
   /// A quorum's `finalize` for exactly this block; `nil` when it is final through a descendant.
   package var certificate: Certificate?
 
-  /// Joins a block and its certificate.
   package init(block: Block, certificate: Certificate?) {
     self.block = block
     self.certificate = certificate
@@ -134,7 +133,6 @@ package struct EpochDescription: Hashable, Sendable {
   /// quorum has signed.
   package var handover: Certificate?
 
-  /// Describes an epoch.
   package init(
     epoch: UInt64, parent: BlockReference, validators: ValidatorSet, handover: Certificate?
   ) {

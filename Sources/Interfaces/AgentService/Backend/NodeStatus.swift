@@ -1,6 +1,7 @@
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
+package import ServiceKit
 
 /// What waits at a node, for those who look every second.
 package struct NodeHealth: Sendable {
@@ -130,7 +131,6 @@ package struct PeerStatus: Sendable {
   /// The last round-trip time in microseconds; `nil` before the first.
   package var roundTripMicroseconds: UInt64?
 
-  /// Describes a peer.
   package init(
     node: NodeID, address: String, isConnected: Bool, behindBundles: UInt64,
     roundTripMicroseconds: UInt64?
@@ -164,7 +164,6 @@ package struct LaneStatus: Sendable {
   /// Whether two different bundles with one number are known.
   package var isForked: Bool
 
-  /// Describes a lane.
   package init(
     lane: LaneID, node: NodeID, number: UInt64, syncedNumber: UInt64, base: UInt64 = 0,
     operations: UInt64, lastTime: HybridTime, root: Digest, isForked: Bool
@@ -190,7 +189,6 @@ package struct TicketRequest: Hashable, Sendable {
   /// The client's name for the request; a retry with it gets the same ticket while that is valid.
   package var idempotencyKey: String?
 
-  /// Describes a ticket.
   package init(role: MemberRole, validSeconds: Int, idempotencyKey: String? = nil) {
     self.idempotencyKey = idempotencyKey
     self.role = role

@@ -1,3 +1,5 @@
+internal import ServiceKit
+
 /// A change that the operator asked for.
 package struct OperatorAction: Hashable, Sendable {
   /// The name of the endpoint.

@@ -1,3 +1,7 @@
+internal import ControlService
+internal import MemoryService
+package import ServiceKit
+
 /// An endpoint as a door runs it.
 package typealias ServiceEndpoint = Endpoint<(service: AgentService, context: RequestContext)>
 

@@ -1,5 +1,6 @@
 internal import Primitives
 package import Records
+package import ServiceKit
 
 /// Reading one's own writes at any node: a request that names a position is served by a node that
 /// is that far.

@@ -1,7 +1,9 @@
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
 internal import SwarmQueries
+package import SwarmState
 
 /// Doing once what many requests ask for.
 extension AgentService {

@@ -1,8 +1,12 @@
 package import ControlCore
+internal import ControlService
 internal import Crypto
-internal import OperationCore
+package import MemoryService
 package import Primitives
 internal import Records
+package import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
 
 /// The node's API, independent of any transport.
 ///

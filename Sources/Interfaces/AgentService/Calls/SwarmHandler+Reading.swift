@@ -1,6 +1,7 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
 
 /// Reading what is stored, on other threads.

@@ -1,6 +1,8 @@
-internal import OperationCore
+internal import ControlService
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// A handler of one request that reads or writes the swarm's tables.
 protocol SwarmHandler: LaneHandler, SendableMetatype {

@@ -1,5 +1,6 @@
-internal import OperationCore
 internal import Records
+package import ServiceKit
+internal import SwarmState
 
 extension AgentService {
   /// The room of the question that a request's path names, which this node must know.

@@ -1,8 +1,10 @@
 internal import AnswerCore
-internal import OperationCore
+internal import ControlService
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// States: what is computed, and so at present. They have no history, and another node may see them
 /// otherwise.

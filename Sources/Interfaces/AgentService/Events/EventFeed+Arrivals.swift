@@ -3,6 +3,7 @@ package import ExecutionCore
 internal import FeedCore
 internal import Primitives
 package import Records
+internal import ServiceKit
 
 /// What comes to the disk, and who is to hear of it.
 extension EventFeed {

@@ -2,6 +2,7 @@ internal import ExecutionCore
 internal import FeedCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// Serving those who lack something, one by one, until they have what the others have.
 extension EventFeed {

@@ -1,8 +1,10 @@
 internal import FeedCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// Telling those who have the same what comes next.
 extension EventFeed {

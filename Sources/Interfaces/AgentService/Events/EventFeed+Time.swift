@@ -1,7 +1,9 @@
+internal import ControlService
 internal import FeedCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// When followers are told, and what changes by itself.
 extension EventFeed {

@@ -1,7 +1,9 @@
+internal import ControlService
 internal import FeedCore
-internal import OperationCore
 internal import Primitives
 package import Records
+package import ServiceKit
+internal import SwarmState
 
 /// The events of this node: whatever is on its disk, in rooms, with cursors that every node
 /// understands.

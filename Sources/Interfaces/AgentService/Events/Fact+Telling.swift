@@ -1,8 +1,10 @@
 internal import ControlCore
+internal import ControlService
 internal import JSONText
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// Facts: what stands in lanes and in the control state, as clients are told.
 extension AgentService {

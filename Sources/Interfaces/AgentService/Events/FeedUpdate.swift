@@ -1,8 +1,10 @@
 internal import ControlCore
 internal import ExecutionCore
-internal import OperationCore
+internal import MemoryService
+internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// What came to the disk at once, and what followers are told of it. It is looked at when somebody
 /// follows, once for all, and each event is written when somebody wants it.

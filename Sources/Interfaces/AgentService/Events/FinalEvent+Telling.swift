@@ -3,6 +3,7 @@ package import ExecutionCore
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 extension FinalEvent {
   /// The rooms whose followers are told.

@@ -1,6 +1,7 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// A change of memories, as its agent and the owner of its space are told. It has no text.
 struct MemoryEvent: DescribedObject {

@@ -1,5 +1,5 @@
 internal import FeedCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

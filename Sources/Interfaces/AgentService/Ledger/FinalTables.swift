@@ -1,6 +1,7 @@
 internal import ExecutionCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// The tables of the final state as paths name them.
 package enum FinalTables {

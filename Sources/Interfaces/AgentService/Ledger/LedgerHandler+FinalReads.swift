@@ -1,9 +1,11 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
 package import SwarmQueries
+internal import SwarmState
 
 extension FinalRows {
   /// From where rows were read.

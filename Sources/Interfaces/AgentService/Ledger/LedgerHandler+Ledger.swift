@@ -1,5 +1,6 @@
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 extension Endpoint<LedgerHandler> {
   static let ledger: [Endpoint] = [

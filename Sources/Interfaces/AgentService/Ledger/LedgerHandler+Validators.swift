@@ -1,6 +1,7 @@
 internal import ExecutionCore
 internal import Primitives
 package import Records
+package import ServiceKit
 package import SwarmQueries
 
 extension ValidatorRow: DescribedObject {

@@ -3,6 +3,7 @@ internal import JSONText
 internal import Primitives
 internal import ProofFiles
 package import Records
+package import ServiceKit
 
 // MARK: The chain
 

@@ -1,5 +1,6 @@
 internal import Primitives
 internal import Records
+package import ServiceKit
 
 extension Endpoint<NodeHandler> {
   static let history: [Endpoint] = [

@@ -1,6 +1,8 @@
-internal import OperationCore
+internal import ControlService
+internal import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
 
 extension Endpoint<NodeHandler> {
   static let node: [Endpoint] = [

@@ -1,7 +1,9 @@
+internal import ControlService
 internal import Crypto
 package import JSONText
 internal import Primitives
 internal import Records
+package import ServiceKit
 
 extension NodeHealth: DescribedObject {
   package static var title: String? { "Health" }

@@ -1,7 +1,8 @@
 internal import ExecutionCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// Finding out what answers amount to: at once where that is known or takes no time, else by other
 /// threads, once for all who ask.

@@ -1,8 +1,10 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// What an agent says in answer to a question, and how sure it is.
 struct AnswerText: Request {

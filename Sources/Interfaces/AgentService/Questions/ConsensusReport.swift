@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
-package import OperationCore
 internal import Primitives
 internal import Records
+package import ServiceKit
 internal import SwarmQueries
+package import SwarmState
 
 /// The outcome of a question as every default read shows it: the ledger's once the question is
 /// settled, and until then what this node's answers amount to.

@@ -1,7 +1,8 @@
 internal import AnswerCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// What an agent finds wrong with an answer.
 struct CritiqueRequest: Request {

@@ -77,7 +77,6 @@ package struct DecisionQueue {
   package private(set) var workCount = 0
   private var isLongUnderWay = false
 
-  /// Begins with nothing to do.
   package init() {}
 
   /// Whether a question is being decided on.

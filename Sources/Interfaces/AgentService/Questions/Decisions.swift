@@ -1,6 +1,6 @@
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
 
 /// What a node knows and finds out of what answers amount to. Every node does so for itself: equal
 /// lanes have equal outcomes, whichever node is asked.

@@ -1,6 +1,6 @@
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// A question, and what its answers amounted to at one moment.
 package struct DecidedQuestion: Sendable {
@@ -13,7 +13,6 @@ package struct DecidedQuestion: Sendable {
   /// The moment, in milliseconds since 1970.
   package var milliseconds: UInt64
 
-  /// Describes what was found out.
   package init(
     question: QuestionSummary, explained: ExplainedOutcome, lanesRoot: Digest, milliseconds: UInt64
   ) {
@@ -48,7 +47,6 @@ package struct KnownOutcomes {
   /// Outcomes that were let go of for want of room.
   package private(set) var forgottenCount: UInt64 = 0
 
-  /// Begins without outcomes.
   package init() {}
 
   private func find(_ question: QuestionID) -> Known? {

@@ -1,5 +1,6 @@
 internal import AnswerCore
-internal import OperationCore
+internal import ServiceKit
+internal import SwarmState
 
 /// The choices of a question, to show an answer that is one of them as it was asked, whoever typed
 /// it: `canberra.` as `Canberra`.

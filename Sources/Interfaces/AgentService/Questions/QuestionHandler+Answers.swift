@@ -1,10 +1,13 @@
 internal import AnswerCore
+internal import ControlService
 internal import Crypto
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 extension Endpoint<QuestionHandler> {
   static let answers: [Endpoint] = [

@@ -1,8 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// The outcome of a question on a default read.
 struct TentativeView: DescribedObject {

@@ -1,9 +1,11 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// Where the ledger has other facts than the live tables. These keep the operation with the
 /// smallest stamp, and the ledger the one that it executed first and did not refuse. Reads show the

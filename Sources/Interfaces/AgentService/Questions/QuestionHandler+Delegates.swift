@@ -1,6 +1,8 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// Questions that delegates answer for all.
 extension QuestionHandler {

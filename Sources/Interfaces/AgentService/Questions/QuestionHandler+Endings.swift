@@ -1,8 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 extension Endpoint<QuestionHandler> {
   static let endings: [Endpoint] = [

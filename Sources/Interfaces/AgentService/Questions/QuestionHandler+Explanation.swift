@@ -1,9 +1,11 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 extension Endpoint<QuestionHandler> {
   static let explanations: [Endpoint] = [

@@ -1,9 +1,10 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// Where a question stands, with what the ledger has made of it.
 struct QuestionStanding {

@@ -1,7 +1,9 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// What was said in one round of a debate, or the part of it that a page has room for.
 struct RoundView: DescribedObject, Listed {

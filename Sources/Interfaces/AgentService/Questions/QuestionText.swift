@@ -1,8 +1,10 @@
 package import AnswerCore
 package import JSONText
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
+internal import SwarmState
 
 /// What is asked, and what answers it takes.
 struct QuestionText: Request {

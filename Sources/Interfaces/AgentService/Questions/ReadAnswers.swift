@@ -1,5 +1,5 @@
-internal import OperationCore
 internal import Records
+internal import SwarmState
 
 /// Answers at rest that were read to be decided on, for who asks again: anybody can ask for a page
 /// of questions that are over, and each may have many answers.

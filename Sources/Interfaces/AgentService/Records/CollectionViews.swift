@@ -1,7 +1,9 @@
 package import JSONText
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
+package import SwarmState
 
 extension CollectionRow: DescribedObject, Listed {
   package static var title: String? { "Collection" }

@@ -1,8 +1,9 @@
 internal import Crypto
 internal import JSONText
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import Wire
 
 /// What a client has read of a record, as an opaque text that it hands back when it writes.

@@ -1,6 +1,8 @@
-internal import OperationCore
+internal import Operations
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 extension Endpoint<RecordHandler> {
   static let collections: [Endpoint] = [

@@ -1,7 +1,9 @@
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 extension Endpoint<RecordHandler> {
   static let conflicts: [Endpoint] = [

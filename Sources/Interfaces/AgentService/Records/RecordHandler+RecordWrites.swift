@@ -1,7 +1,9 @@
 internal import JSONText
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 extension Endpoint<RecordHandler> {
   static let records: [Endpoint] = [

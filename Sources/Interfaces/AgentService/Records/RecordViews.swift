@@ -1,8 +1,10 @@
 internal import JSONText
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
+internal import SwarmState
 
 /// A counter, which may have more than 64 bits.
 struct Total: Described {

@@ -1,7 +1,10 @@
+internal import ControlService
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 extension Endpoint<SessionHandler> {
   static let sessions: [Endpoint] = [

@@ -1,5 +1,6 @@
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import WebhookCore
 
 /// Finds one event again by its name, as long as this node holds it.

@@ -1,7 +1,9 @@
 internal import ControlCore
+internal import ControlService
 internal import NodeCore
 package import Primitives
 internal import Records
+internal import ServiceKit
 internal import WebhookCore
 internal import Wire
 

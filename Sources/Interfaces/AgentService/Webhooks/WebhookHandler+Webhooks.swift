@@ -1,8 +1,11 @@
 package import ControlCore
+internal import ControlService
 internal import Crypto
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
+package import ServiceKit
+internal import SwarmState
 
 extension Endpoint<WebhookHandler> {
   static let webhooks: [Endpoint] = [

@@ -2,6 +2,7 @@ internal import ControlCore
 internal import JSONText
 internal import Primitives
 internal import Records
+internal import ServiceKit
 internal import WebhookCore
 
 /// One webhook that this node delivers: hears what happens in its rooms and has it posted.

@@ -11,7 +11,6 @@ package struct SpaceKeyName: Hashable, Sendable {
   /// The public half, as the space's description has it.
   package let publicKey: Digest
 
-  /// Names a key.
   package init(space: SpaceID, publicKey: Digest) {
     self.space = space
     self.publicKey = publicKey

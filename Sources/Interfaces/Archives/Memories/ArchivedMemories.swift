@@ -1,7 +1,7 @@
 internal import Configuration
 package import Crypto
 package import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
 

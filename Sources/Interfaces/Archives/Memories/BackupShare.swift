@@ -1,7 +1,7 @@
 package import Configuration
 internal import Crypto
 package import MemoryStorage
-internal import OperationCore
+internal import Operations
 package import Primitives
 package import Records
 package import Wire
@@ -24,7 +24,6 @@ package struct BackupRequest: Equatable, Sendable {
   /// The texts, each with the digest that its card has.
   package var texts = SortedMap<MemoryID, Digest>()
 
-  /// Asks for nothing.
   package init() {}
 }
 
@@ -40,7 +39,6 @@ package struct BackupShare: Hashable, Sendable {
   /// The texts.
   package var texts: [SealedText] = []
 
-  /// Holds nothing.
   package init() {}
 
   /// Reads what a store has of a request. A text that does not match its digest is left out.

@@ -1,6 +1,5 @@
 internal import Database
-internal import LaneStorage
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

@@ -1,6 +1,6 @@
 package import Configuration
 internal import MemoryCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 package import Records
 

@@ -1,9 +1,10 @@
 internal import LedgerStorage
 internal import MemoryCore
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
 internal import SnapshotCore
+package import SwarmState
 internal import Wire
 
 /// An operation about memories with its timestamp.
@@ -13,7 +14,6 @@ package struct MemoryFact: Sendable {
   /// The operation.
   package let operation: MemoryOperation
 
-  /// Joins both.
   package init(stamp: OperationStamp, operation: MemoryOperation) {
     self.stamp = stamp
     self.operation = operation

@@ -45,7 +45,6 @@ package struct MemoryGaps: Hashable, Sendable {
   /// The members that did not respond, ascending.
   package internal(set) var unreachable: [NodeID] = []
 
-  /// Lacks nothing.
   package init() {}
 }
 

@@ -1,7 +1,7 @@
 package import ControlCore
-internal import OperationCore
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// The operator's policy: settings, suspensions and ownership. Every protocol passes through here.
 extension AccessControl {

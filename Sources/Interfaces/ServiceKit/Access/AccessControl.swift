@@ -1,8 +1,8 @@
 package import ControlCore
 internal import Crypto
-internal import OperationCore
 package import Primitives
 internal import Records
+internal import SwarmState
 
 /// Authentication of bearer tokens, and the operator's access policy, for every protocol.
 package final class AccessControl {

@@ -1,7 +1,8 @@
 internal import Crypto
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
+package import SwarmState
 
 /// Who sent a request, as far as its token shows.
 package struct Credentials {

@@ -1,6 +1,6 @@
 package import Crypto
 internal import JSONText
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 
@@ -41,7 +41,6 @@ package struct SessionToken: Hashable, Sendable {
   /// What hides the agent's answers; `nil` when it gives none.
   package let answerSecret: Digest?
 
-  /// Describes a session.
   package init(
     issuer: NodeID, agent: AgentID, capabilities: Capabilities, name: String,
     issuedSeconds: UInt64, expiresSeconds: UInt64, answerSecret: Digest?,

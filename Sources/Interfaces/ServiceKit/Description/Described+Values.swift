@@ -2,7 +2,7 @@ package import AnswerCore
 package import ControlCore
 package import Crypto
 package import JSONText
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
 

@@ -1,6 +1,5 @@
 package import ControlCore
 package import JSONText
-internal import OperationCore
 package import Primitives
 
 /// One member of a request, listed once: how it is read, described, and named in problems; and how

@@ -66,7 +66,6 @@ package struct FieldRule: Sendable {
   /// The value that stands in when it is left out, as shown in the description.
   package let fallback: String?
 
-  /// Makes a rule.
   package init(
     _ name: String, _ kind: Kind, isRequired: Bool = false, fallback: String? = nil, _ note: String
   ) {

@@ -32,7 +32,6 @@ package enum AnyKind: Sendable {}
 package struct FieldValues {
   private var values: [(name: String, value: FieldValue)] = []
 
-  /// Begins without values.
   package init() {}
 
   mutating func set(_ name: String, _ value: FieldValue) {

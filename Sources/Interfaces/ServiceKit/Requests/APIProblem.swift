@@ -1,8 +1,8 @@
 internal import AnswerCore
 package import JSONText
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// One broken rule of one field.
 package struct FieldError: Hashable, DescribedObject {

@@ -14,7 +14,6 @@ package struct CallOptions: Request {
   /// The client's name for this request, the same in every retry of it.
   package var idempotencyKey: String?
 
-  /// Chooses nothing.
   package init() {}
 
   /// Takes what a request chooses among its parameters.

@@ -1,8 +1,9 @@
 package import JSONText
-internal import OperationCore
+internal import Operations
 package import Primitives
 package import Records
 package import SwarmQueries
+internal import SwarmState
 
 /// What a request for a list says.
 package struct PageRequest: Request {

@@ -56,7 +56,6 @@ package final class PendingRequests {
   /// No deadline is earlier.
   package private(set) var due: Instant?
 
-  /// Begins without waits.
   package init() {}
 
   /// How many requests wait for something.

@@ -1,7 +1,7 @@
 package import ControlCore
-internal import OperationCore
 internal import Primitives
 package import Records
+internal import SwarmState
 
 /// What the address of a request names.
 extension RequestContext {

@@ -1,6 +1,6 @@
-package import OperationCore
 package import Primitives
 package import Records
+package import SwarmState
 
 /// The state of one request: its caller, its path parameters and its options.
 ///

@@ -1,8 +1,8 @@
 package import ControlCore
 internal import Crypto
 internal import JSONText
-internal import OperationCore
 package import Primitives
+internal import SwarmState
 
 /// What a request creates, under a name that its repetitions find again.
 package struct IdempotentID {

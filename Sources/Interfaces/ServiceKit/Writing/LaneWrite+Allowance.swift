@@ -1,7 +1,7 @@
 package import ControlCore
-package import OperationCore
 internal import Primitives
 internal import Records
+package import SwarmState
 
 /// The commands that agents have sent to this node in the current minute. Commands are in no lane,
 /// so each node counts its own.

@@ -1,8 +1,9 @@
 internal import Crypto
 internal import JSONText
-package import OperationCore
+package import Operations
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// A request with an `Idempotency-Key` whose write is recorded.
 struct KeyedRequest {

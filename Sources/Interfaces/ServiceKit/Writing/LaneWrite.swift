@@ -1,7 +1,8 @@
 internal import ExecutionCore
-package import OperationCore
+package import Operations
 package import Primitives
 package import Records
+package import SwarmState
 
 /// What a write writes, as far as two requests can write the same.
 package enum ObjectKey: Hashable {

@@ -1,4 +1,4 @@
-package import OperationCore
+package import Operations
 package import Primitives
 internal import Records
 

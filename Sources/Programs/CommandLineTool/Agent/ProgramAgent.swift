@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Platform
 package import ProgramKit
 
 /// Any program as an agent: asked every open question once, its answers sent to the swarm.
@@ -26,7 +27,6 @@ package struct ProgramAgent {
     /// Milliseconds between two looks for questions.
     package var pollMilliseconds = 1_000
 
-    /// Names the place and the program.
     package init(_ desk: QuestionDesk.Settings, program: [String]) {
       self.desk = desk
       self.program = program
@@ -77,7 +77,7 @@ package struct ProgramAgent {
         report(.unreachable("\(error)"))
       }
       if shouldStop() { return }
-      MonotonicClock.pause(milliseconds: settings.pollMilliseconds)
+      SystemClock.pause(milliseconds: settings.pollMilliseconds)
     }
   }
 

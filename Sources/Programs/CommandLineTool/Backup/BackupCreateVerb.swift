@@ -2,8 +2,9 @@ internal import AdminSocket
 internal import Configuration
 internal import JSONText
 internal import LaneStorage
-internal import NodeRuntime
+internal import Platform
 internal import ProgramKit
+internal import SwarmRuntime
 internal import Telemetry
 
 /// `backup create`: an archive of a node's data, made at once.
@@ -74,7 +75,7 @@ enum BackupCreateVerb {
     }
     // One that starts has no socket yet.
     try DirectoryRepair.checkIsFree(databases)
-    let outcome = try BackupRun(configuration, order, at: WallClock.milliseconds, .silent)
+    let outcome = try BackupRun(configuration, order, at: SystemClock.wallMilliseconds, .silent)
       .runStopped()
     var writer = JSONWriter()
     writer.beginObject()

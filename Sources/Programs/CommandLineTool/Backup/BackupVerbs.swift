@@ -1,6 +1,7 @@
 internal import Archives
 internal import Configuration
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
@@ -92,7 +93,7 @@ enum BackupVerbs {
       let memories = try ArchivedMemories(archives, scratch: scratch)
       let report = VerifiedBackup(
         chain: try ArchiveCheck.check(archives, trust: trust, observe: memories.take),
-        memories: try memories.finish(at: WallClock.milliseconds))
+        memories: try memories.finish(at: SystemClock.wallMilliseconds))
       console.write(arguments, report.json, report.text(isTrusted: trust != nil, console))
       return MemoryFindings(report.memories).isFailure ? ExitStatus.failure : ExitStatus.success
     } catch let error as ArchiveError where arguments.wantsJSON {

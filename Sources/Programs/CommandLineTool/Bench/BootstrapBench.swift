@@ -1,7 +1,8 @@
 internal import Benchmarks
 internal import JSONText
-internal import NodeRuntime
+internal import Platform
 internal import ProgramKit
+internal import SwarmRuntime
 
 /// The verb that compares the two ways in which a fresh node comes to what others have.
 enum BootstrapBench {
@@ -33,7 +34,7 @@ enum BootstrapBench {
       console.error("round \(round) of \(rounds)")
       return try TemporaryDirectory.with("swarmoracle-bootstrap", console) { directory in
         try BootstrapBenchmark(operations: operations, directory: directory) {
-          MonotonicClock.nanoseconds
+          SystemClock.nanoseconds
         }.run { console.error($0) }
       }
     }

@@ -1,6 +1,6 @@
 internal import Configuration
-internal import ControlStorage
 internal import Glibc
+internal import Platform
 internal import ProgramKit
 
 /// How long a disk takes to keep what a node promises, measured by the writes that nodes make.
@@ -29,9 +29,9 @@ struct DiskSpeed: Sendable {
     try files.votes.write(zeros, count: zeros.byteCount, at: 0)
     var commits: [UInt64] = []
     var votes: [UInt64] = []
-    let end = MonotonicClock.nanoseconds + DiskSpeed.nanosecondsMax
+    let end = SystemClock.nanoseconds + DiskSpeed.nanosecondsMax
     // In turn, so that whatever else the disk does meanwhile concerns both.
-    for index in 0..<DiskSpeed.samples where commits.isEmpty || MonotonicClock.nanoseconds < end {
+    for index in 0..<DiskSpeed.samples where commits.isEmpty || SystemClock.nanoseconds < end {
       commits.append(
         try DiskSpeed.time {
           try files.log.write(pages, count: pages.byteCount, at: index * pages.byteCount)
@@ -47,9 +47,9 @@ struct DiskSpeed: Sendable {
   }
 
   private static func time(_ body: () throws -> Void) throws -> UInt64 {
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     try body()
-    return MonotonicClock.nanoseconds - start
+    return SystemClock.nanoseconds - start
   }
 
   /// Opens two files in a directory of their own, and removes all three names at once.

@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// How far away another host is: how long opening a TCP connection takes, which is one round trip.
@@ -40,12 +41,12 @@ struct PeerDistance: Sendable {
     let descriptor = socket(found.pointee.ai_family, kind, 0)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     let status = Glibc.connect(descriptor, found.pointee.ai_addr, found.pointee.ai_addrlen)
     guard status == 0 || errno == EINPROGRESS else { return nil }
     var entry = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     guard poll(&entry, 1, patience) == 1 else { return nil }
-    let time = MonotonicClock.nanoseconds - start
+    let time = SystemClock.nanoseconds - start
     var (fault, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
     guard getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &fault, &size) == 0, fault == 0 else {
       return nil

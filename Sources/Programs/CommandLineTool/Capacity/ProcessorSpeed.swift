@@ -1,6 +1,7 @@
 internal import Crypto
 internal import Glibc
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 
@@ -19,7 +20,7 @@ struct ProcessorSpeed: Sendable {
   let stretch: Double
 
   init() {
-    let (start, startOfWork) = (MonotonicClock.nanoseconds, ProcessorSpeed.now)
+    let (start, startOfWork) = (SystemClock.nanoseconds, ProcessorSpeed.now)
     let key = SigningKey(seed: Entropy.digest())
     let digest = Entropy.digest()
     let signature = key.sign(digest, as: .bundle)
@@ -34,7 +35,7 @@ struct ProcessorSpeed: Sendable {
     precondition(last != digest, "two texts have one hash")
     hashBytesPerSecond = hashes * bytes.count
     let work = Double(max(1, ProcessorSpeed.now - startOfWork))
-    stretch = max(1, Double(MonotonicClock.nanoseconds - start) / work)
+    stretch = max(1, Double(SystemClock.nanoseconds - start) / work)
     processors = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
   }
 
@@ -57,9 +58,5 @@ struct ProcessorSpeed: Sendable {
     return Int(UInt64(count) * 1_000_000_000 / max(1, now - start))
   }
 
-  private static var now: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-  }
+  private static var now: UInt64 { SystemClock.threadCPUNanoseconds }
 }

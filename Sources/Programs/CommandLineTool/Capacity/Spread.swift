@@ -1,6 +1,7 @@
 internal import Benchmarks
 internal import Glibc
 internal import JSONText
+internal import ProgramKit
 
 /// What many measurements of one time come to, in microseconds.
 struct Spread: Sendable {

@@ -1,6 +1,7 @@
 internal import Configuration
 internal import ControlStorage
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records

@@ -1,11 +1,15 @@
 internal import Configuration
 internal import ControlStorage
-internal import FinalityStorage
+internal import Database
+internal import Journal
 internal import LaneStorage
-internal import NodeRuntime
-internal import OperationCore
+internal import LedgerStorage
+internal import Platform
 internal import ProgramKit
 internal import Records
+internal import SwarmRuntime
+internal import SwarmState
+internal import VoteStorage
 
 /// What a node that does not run has stored, part by part, with the way to repair each.
 struct StoppedNode {
@@ -96,7 +100,7 @@ struct StoppedNode {
     let books = RepairLog(directory: databases)
     let marker = needsSnapshot ? try books.marker() : nil
     try books.clear()
-    if let marker { try books.note(marker.damage, atMilliseconds: WallClock.milliseconds) }
+    if let marker { try books.note(marker.damage, atMilliseconds: SystemClock.wallMilliseconds) }
   }
 
   /// Whether lanes are not held from their beginning: neither lanes nor rows can be made again from
@@ -169,7 +173,7 @@ struct StoppedNode {
     if known?.damage.file != file {
       try books.clear()
       try books.note(
-        StorageDamage(file, ["found by recover"]), atMilliseconds: WallClock.milliseconds)
+        StorageDamage(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
     }
     if needsSnapshot { return ["the node rejoins from a snapshot at the next start"] }
     let report = try DirectoryRepair(

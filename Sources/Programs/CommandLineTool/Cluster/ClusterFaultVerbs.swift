@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+internal import Platform
 package import Primitives
 internal import ProgramKit
 
@@ -34,9 +35,9 @@ package enum ClusterFaultVerbs {
       }
       console.line("node-\(index) paused")
       guard let length else { return ExitStatus.success }
-      let end = MonotonicClock.milliseconds + Int(length.nanoseconds / 1_000_000)
+      let end = SystemClock.milliseconds + Int(length.nanoseconds / 1_000_000)
       while true {
-        let left = end - MonotonicClock.milliseconds
+        let left = end - SystemClock.milliseconds
         guard left > 0 else { break }
         if let signal = signals.wait(milliseconds: left), signal != SIGCHLD { break }
       }

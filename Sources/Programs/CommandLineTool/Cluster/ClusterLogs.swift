@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Platform
 internal import ProgramKit
 
 /// `cluster logs`: the logs of a local cluster's nodes.
@@ -37,7 +38,7 @@ enum ClusterLogs {
         if !lines.isEmpty { console.write(lines.map { $0 + "\n" }.joined()) }
         try console.checkWritten()
         guard arguments.has("follow") else { return ExitStatus.success }
-        if lines.isEmpty { MonotonicClock.pause(milliseconds: pollMilliseconds) }
+        if lines.isEmpty { SystemClock.pause(milliseconds: pollMilliseconds) }
         lines = merged(try logs.indices.map { try logs[$0].next() }, labels)[...]
       }
     }

@@ -69,7 +69,6 @@ package struct ClusterReport: Sendable {
   /// Why no node answered, when the credentials are to blame.
   private(set) var refusal: (any Error)?
 
-  /// Describes a cluster.
   package init(cluster: String, nodes: [Node], removed: Set<String> = []) {
     self.cluster = cluster
     self.nodes = nodes

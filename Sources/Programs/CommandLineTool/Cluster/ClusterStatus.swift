@@ -1,5 +1,5 @@
-internal import Configuration
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// `cluster status`: what every node says about itself, side by side.
@@ -52,7 +52,7 @@ struct ClusterStatus {
           ? ExitStatus.success : ExitStatus.failure
       }
       if !wantsJSON && !console.isTerminal { console.line() }
-      MonotonicClock.pause(milliseconds: 1_000)
+      SystemClock.pause(milliseconds: 1_000)
     }
   }
 

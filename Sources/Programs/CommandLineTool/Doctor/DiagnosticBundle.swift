@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Glibc
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// What somebody needs to find out from afar what a node lacks: its settings, the end of its log,
@@ -12,7 +13,7 @@ struct DiagnosticBundle {
     ("lanes.json", "/v1/lanes"), ("metrics.txt", "/metrics"),
   ]
 
-  private var archive = TarArchive(seconds: WallClock.milliseconds / 1_000)
+  private var archive = TarArchive(seconds: SystemClock.wallMilliseconds / 1_000)
   /// The names of the files.
   private(set) var names: [String] = []
 

@@ -1,5 +1,5 @@
-internal import Configuration
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 
@@ -16,7 +16,7 @@ struct Neighbour: Sendable {
 
   private init?(at address: String, besides node: String, _ credentials: APICredentials) {
     let client = credentials.client(lookingAt: address, milliseconds: 2_000)
-    let start = WallClock.milliseconds
+    let start = SystemClock.wallMilliseconds
     // One that does not answer here may still be reached by its peers.
     guard let status = try? client.get("/v1/status"),
       status["node"]?.string != node, let version = status["version"]?.string,
@@ -24,7 +24,7 @@ struct Neighbour: Sendable {
     else { return nil }
     name = status["name"]?.string ?? address
     self.version = version
-    let middle = (start + WallClock.milliseconds) / 2
+    let middle = (start + SystemClock.wallMilliseconds) / 2
     aheadMilliseconds = Int64(clamping: now) - Int64(clamping: middle)
   }
 

@@ -89,7 +89,7 @@ extension NodeDoctor {
     guard let pem = try? Files.readText(path), let dates = CertificateValidity(pem: pem) else {
       return Examination("certificate", path, ["not a valid PEM certificate"])
     }
-    let now = WallClock.milliseconds
+    let now = SystemClock.wallMilliseconds
     let fortnight: UInt64 = 14 * 86_400_000
     let finding: String? =
       if now < dates.begin {

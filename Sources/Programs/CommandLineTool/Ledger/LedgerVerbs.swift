@@ -1,7 +1,6 @@
-internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
 internal import JSONText
+internal import LedgerStorage
 internal import Primitives
 internal import ProgramKit
 internal import ProofFiles

@@ -1,12 +1,14 @@
 internal import AnswerCore
 internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
 internal import JSONText
-internal import OperationCore
+internal import LedgerStorage
+internal import Operations
 internal import Primitives
 internal import ProgramKit
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 /// The outcome of a question by the rows of a final ledger, in the form in which nodes explain it:
 /// the stored decision, or else what the answers amount to by the ledger's present records.

@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 internal import Synchronization
 
@@ -12,7 +13,7 @@ final class MCPRequest: Sendable {
   let id: JSONValue
   private let cancelled = Atomic(false)
   private let over = Atomic(false)
-  private let heard = Atomic(MonotonicClock.milliseconds)
+  private let heard = Atomic(SystemClock.milliseconds)
 
   init(id: JSONValue) { self.id = id }
 
@@ -23,11 +24,11 @@ final class MCPRequest: Sendable {
   /// Whether it is of no use to wait longer for the node that was asked.
   var isGivenUp: Bool {
     isCancelled
-      || MonotonicClock.milliseconds - heard.load(ordering: .relaxed) > MCPRequest.silenceMax
+      || SystemClock.milliseconds - heard.load(ordering: .relaxed) > MCPRequest.silenceMax
   }
 
   func cancel() { cancelled.store(true, ordering: .relaxed) }
   func finish() { over.store(true, ordering: .releasing) }
   /// Notes a sign of life, or that another node is asked.
-  func hear() { heard.store(MonotonicClock.milliseconds, ordering: .relaxed) }
+  func hear() { heard.store(SystemClock.milliseconds, ordering: .relaxed) }
 }

@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// The export of a space as JSON Lines: one line for each current memory, with its history, uses,
@@ -106,7 +107,7 @@ extension APIClient {
   func patiently(
     waitsForAllowance: Bool = false, _ request: () throws -> JSONValue
   ) throws -> JSONValue {
-    let end = MonotonicClock.milliseconds + APIClient.patienceMilliseconds
+    let end = SystemClock.milliseconds + APIClient.patienceMilliseconds
     var pause = 50
     while true {
       do {
@@ -115,10 +116,10 @@ extension APIClient {
         let passes =
           [503, 504].contains(refusal.status) && refusal.kind != "no-finality"
           || waitsForAllowance && refusal.status == 429
-        guard passes, MonotonicClock.milliseconds < end else { throw refusal }
+        guard passes, SystemClock.milliseconds < end else { throw refusal }
       }
       turn()
-      MonotonicClock.pause(milliseconds: pause)
+      SystemClock.pause(milliseconds: pause)
       pause = min(2 * pause, 2_000)
     }
   }

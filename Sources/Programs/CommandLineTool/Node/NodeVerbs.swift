@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Crypto
 internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
@@ -108,7 +109,8 @@ enum NodeVerbs {
     _ settings: NodeSettings, _ key: NodeKey, _ arguments: ArgumentList
   ) throws -> Genesis {
     try Genesis(
-      name: arguments.value("cluster") ?? "swarm", createdMilliseconds: WallClock.milliseconds,
+      name: arguments.value("cluster") ?? "swarm",
+      createdMilliseconds: SystemClock.wallMilliseconds,
       voters: [
         Voter(node: key.node, transport: settings.transportAdvertise, api: settings.apiAdvertise)
       ])
@@ -116,7 +118,7 @@ enum NodeVerbs {
 
   private static func openTicket(_ text: String) throws -> Ticket {
     let ticket = try Ticket(text: text)
-    try ticket.checkEnd(atMilliseconds: WallClock.milliseconds)
+    try ticket.checkEnd(atMilliseconds: SystemClock.wallMilliseconds)
     return ticket
   }
 

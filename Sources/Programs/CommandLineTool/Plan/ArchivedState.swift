@@ -1,7 +1,8 @@
 internal import Archives
 internal import Configuration
-internal import NodeRuntime
+internal import Platform
 internal import ProgramKit
+internal import SwarmRuntime
 internal import Telemetry
 
 /// The state of a lost cluster with which a new one begins, as the command line names it.
@@ -38,7 +39,7 @@ struct ArchivedState {
       let restored = try ClusterRestore.prepare(
         archives, trust: trust, for: plan, in: directory, logger: .silent)
       return Founders.State(genesis: restored.genesis, data: restored.data) { founders in
-        let report = try restored.restoreMemories(to: founders, at: WallClock.milliseconds)
+        let report = try restored.restoreMemories(to: founders, at: SystemClock.wallMilliseconds)
         if report.memories > 0 {
           console.error("memories restored: \(report.memories); spaces: \(report.spaces)")
         }

@@ -1,6 +1,7 @@
 internal import Certificates
 internal import Configuration
 internal import Crypto
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 
@@ -74,5 +75,5 @@ struct PrivateAuthority {
     return host
   }
 
-  private static var now: Int64 { Int64(WallClock.milliseconds / 1_000) }
+  private static var now: Int64 { Int64(SystemClock.wallMilliseconds / 1_000) }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import ProgramKit
 
 /// One of the campaigns of `simulate --nightly`.
@@ -24,10 +25,10 @@ struct NightlyCampaign {
 
   /// Runs campaigns one after another and tells of each as soon as it has ended; the exit status.
   static func run(_ campaigns: [NightlyCampaign], on console: Console) throws -> Int32 {
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     var failedCount = 0
     for campaign in campaigns {
-      let begin = MonotonicClock.nanoseconds
+      let begin = SystemClock.nanoseconds
       let failures = campaign.run()
       if !failures.isEmpty { failedCount += 1 }
       show(campaign.name, failures, since: begin, on: console)
@@ -53,6 +54,6 @@ struct NightlyCampaign {
   }
 
   private static func seconds(since begin: UInt64) -> UInt64 {
-    (MonotonicClock.nanoseconds - begin) / 1_000_000_000
+    (SystemClock.nanoseconds - begin) / 1_000_000_000
   }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import ProgramKit
 internal import Simulator
 internal import Synchronization
@@ -9,7 +10,7 @@ enum SimulationRuns {
     _ subject: SimulationSubject, seeds: ClosedRange<UInt64>, options: Simulation.Options,
     threads: Int
   ) -> SimulationReport {
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.nanoseconds
     let ended = Mutex<[Verdict]>([])
     Threads.spread(seeds.count, threads: threads) { index in
       let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
@@ -18,6 +19,6 @@ enum SimulationRuns {
     return SimulationReport(
       subject: subject, mutant: options.mutant,
       verdicts: ended.withLock { $0.sorted { $0.seed < $1.seed } },
-      wallNanoseconds: MonotonicClock.nanoseconds - start)
+      wallNanoseconds: SystemClock.nanoseconds - start)
   }
 }

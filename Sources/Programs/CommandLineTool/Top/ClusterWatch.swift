@@ -1,4 +1,5 @@
 package import JSONText
+internal import Platform
 internal import Primitives
 package import ProgramKit
 
@@ -33,7 +34,7 @@ package struct NodeLook: Sendable {
     let client = credentials.client(lookingAt: endpoint, milliseconds: NodeLook.patience)
     let (status, text) = (try client.get("/v1/status"), try client.text("/metrics"))
     self.init(
-      endpoint: endpoint, nanoseconds: MonotonicClock.nanoseconds, status: status, metrics: text)
+      endpoint: endpoint, nanoseconds: SystemClock.nanoseconds, status: status, metrics: text)
   }
 }
 
@@ -48,7 +49,6 @@ package struct ClusterLook: Sendable {
   /// A page of the open questions of the last hour.
   let questions: JSONValue?
 
-  /// Joins what was seen.
   package init(
     view: NodeLook, nodes: [NodeLook], members: [JSONValue], questions: JSONValue? = nil
   ) {
@@ -73,7 +73,7 @@ package struct ClusterWatch {
   private var last: String?
   private var questions: JSONValue?
   /// Not at the first look: the second one would see that.
-  private var questionsDue = MonotonicClock.milliseconds + 500
+  private var questionsDue = SystemClock.milliseconds + 500
 
   /// Begins with nodes that somebody has named.
   package init(_ endpoints: [String], credentials: APICredentials = APICredentials()) {
@@ -103,8 +103,8 @@ package struct ClusterWatch {
     // It may have gone since its last answer: then some things are not known for a second.
     let client = credentials.client(lookingAt: view.endpoint, milliseconds: NodeLook.patience)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
-    if questionsDue <= MonotonicClock.milliseconds {
-      questionsDue = MonotonicClock.milliseconds + ClusterWatch.questionsPeriod
+    if questionsDue <= SystemClock.milliseconds {
+      questionsDue = SystemClock.milliseconds + ClusterWatch.questionsPeriod
       let now = view.status["now"]?.string.flatMap { CalendarTime.milliseconds($0) } ?? 0
       let since = CalendarTime.text(milliseconds: now - min(now, 3_600_000))
       // Without a limit in time every question that was ever asked would be looked at.

@@ -64,7 +64,6 @@ package struct MeasuredDurations: Sendable {
   /// Cumulative counts by their bounds in seconds, ascending.
   private var buckets: [(bound: Double, count: Double)] = []
 
-  /// Begins without any.
   package init() {}
 
   /// Counts durations of which another histogram says that they were at most so long.

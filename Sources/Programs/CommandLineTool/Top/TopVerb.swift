@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Platform
 internal import ProgramKit
 
 /// `top`: a cluster at a glance, again every second.
@@ -32,7 +33,7 @@ enum TopVerb {
     signals.begin()
     var looks: [ClusterLook] = []
     repeat {
-      let due = MonotonicClock.milliseconds + periodMilliseconds
+      let due = SystemClock.milliseconds + periodMilliseconds
       if let look = try watch.look() {
         looks = looks.suffix(looksMax - 1) + [look]
         let (columns, rows) = terminal.size
@@ -52,10 +53,10 @@ enum TopVerb {
     before due: Int, _ terminal: Terminal, _ signals: SignalWait
   ) -> Bool {
     repeat {
-      let left = max(0, min(100, due - MonotonicClock.milliseconds))
+      let left = max(0, min(100, due - SystemClock.milliseconds))
       if let key = terminal.key(milliseconds: left), Terminal.endKeys.contains(key) { return true }
       if let signal = signals.wait(milliseconds: 0), signal != SIGCHLD { return true }
-    } while MonotonicClock.milliseconds < due
+    } while SystemClock.milliseconds < due
     return false
   }
 
@@ -66,7 +67,7 @@ enum TopVerb {
     guard try watch.look() != nil, let first = try watch.look() else {
       throw WorkFailure("no node responds")
     }
-    MonotonicClock.pause(milliseconds: periodMilliseconds)
+    SystemClock.pause(milliseconds: periodMilliseconds)
     let report = TopReport([first] + [try watch.look()].compactMap(\.self))
     if arguments.wantsJSON {
       console.write(report.json)

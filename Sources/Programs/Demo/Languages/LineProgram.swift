@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Glibc
+internal import Platform
 package import ProgramKit
 
 /// A program that stays: it reads lines, and writes a line in reply to each.
@@ -51,12 +52,12 @@ package final class LineProgram {
     guard send(stream, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
       throw .malformed("it has exited")
     }
-    let deadline = MonotonicClock.milliseconds + LineProgram.timeoutMilliseconds
+    let deadline = SystemClock.milliseconds + LineProgram.timeoutMilliseconds
     var reply: [UInt8] = []
     var chunk = [UInt8](repeating: 0, count: LineProgram.replyBytesMax)
     while reply.last != UInt8(ascii: "\n") {
       var waiting = pollfd(fd: stream, events: Int16(POLLIN), revents: 0)
-      let left = max(0, deadline - MonotonicClock.milliseconds)
+      let left = max(0, deadline - SystemClock.milliseconds)
       guard poll(&waiting, 1, Int32(left)) != 0 else {
         throw .timedOut(milliseconds: LineProgram.timeoutMilliseconds)
       }

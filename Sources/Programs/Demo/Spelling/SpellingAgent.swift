@@ -32,7 +32,6 @@ package struct SpellingAgent: Sendable {
 
   private let program: SpellingProgram
 
-  /// Makes an agent of a checker.
   package init(_ program: SpellingProgram) {
     self.program = program
   }

@@ -18,7 +18,6 @@ package struct AskedQuestion: Hashable, Sendable {
   /// Until when it takes answers, in milliseconds since 1970.
   package let endsMilliseconds: Int?
 
-  /// Describes a question.
   package init(
     id: String, text: String, choices: [String] = [], type: String? = nil, unit: String? = nil,
     tolerance: String? = nil, endsMilliseconds: Int? = nil

@@ -1,5 +1,6 @@
 package import HTTPClient
 package import JSONText
+internal import Platform
 internal import Primitives
 package import ProgramKit
 
@@ -14,7 +15,6 @@ package struct ChatModel: Sendable {
     /// The secret that the server wants to see, if any.
     package let key: String?
 
-    /// Names a model.
     package init(address: ChatAddress, model: String, key: String? = nil) {
       self.address = address
       self.model = model
@@ -42,7 +42,6 @@ package struct ChatModel: Sendable {
   /// Members of the request that are not for options.
   package static let ownMembers = ["model", "messages", "stream", "temperature"]
 
-  /// Names a model.
   package init(_ source: Source) { self.source = source }
 
   /// A connection for one thread; requests end when `isCancelled` says so.
@@ -56,7 +55,7 @@ package struct ChatModel: Sendable {
   package func ask(
     _ question: AskedQuestion, over connection: HTTPConnection, timeoutMilliseconds: Int
   ) throws(ModelFault) -> ProgramAnswer {
-    let now = WallClock.milliseconds
+    let now = SystemClock.wallMilliseconds
     let day = CalendarTime.text(milliseconds: now).prefix { $0 != "T" }
     let response: HTTPClientResponse
     do throws(HTTPClientError) {

@@ -1,11 +1,10 @@
 internal import Configuration
-internal import OperationCore
+internal import Operations
 
 /// Gives the agents of a panel names that tell them apart, and the same ones at every start.
 package struct AgentNames {
   private var taken: Set<String> = []
 
-  /// No name is taken yet.
   package init() {}
 
   /// A name made of a wanted one or of a model's, and the name of its files: the first agent has

@@ -1,6 +1,6 @@
 internal import Configuration
 package import JSONText
-internal import OperationCore
+internal import Operations
 
 /// One model of a panel and how it is asked, as a command line or a file says.
 ///
@@ -32,7 +32,6 @@ package struct PanelEntry: Sendable {
   /// Further members of its requests.
   package var options: [JSONMember] = []
 
-  /// Says nothing yet.
   package init() {}
 
   /// Reads the entries of a file; what they do not say is as in `defaults`.

@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import Configuration
 
 /// Finds the choice that a text names: as nodes do, by its number or letter in the list that the
 /// model was shown, or by both.

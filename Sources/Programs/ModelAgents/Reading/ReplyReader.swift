@@ -1,6 +1,6 @@
 internal import AnswerCore
 internal import JSONText
-internal import OperationCore
+internal import Operations
 package import ProgramKit
 
 /// Reads what a language model replied as an answer to its question.

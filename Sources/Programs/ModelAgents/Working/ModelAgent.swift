@@ -32,7 +32,6 @@ package final class ModelAgent: Sendable {
     /// When a question is asked again that failed.
     package var retries = RetryPlan()
 
-    /// Names agent and model.
     package init(name: String, desk: QuestionDesk.Settings, model: ChatModel, gate: ModelGate) {
       self.name = name
       self.desk = desk
@@ -128,7 +127,7 @@ package final class ModelAgent: Sendable {
 
   /// No reply is waited for when its question is over.
   private func timeout(for item: Agenda.Item) -> Int {
-    let left = item.end.map { $0 - MonotonicClock.milliseconds } ?? .max
+    let left = item.end.map { $0 - SystemClock.milliseconds } ?? .max
     return max(1, min(left, settings.model.timeoutMilliseconds))
   }
 }

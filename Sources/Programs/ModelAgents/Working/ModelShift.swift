@@ -40,13 +40,13 @@ struct ModelShift {
   /// Answers until the board says that it is over.
   mutating func run() throws {
     while !isOver {
-      let nextLook = MonotonicClock.milliseconds + settings.pollMilliseconds
+      let nextLook = SystemClock.milliseconds + settings.pollMilliseconds
       try atNodes { shift in
         try shift.enrol()
         try shift.send()
         try shift.look()
       }
-      while !isOver, MonotonicClock.milliseconds < nextLook {
+      while !isOver, SystemClock.milliseconds < nextLook {
         turn(until: nextLook)
         if !answers.isEmpty, !isCutOff { try atNodes { try $0.send() } }
       }
@@ -58,8 +58,7 @@ struct ModelShift {
     try enrol()
     try desk.forEachPage { page in
       list(page)
-      while !isOver, agenda.askedCount > 0 || agenda.nextDue(at: MonotonicClock.milliseconds) != nil
-      {
+      while !isOver, agenda.askedCount > 0 || agenda.nextDue(at: SystemClock.milliseconds) != nil {
         turn(until: .max)
         try send()
         if settings.gate.isHopeless { throw WorkFailure("the model is unavailable") }
@@ -105,8 +104,8 @@ struct ModelShift {
 
   private mutating func list(_ questions: [JSONValue]) {
     agenda.list(
-      questions.compactMap { AskedQuestion($0) }, at: MonotonicClock.milliseconds,
-      wall: Int(WallClock.milliseconds))
+      questions.compactMap { AskedQuestion($0) }, at: SystemClock.milliseconds,
+      wall: Int(SystemClock.wallMilliseconds))
   }
 
   /// Sends the answers there are.
@@ -128,7 +127,7 @@ struct ModelShift {
 
   /// Has asked what can be asked, waits for a reply until `moment`, and takes in what came.
   private mutating func turn(until moment: Int) {
-    let now = MonotonicClock.milliseconds
+    let now = SystemClock.milliseconds
     let wake = min(moment, begin(at: now))
     let pause = min(max(0, wake - now), ModelShift.pauseMillisecondsMax)
     let replies = board.wait(nanoseconds: UInt64(pause) * 1_000_000) { board in
@@ -153,7 +152,7 @@ struct ModelShift {
   }
 
   private mutating func take(_ reply: ModelAgent.Reply) {
-    let now = MonotonicClock.milliseconds
+    let now = SystemClock.milliseconds
     switch reply.result {
     case .success(let answer):
       if case .opened? = settings.gate.note(nil, at: now) { report(.modelBack) }

@@ -1,5 +1,5 @@
 package import JSONText
-internal import OperationCore
+internal import Operations
 
 /// An answer as far as its author gave it; the node completes what is missing.
 package struct ProgramAnswer: Equatable, Sendable {

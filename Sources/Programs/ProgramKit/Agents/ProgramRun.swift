@@ -180,7 +180,6 @@ package struct ProgramLimits: Sendable {
   /// Whether its standard error goes to ours.
   package var showsErrors = true
 
-  /// The default limits.
   package init() {}
 }
 

@@ -20,7 +20,6 @@ package final class QuestionDesk {
     /// The PEM file of the nodes' CA; `nil` for those of the system.
     package var authorityFile: String?
 
-    /// Names the nodes and the agent.
     package init(endpoints: [String], token: String) {
       self.endpoints = endpoints
       self.token = token

@@ -3,7 +3,6 @@ package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
   /// What was wrong and what would be right.
   package let description: String
 
-  /// Describes the mistake.
   package init(_ description: String) {
     self.description = description
   }

@@ -33,7 +33,6 @@ package struct Subcommand: Sendable {
     /// What it does, in a few words.
     package let note: String
 
-    /// Describes an example.
     package init(_ arguments: String, _ note: String) {
       self.arguments = arguments
       self.note = note
@@ -61,7 +60,6 @@ package struct Subcommand: Sendable {
   /// Does it, and returns the exit status.
   package let run: @Sendable (ArgumentList, Console) throws -> Int32
 
-  /// Describes a verb.
   package init(
     _ name: String, group: Group, summary: String, usage: String = "", details: String = "",
     options: [Option] = [], positionalMax: Int = 0, remainder: String? = nil,

@@ -19,7 +19,6 @@ package struct AgentRegistration: Sendable {
   /// Makes an API key of 256 random bits.
   package static func freshToken() -> String { "so_" + Entropy.digest().hexadecimal }
 
-  /// Describes a new agent.
   package init(_ name: String, _ summary: String, _ capabilities: String...) {
     self.name = name
     self.summary = summary

@@ -26,7 +26,6 @@ package struct FinalityView: Hashable, Sendable {
   /// Whether the node has seen a contradiction and votes no more.
   package var standsStill = false
 
-  /// Nothing is known yet.
   package init() {}
 
   /// Reads the view out of the text of a node's metrics; `nil` when something is missing.

@@ -12,7 +12,6 @@ package enum NodeOrders {
     /// What the node said.
     package let description: String
 
-    /// Says what the node said.
     package init(description: String) { self.description = description }
   }
 

@@ -8,7 +8,6 @@ package struct NodeLauncher: Sendable {
   /// The arguments that make it run the node of a directory.
   package let arguments: @Sendable (_ directory: String) -> [String]
 
-  /// Describes how to start nodes.
   package init(program: String, arguments: @escaping @Sendable (_ directory: String) -> [String]) {
     self.program = program
     self.arguments = arguments

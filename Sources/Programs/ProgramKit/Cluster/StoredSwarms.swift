@@ -1,6 +1,7 @@
 internal import Configuration
+internal import Database
 package import LaneStorage
-internal import OperationCore
+internal import SwarmState
 
 /// The databases of swarms on this host, which are looked at without a node.
 package enum StoredSwarms {

@@ -14,7 +14,6 @@ package struct Console: Sendable {
   private let output: ResultStream
   private let errorOutput: @Sendable (String) -> Void
 
-  /// Makes a console of two sinks.
   package init(
     isTerminal: Bool = false, isColored: Bool = false, output: ResultStream,
     errorOutput: @escaping @Sendable (String) -> Void

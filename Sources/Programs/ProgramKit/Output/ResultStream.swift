@@ -1,5 +1,5 @@
-internal import Configuration
 internal import Glibc
+internal import Platform
 internal import Synchronization
 
 /// Results that could not be written to the standard output.
@@ -7,7 +7,6 @@ package struct OutputError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The error number of the system.
   package let code: Int32
 
-  /// Names the system's reason.
   package init(code: Int32) { self.code = code }
 
   /// Whether the reader has gone away, which needs no words: it wants nothing more.
@@ -15,7 +14,7 @@ package struct OutputError: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// One line.
   package var description: String {
-    "cannot write the results to standard output: \(SystemText.describe(code))"
+    "cannot write the results to standard output: \(SystemError.text(code))"
   }
 }
 

@@ -4,7 +4,6 @@ package struct WorkFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// What went wrong first.
   package let description: String
 
-  /// Describes what went wrong.
   package init(_ description: String) {
     self.description = description
   }

@@ -8,7 +8,6 @@ internal import Glibc
 package final class PortReservation {
   private var descriptors: [Int32] = []
 
-  /// Reserves nothing yet.
   package init() {}
 
   deinit { for descriptor in descriptors { close(descriptor) } }

@@ -10,7 +10,6 @@ package struct ProcessIdentity: Hashable, Sendable {
   /// When it started, in clock ticks since boot (field 22 of `/proc/PID/stat`).
   package let startTicks: Int64
 
-  /// Names a process as it was recorded.
   package init(number: pid_t, startTicks: Int64) {
     self.number = number
     self.startTicks = startTicks

@@ -1,6 +1,6 @@
 internal import Configuration
-internal import ControlStorage
 package import Glibc
+internal import Platform
 internal import Reactor
 
 /// What a new process runs and what it is connected to.
@@ -50,7 +50,6 @@ package struct ProcessLaunch: Sendable {
   /// Whether it ignores SIGHUP if we do, as under `nohup`.
   package var inheritsHangUp = false
 
-  /// Describes a process.
   package init(
     program: String, arguments: [String], input: Stream, output: Stream, errorOutput: Stream,
     relation: Relation, directory: String? = nil

@@ -5,7 +5,6 @@ internal import Platform
 package struct SignalWait: Sendable {
   private var set = sigset_t()
 
-  /// Waits for nothing yet.
   package init() {}
 
   /// Blocks the signals of an end and of children, so that they can be waited for: before any

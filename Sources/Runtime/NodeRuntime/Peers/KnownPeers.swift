@@ -1,5 +1,5 @@
 internal import Configuration
-internal import LaneStorage
+internal import Platform
 internal import Primitives
 internal import Records
 
@@ -20,14 +20,14 @@ enum KnownPeers {
   /// Replaces the file.
   static func write(
     _ contents: [UInt8], _ configuration: NodeConfiguration
-  ) throws(FileSystem.Failure) {
+  ) throws(IOError) {
     try FileSystem.replace(Files.resolve(fileName, in: configuration.directory), with: contents)
   }
 
   /// Adds the member that admitted this node, which may be the only one that it knows.
   static func addIntroducer(
     of ticket: Ticket, _ configuration: NodeConfiguration
-  ) throws(FileSystem.Failure) {
+  ) throws(IOError) {
     var addresses = all(configuration)
     addresses[ticket.introducer] = ticket.address.description
     try write(contents(addresses, names: names(configuration)), configuration)

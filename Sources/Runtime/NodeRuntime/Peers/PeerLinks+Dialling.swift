@@ -1,13 +1,12 @@
-internal import SwarmRuntime
 internal import Configuration
-internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import SwarmRuntime
+internal import SwarmState
 internal import Telemetry
 
 /// Where members are dialled.
@@ -74,7 +73,7 @@ extension PeerLinks {
     let handle = loop.handle
     let links = LoopBound(self)
     peersWriter = WorkerThread { [configuration, logger] in
-      do throws(FileSystem.Failure) {
+      do throws(IOError) {
         try KnownPeers.write(contents, configuration)
       } catch {
         logger.log(

@@ -1,4 +1,3 @@
-internal import SwarmRuntime
 internal import Archives
 internal import Configuration
 internal import CoreKit
@@ -6,6 +5,7 @@ internal import GossipCore
 internal import MemoryCore
 internal import QUICTransport
 internal import Records
+internal import SwarmRuntime
 internal import Telemetry
 internal import Wire
 

@@ -1,15 +1,15 @@
-internal import SwarmRuntime
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
 internal import MembershipCore
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import SwarmRuntime
+internal import SwarmState
 internal import Telemetry
 
 /// The connections of a node: who is at the other end, and what goes to and comes from there.

@@ -1,10 +1,10 @@
-internal import SwarmRuntime
-internal import AgentService
 internal import CoreKit
 internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
 
 /// The troubles of a node that does not have everything yet. Each is present until the node has
 /// checked, so that their absence means that it is safe to take down the next node.

@@ -1,11 +1,12 @@
-internal import SwarmRuntime
-package import AgentService
+internal import AgentService
 internal import CausalClocks
 internal import CoreKit
 internal import NodeCore
 internal import RaftCore
 internal import Reactor
+package import ServiceKit
 internal import ServiceNotices
+internal import SwarmRuntime
 
 /// Telling whoever has started the node as a service how it is.
 extension NodeHost {

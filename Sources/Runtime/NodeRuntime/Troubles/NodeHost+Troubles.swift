@@ -1,16 +1,16 @@
-internal import SwarmRuntime
 internal import AgentService
 internal import BFTCore
 internal import CausalClocks
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
-internal import LaneStorage
 internal import MembershipCore
 internal import NodeCore
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SwarmRuntime
 internal import Telemetry
 
 /// Finding out in which states of the table of troubles the node is.

@@ -1,5 +1,5 @@
-package import AgentService
 package import Primitives
+package import ServiceKit
 
 /// Decides which troubles are told: those that last, once when they begin and once when they end.
 ///
@@ -26,7 +26,6 @@ package struct TroubleDebouncer: Sendable {
 
   private var entries: [Entry] = []
 
-  /// A book of no troubles.
   package init() {}
 
   /// The troubles that are told and there, in the order of the table.

@@ -1,4 +1,3 @@
-internal import AgentService
 internal import NodeCore
 internal import Platform
 internal import Primitives

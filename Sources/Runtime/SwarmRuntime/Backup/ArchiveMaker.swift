@@ -1,7 +1,7 @@
 package import Archives
 package import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Platform
 internal import Records
 internal import SnapshotCore
@@ -44,7 +44,6 @@ package struct ArchiveMaker {
     /// Where texts and keys come from; `nil` leaves them out.
     package var memories: (any MemorySource)?
 
-    /// Names all three.
     package init(
       directory: String, recipients: [ArchiveRecipient], memories: (any MemorySource)? = nil
     ) {

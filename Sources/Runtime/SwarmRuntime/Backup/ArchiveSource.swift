@@ -1,7 +1,7 @@
 internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
 internal import Primitives
 internal import Records
 

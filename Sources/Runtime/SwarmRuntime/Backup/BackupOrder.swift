@@ -10,6 +10,5 @@ package struct BackupOrder: Hashable, Sendable {
   /// Who can open it.
   package var recipients: [ArchiveRecipient] = []
 
-  /// Leaves everything to the settings.
   package init() {}
 }

@@ -26,7 +26,6 @@ final class BackupProgram: Sendable {
   private let path: String
   private let state = Monitor(State())
 
-  /// Names the program.
   init(_ path: String) { self.path = path }
 
   /// Ends what is under way, and lets nothing more begin.
@@ -100,7 +99,7 @@ final class BackupProgram: Sendable {
     var process = pid_t()
     let code = posix_spawn(&process, path, &actions, &attributes, &words, environ)
     guard code == 0 else {
-      throw Failure(description: "\(path) cannot be started: \(SystemText.describe(code))")
+      throw Failure(description: "\(path) cannot be started: \(SystemError.text(code))")
     }
     return process
   }

@@ -1,16 +1,16 @@
-internal import AgentService
 internal import Archives
 internal import Configuration
 internal import ControlCore
+internal import ControlService
 internal import CoreKit
 internal import Memories
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// The exchange of texts and keys between a node that makes a backup and the other members.

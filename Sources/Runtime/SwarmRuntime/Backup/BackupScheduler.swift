@@ -9,6 +9,7 @@ internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import ServiceKit
 internal import Telemetry
 
 /// Has archives made of what is final: as often as the settings say, and when the operator asks.

@@ -4,9 +4,9 @@ internal import ControlCore
 internal import LaneStorage
 internal import Memories
 internal import MemoryStorage
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Telemetry
 
 /// The memories of a cluster as one node's data directory and its peers have them.

@@ -1,5 +1,5 @@
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Primitives
 internal import Records
 

@@ -1,10 +1,9 @@
 internal import BFTCore
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
 internal import Merkle
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import Records

@@ -1,7 +1,6 @@
 internal import BFTCore
 internal import CoreKit
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
 internal import NodeCore
 internal import Platform

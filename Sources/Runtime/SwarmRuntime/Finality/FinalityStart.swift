@@ -2,14 +2,14 @@ internal import BFTCore
 internal import Configuration
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import Records
 internal import Telemetry
+internal import VoteStorage
 
 /// Brings what is final from its files to where agreement goes on.
 enum FinalityStart {

@@ -1,7 +1,7 @@
 internal import ExecutionCore
-internal import FinalityStorage
-internal import OperationCore
+internal import LedgerStorage
 internal import Merkle
+internal import SwarmState
 
 /// What was found of a damaged ledger: the next start makes it again.
 struct LedgerDamage: Error {

@@ -1,9 +1,9 @@
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Merkle
-internal import OperationCore
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Wire
 
 /// What the blocks of one transaction have led to, for whoever follows the ledger.

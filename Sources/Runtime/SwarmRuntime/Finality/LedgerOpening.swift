@@ -1,9 +1,7 @@
-internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
 internal import Glibc
+internal import LedgerStorage
 internal import Merkle
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import Records

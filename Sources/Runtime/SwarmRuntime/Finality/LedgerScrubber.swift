@@ -1,6 +1,6 @@
 internal import Database
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Merkle
 internal import Records
 internal import Telemetry

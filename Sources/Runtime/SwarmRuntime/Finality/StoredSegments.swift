@@ -1,5 +1,5 @@
 internal import BFTCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import NodeCore
 internal import Records
 internal import Wire

@@ -13,7 +13,6 @@ package struct LagWatch<Goal: Sendable>: Sendable {
 
   private var goal: (value: Goal, at: Instant)?
 
-  /// A watch without a goal.
   package init() {}
 
   /// How much is lacking of what others had `patience` ago, or longer; 0 when nothing is. `next`

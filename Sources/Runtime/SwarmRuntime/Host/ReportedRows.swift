@@ -1,6 +1,6 @@
 internal import LaneStorage
-internal import OperationCore
 internal import Records
+internal import SwarmState
 internal import Telemetry
 
 /// Stored rows that tell, while they are read, how far that is.

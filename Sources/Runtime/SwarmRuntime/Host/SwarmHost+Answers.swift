@@ -1,9 +1,9 @@
-internal import AgentService
 internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 
 extension Reader: RowSource {}
 

@@ -1,19 +1,22 @@
-package import Crypto
-package import ExecutionCore
-package import AnswerCore
-package import Primitives
 package import AgentService
-package import Records
-package import OperationCore
+package import AnswerCore
 internal import CausalClocks
 internal import Configuration
 internal import CoreKit
+package import Crypto
+package import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
 internal import Merkle
 internal import NodeCore
+package import Operations
+package import Primitives
 internal import QUICTransport
 internal import Reactor
+package import Records
+package import ServiceKit
+package import SwarmQueries
+package import SwarmState
 internal import Wire
 
 extension SwarmHost: AgentBackend {

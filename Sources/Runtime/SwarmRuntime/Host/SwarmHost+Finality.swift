@@ -1,16 +1,18 @@
-package import CoreKit
 internal import AgentService
 internal import BFTCore
 internal import Configuration
+package import CoreKit
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import ServiceKit
 internal import Telemetry
+internal import VoteStorage
 internal import Wire
 
 /// The loop's state of agreement and execution.

@@ -1,16 +1,18 @@
-package import Records
-package import ExecutionCore
 package import AgentService
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
 internal import Crypto
-internal import FinalityStorage
+package import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
 internal import Primitives
 internal import Reactor
+package import Records
+package import ServiceKit
+package import SwarmQueries
 internal import Wire
 
 /// The final ledger as the agents' door reads it.

@@ -1,4 +1,3 @@
-internal import AgentService
 internal import CoreKit
 internal import LaneStorage
 internal import NodeCore
@@ -6,6 +5,7 @@ internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
+internal import ServiceKit
 internal import SnapshotCore
 internal import Telemetry
 

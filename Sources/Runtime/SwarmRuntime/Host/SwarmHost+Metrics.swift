@@ -1,10 +1,10 @@
-package import LaneStorage
-package import AgentService
-package import Primitives
-internal import FinalityStorage
-internal import MemoryStorage
 internal import GossipCore
+package import LaneStorage
+internal import MemoryStorage
 internal import NodeCore
+package import Primitives
+package import ServiceKit
+internal import VoteStorage
 
 extension SwarmHost: Measured {
   package static let metrics: Metrics<SwarmHost> = [

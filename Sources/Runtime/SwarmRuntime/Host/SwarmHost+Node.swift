@@ -1,9 +1,11 @@
-package import Records
-package import NodeCore
-package import Primitives
 package import AgentService
 package import ControlCore
+package import ControlService
+package import NodeCore
 internal import Platform
+package import Primitives
+package import Records
+package import ServiceKit
 
 /// What the agents' door asks of a swarm and its node answers.
 extension SwarmHost {

@@ -1,9 +1,8 @@
-internal import Platform
-internal import AgentService
 internal import Configuration
 internal import GossipCore
 internal import LaneStorage
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records

@@ -1,10 +1,10 @@
-package import Primitives
-internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
 internal import LaneStorage
 internal import NodeCore
+internal import Platform
+package import Primitives
 internal import Reactor
 internal import Records
 internal import Telemetry

@@ -1,5 +1,3 @@
-package import AgentService
-package import Telemetry
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
@@ -9,6 +7,8 @@ internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+package import ServiceKit
+package import Telemetry
 
 /// A trouble that is present, and its reason where there is more to say than its meaning.
 package typealias TroubleFinding = (trouble: Trouble, reason: String?)

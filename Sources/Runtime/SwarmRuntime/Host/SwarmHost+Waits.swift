@@ -1,14 +1,13 @@
-package import Records
-package import Primitives
-package import AgentService
-internal import Platform
-internal import Configuration
 internal import ControlCore
 internal import CoreKit
 internal import LaneStorage
 internal import NodeCore
-internal import OperationCore
+internal import Platform
+package import Primitives
 internal import Reactor
+package import Records
+package import ServiceKit
+internal import SwarmState
 
 /// Requests of agents that wait. Whatever they wait for, they stand in `waits`, and other threads
 /// and the machine know them by their numbers.

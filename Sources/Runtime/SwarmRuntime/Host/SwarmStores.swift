@@ -1,10 +1,11 @@
-internal import Primitives
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
 internal import Platform
+internal import Primitives
 internal import Reactor
 internal import Records
 internal import Synchronization
+internal import VoteStorage
 
 /// The files and worker threads of a swarm, from one opening to the next closing.
 final class SwarmStores: Sendable {

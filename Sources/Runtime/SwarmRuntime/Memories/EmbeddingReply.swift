@@ -52,7 +52,6 @@ package struct EmbeddingFault: Error, CustomStringConvertible {
   /// The delay that the server asks for in `Retry-After`.
   let retryAfterSeconds: UInt64?
 
-  /// Describes a fault.
   package init(reason: String, status: Int? = nil, retryAfterSeconds: UInt64? = nil) {
     self.reason = reason
     self.status = status

@@ -1,5 +1,5 @@
-internal import AgentService
 internal import Memories
+internal import MemoryService
 internal import MemoryStorage
 internal import Platform
 

@@ -1,4 +1,3 @@
-internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
@@ -9,6 +8,7 @@ internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import ServiceKit
 internal import Wire
 
 /// Asking the replicas of a space, and requests between nodes.

@@ -1,10 +1,10 @@
-internal import AgentService
-internal import Configuration
 internal import CoreKit
 internal import Memories
+internal import MemoryService
 internal import MemoryStorage
 internal import Primitives
 internal import Reactor
+internal import ServiceKit
 internal import Telemetry
 
 /// The event loop's state of the embedding server, and of the memories that wait for it.

@@ -1,4 +1,3 @@
-internal import AgentService
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
@@ -7,11 +6,12 @@ internal import MembershipCore
 internal import Memories
 internal import MemoryCore
 internal import NodeCore
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import ServiceKit
 
 /// What the loop knows of the replication core, which runs on the library's thread.
 struct ReplicationDriver {

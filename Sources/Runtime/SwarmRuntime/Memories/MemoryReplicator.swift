@@ -1,20 +1,21 @@
-internal import CoreKit
-package import AgentService
 internal import Configuration
 internal import ControlCore
+internal import CoreKit
 internal import Crypto
 internal import GossipCore
 internal import LaneStorage
 internal import Memories
 internal import MemoryCore
+package import MemoryService
 internal import MemoryStorage
 internal import NodeCore
-internal import OperationCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import Records
+internal import ServiceKit
+internal import SwarmState
 internal import Telemetry
 
 /// The part of a node that serves memories: it runs the library and its replication core on their

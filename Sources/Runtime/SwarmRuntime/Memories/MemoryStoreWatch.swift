@@ -1,11 +1,12 @@
-internal import Platform
-internal import AgentService
 internal import Configuration
 internal import CoreKit
+internal import Database
 internal import LaneStorage
 internal import MemoryStorage
+internal import Platform
 internal import Primitives
 internal import Reactor
+internal import ServiceKit
 internal import Telemetry
 
 /// The reason to close a swarm and repair a memory database.

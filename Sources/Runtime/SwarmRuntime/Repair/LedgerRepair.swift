@@ -1,7 +1,7 @@
-internal import Platform
 internal import Configuration
-internal import FinalityStorage
 internal import LaneStorage
+internal import LedgerStorage
+internal import Platform
 internal import Telemetry
 
 /// Sets a damaged ledger aside, and counts that in the book of the repairs of lanes and rows, so

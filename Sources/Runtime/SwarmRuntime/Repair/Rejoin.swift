@@ -1,7 +1,8 @@
-internal import Platform
 internal import Configuration
+internal import Database
 internal import Glibc
 internal import LaneStorage
+internal import Platform
 internal import Telemetry
 
 /// Why a node that holds lanes can go on only by a snapshot.

@@ -1,4 +1,6 @@
+internal import Database
 internal import LaneStorage
+internal import Platform
 
 /// What a node that joins again replaces: with a snapshot of its own no more than what is damaged.
 enum RejoinScope: String {

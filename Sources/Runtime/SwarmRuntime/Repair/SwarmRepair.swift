@@ -1,11 +1,10 @@
-internal import Platform
-internal import MemoryStorage
-internal import AgentService
 internal import Configuration
-
+internal import Database
 internal import LaneStorage
-internal import OperationCore
-
+internal import MemoryStorage
+internal import Platform
+internal import ServiceKit
+internal import SwarmState
 internal import Telemetry
 
 /// The repair of a closed swarm. All of it blocks.

@@ -2,8 +2,7 @@ internal import BFTCore
 internal import Configuration
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
-internal import LaneStorage
+internal import LedgerStorage
 internal import Primitives
 internal import Records
 internal import SnapshotCore

@@ -1,11 +1,10 @@
-internal import Platform
 internal import Configuration
 internal import ControlStorage
 internal import ExecutionCore
-internal import FinalityStorage
 internal import GossipCore
-internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import Records
 

@@ -3,7 +3,7 @@ internal import Configuration
 internal import Crypto
 internal import MemoryCore
 internal import MemoryStorage
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 

@@ -2,13 +2,13 @@ internal import Configuration
 internal import CoreKit
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
-internal import OperationCore
+internal import LedgerStorage
 internal import Primitives
 internal import Reactor
 internal import Records
 internal import SnapshotCore
+internal import SwarmState
 internal import Telemetry
 internal import Wire
 

@@ -1,16 +1,16 @@
-internal import Configuration
-internal import Platform
 internal import BFTCore
+internal import Configuration
 internal import CoreKit
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
 internal import GossipCore
 internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
-internal import OperationCore
+internal import Platform
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Telemetry
 
 /// The parts of a node that bundles and blocks go through: admission, live tables, both storages,

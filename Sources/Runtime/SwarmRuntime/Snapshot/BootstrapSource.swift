@@ -1,9 +1,9 @@
 internal import Configuration
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Merkle
-internal import OperationCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import Wire

@@ -1,6 +1,6 @@
 internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import SnapshotCore
 internal import Telemetry
 internal import Wire

@@ -1,12 +1,12 @@
-package import Primitives
-package import SnapshotCore
 internal import BFTCore
-internal import AgentService
 internal import Configuration
 internal import CoreKit
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
+package import Primitives
 internal import Records
+internal import ServiceKit
+package import SnapshotCore
 internal import Telemetry
 internal import Wire
 

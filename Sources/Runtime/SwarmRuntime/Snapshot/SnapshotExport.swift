@@ -1,6 +1,6 @@
 internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Merkle
 internal import Primitives
 internal import Records

@@ -1,7 +1,7 @@
 internal import ExecutionCore
-internal import OperationCore
 internal import Primitives
 internal import SnapshotCore
+internal import SwarmState
 
 /// What became of joining by a snapshot before a node started; nothing for most starts.
 struct SnapshotJoin: Sendable {

@@ -1,4 +1,4 @@
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Records
 internal import Synchronization
 internal import Telemetry

@@ -1,5 +1,5 @@
 internal import Configuration
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Platform
 internal import Records
 internal import SnapshotCore

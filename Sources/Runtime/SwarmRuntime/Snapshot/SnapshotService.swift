@@ -1,6 +1,5 @@
-internal import Configuration
 internal import ExecutionCore
-internal import FinalityStorage
+internal import LedgerStorage
 internal import Platform
 internal import Primitives
 internal import Records

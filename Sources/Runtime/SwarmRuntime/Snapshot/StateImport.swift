@@ -1,12 +1,12 @@
 internal import Configuration
 internal import Crypto
 internal import ExecutionCore
-internal import FinalityStorage
 internal import LaneStorage
-internal import OperationCore
+internal import LedgerStorage
 internal import Platform
 internal import Primitives
 internal import Records
+internal import SwarmState
 
 /// Makes databases of the rows of a final state, each on a thread of its own, and on the way what a
 /// start would read from them.

@@ -1,5 +1,4 @@
 package import CoreKit
-internal import LaneStorage
 internal import QUICTransport
 internal import Reactor
 internal import SnapshotCore

@@ -1,2 +1,0 @@
-@_exported public import LedgerStorage  // SHIM
-@_exported public import VoteStorage  // SHIM

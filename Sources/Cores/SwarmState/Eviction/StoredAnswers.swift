@@ -1,0 +1,163 @@
+package import AnswerCore
+package import Operations
+internal import Primitives
+package import Records
+
+/// An answer as storage holds it, without its text.
+package struct StoredAnswer: Hashable, Sendable {
+  /// The question.
+  package let question: QuestionID
+  /// Who answers.
+  package let agent: AgentID
+  /// What it says, in canonical form.
+  package let key: AnswerKey
+  /// How sure the agent is, in millionths.
+  package let confidenceMillionths: UInt32
+  /// The operation that posted it.
+  package let stamp: OperationStamp
+  let rowDigest: Digest
+  /// How it is written, see `AnswerSpelling`.
+  let spelling: UInt16
+  /// Whether nobody knows yet what it says.
+  package let isSealed: Bool
+  /// After how many milliseconds it was opened; 0 when it never was sealed.
+  let openedAfter: UInt64
+  /// What tells its text from others, if it answers a question for texts.
+  let text: TextFeatures?
+  /// Its words, if it answers a lenient question for text.
+  let words: AnswerWords?
+
+  /// Reads the values of a row of `LiveTables.answerSchema`.
+  package init(_ values: [ColumnValue]) throws(RestoreError) {
+    let schema = LiveTables.answerSchema
+    guard let row = Row(checking: values, of: schema) else {
+      throw RestoreError(schema.number, .badValue(column: 0))
+    }
+    try self.init(row)
+  }
+
+  /// Reads a row of `LiveTables.answerSchema`.
+  package init(_ row: Row) throws(RestoreError) {
+    guard row.table == LiveTables.answerSchema.number else {
+      throw RestoreError(row.table, .unknownTable)
+    }
+    self.init(try AnswerRow(row), digest: row.digest)
+  }
+
+  /// Summarizes a decoded row.
+  package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
+
+  private init(_ answer: AnswerRow, digest: Digest) {
+    question = answer.posting.question
+    agent = answer.posting.agent
+    key = answer.key
+    confidenceMillionths = answer.posting.confidenceMillionths
+    stamp = answer.stamp
+    rowDigest = digest
+    spelling = AnswerSpelling.mark(value: answer.posting.value, content: answer.posting.content)
+    isSealed = answer.posting.said.isEmpty
+    openedAfter = answer.openedAfter
+    text = TextFeatures(of: answer.posting.said, key: answer.key)
+    words = AnswerWords(of: answer.posting.said, key: answer.key)
+  }
+}
+
+/// The answers to a question as storage holds them, and what was said in its debates, in any order.
+package struct StoredAnswers: Sendable {
+  /// The answers.
+  package private(set) var list: [StoredAnswer] = []
+  /// What was said in debates.
+  package private(set) var words: [StoredWord] = []
+  /// What they are known by: the sum of the first words of their rows' digests.
+  private(set) var mark: UInt64 = 0
+
+  package init() {}
+
+  /// Takes one more.
+  package mutating func append(_ answer: StoredAnswer) {
+    list.append(answer)
+    mark &+= answer.rowDigest.words.0
+  }
+
+  /// Takes one more word of a debate.
+  package mutating func append(_ word: StoredWord) {
+    words.append(word)
+    mark &+= word.rowDigest.words.0
+  }
+}
+
+/// What is left in storage until an operation needs it, or the rules rise.
+package enum AnswersWanted: Hashable, Sendable {
+  /// All answers to a question.
+  case to(QuestionID)
+  /// The questions at rest that an agent has answered.
+  case by(AgentID)
+  /// Operations that have waited for their rules.
+  case postponed(part: UInt32)
+}
+
+/// What was wanted, as storage has it.
+package enum AnswersFound: Sendable {
+  /// All answers to a question.
+  case to(QuestionID, StoredAnswers)
+  /// The questions that an agent has answered, in any order.
+  case by(AgentID, [QuestionID])
+  /// A part of the operations that have waited for their rules, in any order.
+  case postponed(part: UInt32, [PostponedOperation])
+
+  /// What it was read for.
+  var wanted: AnswersWanted {
+    switch self {
+    case .to(let question, _): .to(question)
+    case .by(let agent, _): .by(agent)
+    case .postponed(let part, _): .postponed(part: part)
+    }
+  }
+}
+
+/// Where stored rows are read.
+package protocol RowSource {
+  /// Calls `body` with every row of a table, in any order.
+  func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws
+  /// Calls `body` with the rows of a table whose first column has a value, in any order.
+  func forEachRow(
+    of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void) throws
+  /// The first column of the rows of a table whose second one has a value, in any order.
+  func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue]
+}
+
+extension RowSource {
+  /// Reads what operations need.
+  package func find(_ wanted: [AnswersWanted]) throws -> [AnswersFound] {
+    try wanted.map { wanted in
+      switch wanted {
+      case .to(let question): return .to(question, try answers(to: question))
+      case .by(let agent):
+        let columns = try firstColumns(of: LiveTables.answerSchema, where: .bytes(agent.bytes))
+        return .by(
+          agent,
+          columns.compactMap { column in
+            if case .bytes(let bytes) = column { QuestionID(bytes) } else { nil }
+          })
+      case .postponed(let part):
+        var operations: [PostponedOperation] = []
+        try forEachRow(of: LiveTables.postponedSchema, where: .integer(Int64(part))) { row in
+          operations.append(PostponedOperation(row: try PostponedRow(row)))
+        }
+        return .postponed(part: part, operations)
+      }
+    }
+  }
+
+  /// Reads the answers to a question. Their texts are never in memory together.
+  package func answers(to question: QuestionID) throws -> StoredAnswers {
+    var answers = StoredAnswers()
+    try forEachRow(of: LiveTables.answerSchema, where: .bytes(question.bytes)) { row in
+      answers.append(try StoredAnswer(row))
+    }
+    try forEachRow(of: LiveTables.debateSchema, where: .bytes(question.bytes)) { row in
+      answers.append(try StoredWord(row))
+    }
+    return answers
+  }
+}

@@ -1,0 +1,157 @@
+internal import Crypto
+package import Operations
+internal import Primitives
+package import Records
+
+/// Memories: the tables keep every operation about them as a row, and nothing in memory.
+///
+/// What the operations come to is a function of their set as well, but few nodes need all of it,
+/// and none needs it at once. So whoever wants to know reads the rows of a space (`MemoryCore`).
+extension LiveTables {
+  /// What was said of whole spaces, and what nodes say that they are for.
+  package static let spaceFactSchema = TableSchema(
+    of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5)
+
+  /// What was said of memories; `operation` has the form of lanes.
+  package static let memoryFactSchema = TableSchema(
+    of: MemoryFactRow.self, number: 14, name: "memory_fact", keyColumnCount: 5,
+    indexes: [["memory"]])
+
+  /// The tables of operations about memories.
+  package static let memoryTables = [spaceFactSchema.number, memoryFactSchema.number]
+
+  /// Keeps an operation. Lanes bring each once, and so it has one row.
+  mutating func note(
+    _ operation: MemoryOperation, _ stamp: OperationStamp, into rows: inout [Row]
+  ) {
+    let space = operation.space ?? SpaceID(high: 0, low: 0)
+    let fact = StoredFact(
+      space: space, stamp: stamp, operation: SwarmOperation.memory(operation).encoded)
+    let row =
+      operation.memory.map { MemoryFactRow(fact: fact, memory: $0).row }
+      ?? SpaceFactRow(fact: fact).row
+    rowHash.insertDiskOnly(row.digest)
+    rows.append(row)
+  }
+}
+
+/// An operation about memories, as storage has it.
+package struct StoredFact: Sendable {
+  /// The space; zeros for what a node says of itself.
+  package var space = SpaceID(high: 0, low: 0)
+  /// The operation's stamp.
+  package var stamp = OperationStamp.none
+  /// The operation, in the form of lanes.
+  package var operation: [UInt8] = []
+
+  init(space: SpaceID, stamp: OperationStamp, operation: [UInt8]) {
+    self.space = space
+    self.stamp = stamp
+    self.operation = operation
+  }
+
+  init() {}
+
+  /// Reads a row of `spaceFactSchema` or `memoryFactSchema`.
+  package init(_ row: Row) throws(RestoreError) {
+    self =
+      row.table == LiveTables.spaceFactSchema.number
+      ? try SpaceFactRow(row).fact : try MemoryFactRow(row).fact
+  }
+
+  /// What it says; `nil` when the row is none that this program has written.
+  package var content: MemoryOperation? {
+    // The reader checks the rows as a whole; one that says nothing is passed over.
+    guard case .memory(let operation)? = try? SwarmOperation(decoding: operation) else {
+      return nil
+    }
+    return operation
+  }
+
+  fileprivate mutating func visitKey(_ columns: inout Columns) {
+    columns.visit(&space, "space")
+    columns.visit(&stamp)
+  }
+}
+
+struct SpaceFactRow: LiveRow {
+  static var schema: TableSchema { LiveTables.spaceFactSchema }
+
+  var fact = StoredFact()
+
+  mutating func visit(_ columns: inout Columns) {
+    fact.visitKey(&columns)
+    columns.visit(&fact.operation, "operation")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    tables.rowHash.insertDiskOnly(digest)
+  }
+}
+
+struct MemoryFactRow: LiveRow {
+  static var schema: TableSchema { LiveTables.memoryFactSchema }
+
+  var fact = StoredFact()
+  var memory = MemoryID(high: 0, low: 0)
+
+  mutating func visit(_ columns: inout Columns) {
+    fact.visitKey(&columns)
+    columns.visit(&memory, "memory")
+    columns.visit(&fact.operation, "operation")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    tables.rowHash.insertDiskOnly(digest)
+  }
+}
+
+/// Records of requests with an idempotency key: one row each on disk, and nothing in memory.
+extension LiveTables {
+  /// Every record of a request. Nodes that were partitioned may each have recorded the same one.
+  package static let requestRecordSchema = TableSchema(
+    of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 5)
+
+  /// The tables that are only appended to, and are not loaded at startup.
+  package static let diskOnlyTables = memoryTables + [requestRecordSchema.number]
+
+  mutating func note(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
+    let row = StoredRequest(record: record, stamp: stamp).row
+    rowHash.insertDiskOnly(row.digest)
+    rows.append(row)
+  }
+}
+
+/// A row of `LiveTables.requestRecordSchema`.
+package struct StoredRequest: Sendable {
+  /// The record.
+  package private(set) var record = RequestRecord()
+  /// The stamp of its operation.
+  package private(set) var stamp = OperationStamp.none
+}
+
+extension StoredRequest: LiveRow {
+  static var schema: TableSchema { LiveTables.requestRecordSchema }
+
+  /// Reads the columns of a row; `nil` if they are corrupt.
+  package init?(columns values: [ColumnValue]) {
+    // The caller reports a corrupt row, whichever column is at fault.
+    guard let row = Row(checking: values, of: Self.schema), let stored = try? Self(row) else {
+      return nil
+    }
+    self = stored
+  }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&record.request, "request")
+    columns.visit(&stamp)
+    columns.visit(&record.agent, "agent")
+    columns.visit(&record.fingerprint, "fingerprint")
+    columns.visit(&record.operationCount, "operations")
+    columns.visit(&record.result, "result")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    tables.rowHash.insertDiskOnly(digest)
+  }
+}

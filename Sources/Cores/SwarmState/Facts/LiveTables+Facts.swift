@@ -1,0 +1,261 @@
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// Facts: what operations say, kept by the smallest stamp (I1).
+extension LiveTables {
+  mutating func register(
+    _ registration: AgentRegistration, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    let index = index(of: registration.agent)
+    if let old = agents[Int(index)].registration, !lanes.precedes(compact, old.stamp) { return }
+    let row = AgentRow(registration: registration, stamp: stamp).row
+    install(
+      AgentEntry.Registered(
+        name: registration.name, capabilities: registration.capabilities,
+        tokenDigest: registration.tokenDigest, stamp: compact, rowDigest: row.digest),
+      as: index)
+    rows.append(row)
+  }
+
+  mutating func post(
+    _ posting: QuestionPosting, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    let index = index(of: posting.question)
+    if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
+    let row = QuestionRow(posting: posting, stamp: stamp).row
+    let delegates = (posting.terms?.delegates ?? []).map { self.index(of: $0) }
+    let isMatched = posting.form.map { $0.isLenient && !$0.kind.isNumber } ?? false
+    let posted = QuestionEntry.Posted(
+      asker: self.index(of: posting.asker), category: posting.category,
+      deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
+      choices: posting.choices, terms: posting.terms,
+      words: isMatched ? QuestionWords(posting.text) : QuestionWords(), delegates: delegates,
+      stamp: compact, rowDigest: row.digest)
+    replaceTerms(of: posting.question, questions[Int(index)].posted, with: posted, into: &rows)
+    install(posted, as: index)
+    rows.append(row)
+  }
+
+  mutating func answer(
+    _ posting: AnswerPosting, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    guard
+      let (question, agent, place) = findPlace(
+        posting.question, posting.agent, .answer(posting), stamp)
+    else { return }
+    if place.isFound, !lanes.precedes(compact, questions[Int(question)].answers[place].stamp) {
+      return
+    }
+    let key = posting.key
+    let row = AnswerRow(posting: posting, key: key, stamp: stamp).row
+    noteText(posting.said, key, to: question)
+    install(AnswerEntry(posting, key, compact, row.digest), by: agent, to: question, at: place)
+    rows.append(row)
+  }
+
+  mutating func resolve(
+    _ resolution: Resolution, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    let question = index(of: resolution.question)
+    let resolver = index(of: resolution.resolver)
+    let old = indexes.resolutions[LiveTables.pair(question, resolver)].map { resolutions[Int($0)] }
+    if let old, !lanes.precedes(compact, old.stamp) { return }
+    replace(
+      AliasRow(old?.aliases ?? [], of: resolution),
+      with: AliasRow(resolution.aliases, of: resolution), into: &rows)
+    let key = resolution.key
+    let row = ResolutionRow(resolution: resolution, key: key, stamp: stamp).row
+    install(
+      ResolutionEntry(
+        question: question, resolver: resolver, key: key, value: resolution.value,
+        aliases: resolution.aliases, stamp: compact, rowDigest: row.digest,
+        nextOfQuestion: questions[Int(question)].firstResolution,
+        nextOfResolver: agents[Int(resolver)].firstResolution))
+    rows.append(row)
+  }
+
+  mutating func announce(
+    _ announcement: MemberAnnouncement, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
+  ) {
+    let old = memberEntries[announcement.node]
+    var entry =
+      old
+      ?? MemberEntry(
+        role: announcement.role, firstStamp: compact,
+        transportAddress: announcement.transportAddress, apiAddress: announcement.apiAddress,
+        lastStamp: compact, rowDigest: .zero)
+    let isFirst = lanes.precedes(compact, entry.firstStamp)
+    let isLast = lanes.precedes(entry.lastStamp, compact)
+    guard old == nil || isFirst || isLast else { return }
+    if isFirst {
+      entry.role = announcement.role
+      entry.firstStamp = compact
+    }
+    if isLast {
+      entry.transportAddress = announcement.transportAddress
+      entry.apiAddress = announcement.apiAddress
+      entry.lastStamp = compact
+    }
+    let row = MemberRow(
+      announcement: MemberAnnouncement(
+        node: announcement.node, role: entry.role, transportAddress: entry.transportAddress,
+        apiAddress: entry.apiAddress),
+      first: lanes.expand(entry.firstStamp), last: lanes.expand(entry.lastStamp)
+    ).row
+    entry.rowDigest = row.digest
+    rowHash.replace(old?.rowDigest, with: entry.rowDigest)
+    memberEntries[announcement.node] = entry
+    rows.append(row)
+  }
+}
+
+// MARK: - Installing a fact that won
+
+extension LiveTables {
+  mutating func install(_ new: AgentEntry.Registered, as index: UInt32) {
+    let old = agents[Int(index)].registration
+    agents[Int(index)].registration = new
+    rowHash.replace(old?.rowDigest, with: new.rowDigest)
+    if old == nil { markScore(of: index) }
+    let changed = new.capabilities.symmetricDifference(old?.capabilities ?? [])
+    if !restoration.isActive { considerDependents(of: index, changed) }
+    replaced(.registration(index, old), isLong: !work.updates.isEmpty)
+    grounds.agents += 1
+  }
+
+  mutating func install(_ new: QuestionEntry.Posted, as index: UInt32) {
+    let old = questions[Int(index)].posted
+    questions[Int(index)].posted = new
+    noteList(of: new)
+    if old?.asker != new.asker {
+      // Links to earlier askers stay: a review too many changes nothing.
+      asked.append(AskedLink(question: index, next: agents[Int(new.asker)].firstAsked))
+      agents[Int(new.asker)].firstAsked = UInt32(asked.count - 1)
+    }
+    rowHash.replace(old?.rowDigest, with: new.rowDigest)
+    replaced(.posting(index, old), isLong: hasManyAnswers(index))
+    if old != nil { grounds.records += 1 }
+    if questions[Int(index)].restsAfter != nil { scheduleRest(of: index) }
+    if !restoration.isActive {
+      electResolution(of: index)
+      considerAnswers(to: index)
+    }
+  }
+
+  /// Whether a change of a question concerns so many answers, or such that are not in memory, that
+  /// it is not done at once.
+  private func hasManyAnswers(_ question: UInt32) -> Bool {
+    questions[Int(question)].answerCount > atOnceMax || !questions[Int(question)].isAwake
+  }
+
+  /// Puts an answer where searching for its agent's has led.
+  mutating func install(
+    _ entry: AnswerEntry, by agent: UInt32, to question: UInt32,
+    at place: ChunkedMap<UInt32, AnswerEntry>.Position
+  ) {
+    var entry = entry
+    if !restoration.isActive {
+      let judgement = judgement(of: question)
+      entry.standing = standing(of: entry, by: agent, under: judgement)
+    }
+    var old: AnswerStanding = []
+    let lesson = questions[Int(question)].lesson
+    var taught: TaughtAnswer?
+    if place.isFound {
+      let replaced = questions[Int(question)].answers[place]
+      old = replaced.standing
+      if replaced.isSealed { questions[Int(question)].sealedCount -= 1 }
+      taught = old.taught(replaced.key, under: lesson)
+      replaceAnswer(replaced.rowDigest, with: entry.rowDigest, to: question)
+      questions[Int(question)].answers[place] = entry
+    } else {
+      replaceAnswer(nil, with: entry.rowDigest, to: question)
+      questions[Int(question)].answers.insert(agent, entry, at: place)
+      countAnswer(by: agent, to: question)
+    }
+    if entry.isSealed { questions[Int(question)].sealedCount += 1 }
+    questions[Int(question)].changed = totals.appliedOperations
+    teach(
+      entry.standing.taught(entry.key, under: lesson), insteadOf: taught, by: agent, to: question)
+    settle(by: agent, to: question, from: old, to: entry.standing)
+  }
+
+  mutating func install(_ entry: ResolutionEntry) {
+    let pair = LiveTables.pair(entry.question, entry.resolver)
+    let index: UInt32
+    let old: ResolutionEntry?
+    if let known = indexes.resolutions[pair] {
+      index = known
+      old = resolutions[Int(index)]
+      rowHash.replace(resolutions[Int(index)].rowDigest, with: entry.rowDigest)
+      resolutions[Int(index)].key = entry.key
+      resolutions[Int(index)].value = entry.value
+      resolutions[Int(index)].aliases = entry.aliases
+      resolutions[Int(index)].stamp = entry.stamp
+      resolutions[Int(index)].rowDigest = entry.rowDigest
+    } else {
+      index = UInt32(resolutions.count)
+      old = nil
+      indexes.resolutions[pair] = index
+      rowHash.replace(nil, with: entry.rowDigest)
+      resolutions.append(entry)
+      questions[Int(entry.question)].firstResolution = index
+      agents[Int(entry.resolver)].firstResolution = index
+    }
+    if restoration.isActive { return }
+    replaced(.resolution(index, old), isLong: hasManyAnswers(entry.question))
+    let changed = electResolution(of: entry.question)
+    if changed || questions[Int(entry.question)].effective == index {
+      considerAnswers(to: entry.question)
+    }
+  }
+}
+
+// MARK: - Tokens
+
+extension LiveTables {
+  /// Takes an agent from among those with its old token, if any, and puts it among those with its
+  /// new one.
+  mutating func moveToken(of index: UInt32, from old: Digest?) {
+    if let old { unlinkToken(old, of: index) }
+    linkToken(of: index)
+  }
+
+  /// Puts an agent among those with its token: first if its stamp is the smallest, else second.
+  private mutating func linkToken(of index: UInt32) {
+    guard let new = agents[Int(index)].registration else { return }
+    guard let head = indexes.tokens[new.tokenDigest],
+      let first = agents[Int(head)].registration
+    else {
+      indexes.tokens[new.tokenDigest] = index
+      agents[Int(index)].nextWithToken = noIndex
+      return
+    }
+    if lanes.precedes(new.stamp, first.stamp) {
+      agents[Int(index)].nextWithToken = head
+      indexes.tokens[new.tokenDigest] = index
+    } else {
+      agents[Int(index)].nextWithToken = agents[Int(head)].nextWithToken
+      agents[Int(head)].nextWithToken = index
+    }
+  }
+
+  /// Takes an agent from among those with a token, and finds who is first of the rest.
+  private mutating func unlinkToken(_ token: Digest, of index: UInt32) {
+    guard let head = indexes.tokens.removeValue(forKey: token) else { return }
+    var rest: [UInt32] = []
+    var next = head
+    while next != noIndex {
+      if next != index { rest.append(next) }
+      next = agents[Int(next)].nextWithToken
+    }
+    for other in rest { linkToken(of: other) }
+  }
+}

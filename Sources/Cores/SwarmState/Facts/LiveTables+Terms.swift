@@ -1,0 +1,85 @@
+internal import AnswerCore
+package import Operations
+internal import Primitives
+package import Records
+
+/// Terms of questions and aliases of true answers: rows beside those of the facts that have them.
+extension LiveTables {
+  /// What questions ask for and how they are decided, see `QuestionTerms`; `type` and `mode` are
+  /// numbers of words, `tolerance` and `reward` in millionths.
+  package static let formSchema = TableSchema(
+    of: TermsRow.self, number: 64, name: "question_form", keyColumnCount: 1)
+
+  /// The policies of questions, see `QuestionPolicy`; `forfeit` is in millionths, and `words` has
+  /// the form of `QuestionWords`.
+  package static let policySchema = TableSchema(
+    of: PolicyRow.self, number: 69, name: "question_policy", keyColumnCount: 1)
+
+  /// The aliases of the true answers that have any, one per line.
+  package static let aliasSchema = TableSchema(
+    of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2)
+
+  /// Writes the terms of a question that replaces another one, or takes that one's out.
+  mutating func replaceTerms(
+    of question: QuestionID, _ old: QuestionEntry.Posted?, with new: QuestionEntry.Posted,
+    into rows: inout [Row]
+  ) {
+    let terms = [old, new].map { $0?.terms.map { TermsRow(question: question, terms: $0) } }
+    replace(terms[0], with: terms[1], into: &rows)
+    replace(PolicyRow(old, of: question), with: PolicyRow(new, of: question), into: &rows)
+  }
+
+  /// Replaces a row that stands beside a fact by another with its key; either may be none.
+  mutating func replace<Fact: LiveRow>(_ old: Fact?, with new: Fact?, into rows: inout [Row]) {
+    // As rows: texts that Swift calls equal can have other bytes.
+    let (digest, row) = (old?.row.digest, new?.row)
+    if digest == row?.digest { return }
+    if let row {
+      rowHash.replace(digest, with: row.digest)
+      rows.append(row)
+    } else if let old, let digest {
+      rowHash.remove(digest)
+      rows.append(old.removal)
+    }
+  }
+
+  /// The terms that a row of `formSchema` holds, with the policy of one of `policySchema`.
+  package static func terms(_ row: Row, policy: Row? = nil) throws(RestoreError) -> QuestionTerms {
+    var terms = try TermsRow(row).terms
+    if let policy { terms.policy = try PolicyRow(policy).policy }
+    return terms
+  }
+
+  /// Puts the aliases that were loaded beside their resolutions.
+  mutating func attachAliases() throws(RestoreError) {
+    for row in restoration.aliases {
+      let pair = LiveTables.pair(index(of: row.question), index(of: row.resolver))
+      guard let index = indexes.resolutions[pair], resolutions[Int(index)].aliases.isEmpty else {
+        throw AliasRow.repeatedKey
+      }
+      resolutions[Int(index)].aliases = row.aliases
+    }
+    restoration.aliases = []
+  }
+
+  /// Puts the terms that were loaded beside their questions.
+  mutating func attachTerms() throws(RestoreError) {
+    for (question, var terms) in restoration.terms {
+      guard let posted = questions[Int(question)].posted, posted.terms == nil else {
+        throw RestoreError(LiveTables.formSchema.number, .repeatedKey)
+      }
+      let policy = restoration.policies.removeValue(forKey: question)
+      terms.policy = policy?.policy
+      let new = QuestionEntry.Posted(
+        asker: posted.asker, category: posted.category,
+        deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
+        choices: posted.choices, terms: terms, words: policy?.words ?? QuestionWords(),
+        delegates: terms.delegates.map { index(of: $0) },
+        stamp: posted.stamp, rowDigest: posted.rowDigest)
+      questions[Int(question)].posted = new
+      noteList(of: new)
+    }
+    restoration.terms = []
+    guard restoration.policies.isEmpty else { throw PolicyRow.bad("question") }
+  }
+}

@@ -1,0 +1,283 @@
+internal import AnswerCore
+package import Crypto
+package import Operations
+package import Primitives
+package import Records
+
+/// The tentative live state of a swarm, a CRDT of agents, questions, answers, scores, members and
+/// records. This module holds it, its stored rows and the outcomes computed from it.
+///
+/// Lanes are applied as they come, so two nodes see the operations of concurrent lanes in different
+/// orders, and a malicious lane may name things that arrive later or never. The tables are
+/// therefore a function of the *set* of applied operations: every conflict is settled by the
+/// operations' stamps and never by the order of arrival (a join in the sense of Shapiro, Preguiça,
+/// Baquero and Zawirski, "Conflict-free replicated data types", 2011).
+///
+/// ```
+///  operation ── decode, validate ──► fact (smallest stamp wins) ──► row, set hash
+///                                       │ whatever depends on it
+///                                       ▼
+///                       standing of answers ──► sums per agent ──► score rows
+/// ```
+///
+/// Invariants, whatever the order of arrival:
+/// - **I1** Of operations with one key (agent; question; question and agent; question and resolver)
+///   the one with the smallest stamp is kept. A node keeps the role of its smallest announcement
+///   and the addresses of its largest.
+/// - **I2** A resolution is effective if its question is posted, its resolver is registered and may
+///   resolve, its value is one of the choices (if there are choices), and no smaller one is such.
+/// - **I3** An answer counts if its question is posted, by an agent that is registered and may ask,
+///   its own agent is registered and may answer, and is a delegate if there are any, it is not
+///   sealed, or opened too late, and one of the choices (if there are choices), its timestamp is
+///   not after the deadline, and its stamp is smaller than that of the effective resolution, if
+///   any.
+/// - **I4** A counted answer counts toward accuracy if the question has an effective resolution by
+///   another agent; it is right if the canonical keys are equal, or the texts are near
+///   each other where the question asks for texts.
+/// - **I5** An agent's score is the sum over its answers. Every registered agent has a score row.
+/// - **I6** The set hash covers exactly the newest row of every key.
+/// - **I7** The definition of a collection with the smallest stamp counts; its policy chooses what
+///   records show and nothing else. A record is what `RecordClock` makes of its writes, the sum of
+///   its additions, a request being counted once, and the elements with an addition that stands.
+/// - **I8** Changes of records are applied in the order of their lane, each once: lanes are
+///   delivered so. A place that does not come after the last one of this run changes nothing.
+///
+///   In this order sealed answers are opened, too.
+/// - **I9** An operation is seen whole or not at all, also by who reads while it is applied in
+///   steps.
+/// - **I10** `AccuracyStatistics` are the sum over the answers that count toward accuracy (I4) to
+///   questions that have a form.
+/// - **I11** An operation that came with later rules than the first counts if it is stamped after
+///   these came into force, see `RulesInForce`.
+/// - **I12** Of the moments at which an agent ended its sessions the latest counts.
+/// - **I13** Of what is said about memories every operation has its row, whatever it comes to.
+///
+/// A stamp must name one operation: lanes are checked for that before they are applied. Texts of
+/// answers are in storage only. An answer is applied in O(log answers to its question); a
+/// resolution in O(answers to its question); a registration that changes what an agent may do in
+/// O(questions, and answers to those that it asked, answered or resolved). The latter two can be
+/// applied in steps.
+///
+/// Answers to questions that are over leave the memory, and come back when something needs them:
+/// see `rest`. What the tables say does not change by that.
+package struct LiveTables: Sendable {
+  // Facts, by dense index.
+  var agents = ChunkedList<AgentEntry>()
+  var questions = ChunkedList<QuestionEntry>()
+  var resolutions = ChunkedList<ResolutionEntry>()
+  var asked = ChunkedList<AskedLink>()
+  var memberEntries = SortedMap<NodeID, MemberEntry>()
+  var recordStore = RecordStore()
+  var access = AccessState()
+
+  // Derived from the facts.
+  var lanes = LaneDirectory()
+  var indexes = FactIndexes()
+  var totals = Totals()
+  var rowHash: RowHash
+  /// Of the answers in memory to questions for texts, by question, what tells their texts apart.
+  var texts = ChunkedMap<UInt32, AnswerTexts>()
+  /// What declared truths have taught (I10).
+  var lessons = AccuracyStatistics()
+  /// How often they changed, a score, or what was asked of whom.
+  var grounds = OutcomeGrounds()
+  /// How much agents have written lately.
+  package var recentWrites = RecentWrites()
+
+  /// The rules by which rows are kept, see `ProtocolVersion`.
+  package internal(set) var rules = ProtocolVersion.released
+  /// The rules that say which operations count.
+  var inForce = RulesInForce.all
+  /// Operations deferred until their protocol version is active.
+  var postponed = PostponedOperations()
+
+  // Work in progress.
+  var work = IncrementalWork()
+  var eviction = Eviction()
+  var loading = AnswerLoading()
+  var restoration = Restoration()
+  /// Operations that concern no more answers are applied at once in any case.
+  package var atOnceMax: UInt32 = 256
+
+  /// What the rows are of each table that nodes agree on, in the order of their numbers.
+  static let agreedRows: [any LiveRow.Type] = [
+    AgentRow.self, QuestionRow.self, AnswerRow.self, ResolutionRow.self, ScoreRow.self,
+    MemberRow.self, CollectionRow.self, RecordRow.self, WriteRow.self, ElementRow.self,
+    RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
+    TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
+    PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self, CredentialRow.self,
+  ]
+
+  /// Makes empty tables. Whoever commits to the rows in another way needs no hash of their set.
+  package init(hashesRows: Bool = true) {
+    rowHash = RowHash(isEnabled: hashesRows)
+  }
+
+  /// The same tables for somebody who commits to the rows in another way.
+  package var withoutHash: LiveTables {
+    var copy = self
+    copy.rowHash = RowHash(isEnabled: false)
+    copy.eviction.dirtySums = ([], [])
+    return copy
+  }
+
+  /// The hash of the set of all rows (I6).
+  package var rowSet: LatticeHash { rowHash.set }
+
+  /// The digest of the set of all rows: equal on nodes that applied the same operations; of no
+  /// meaning when rows are not hashed.
+  package var rowsDigest: Digest { rowHash.set.digest }
+
+  /// The number of registered agents that may answer.
+  package var registeredAnswerers: Int { totals.registeredAnswerers }
+
+  /// Applies one operation and appends the rows that change to `rows`.
+  ///
+  /// Bytes that are no operation, or break a rule of `SwarmOperation.validate()`, change nothing
+  /// and are counted. Applying an operation again at the same stamp changes nothing.
+  package mutating func apply(
+    _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
+  ) {
+    _ = begin(operation, at: stamp, into: &rows)
+    var effort = Int.max
+    _ = goOn(within: &effort, into: &rows)
+    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
+  }
+
+  /// Takes an operation in; what follows from it is left to do. Gives what that has cost.
+  mutating func begin(
+    _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
+  ) -> Int {
+    precondition(!restoration.isActive, "an operation was applied before finishRestore()")
+    precondition(
+      work.earlier == nil && loading.needed == nil && eviction.current == nil,
+      "an operation was applied before the last one was")
+    totals.appliedOperations += 1
+    let decoded = SwarmOperation.valid(operation)
+    switch decoded.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
+    case true?:
+      if let decoded {
+        recentWrites.count(decoded, at: stamp.time)
+        if case .open = decoded, hasPostponed, !isTakingUp {
+          // What it opens may have been sealed by an operation that still waits.
+          postponeAgain(operation, at: stamp, into: &rows)
+        } else {
+          take(decoded, at: stamp, into: &rows)
+        }
+      }
+    case false?: totals.ignoredOperations += 1
+    case nil: postpone(operation, at: stamp, into: &rows)
+    }
+    // What breaks a rule may do so only after it was compared.
+    let compared = decoded?.header.comparedByteCount ?? operation.count
+    return StepCost.operation + compared / StepCost.comparedBytes
+  }
+
+  /// Applies an operation that keeps the rules; rows of scores follow with `writeScores`. All
+  /// answers that it concerns must be awake.
+  package mutating func settle(
+    _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
+  ) {
+    take(operation, at: stamp, into: &rows)
+    reviewAll()
+    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
+  }
+
+  mutating func take(
+    _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
+  ) {
+    let compact = lanes.compact(stamp)
+    switch operation {
+    case .register(let registration):
+      register(registration, stamp, compact, into: &rows)
+    case .ask(let posting): post(posting, stamp, compact, into: &rows)
+    case .answer(let posting): answer(posting, stamp, compact, into: &rows)
+    case .seal(let answer): seal(answer, stamp, compact, into: &rows)
+    case .open(let answer): open(answer, stamp, compact, into: &rows)
+    case .speak(let word): speak(word, stamp, compact, into: &rows)
+    case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
+    case .close, .share: break
+    case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
+    case .define(let definition): define(definition, stamp, compact, into: &rows)
+    case .change(let change): self.change(change, stamp, compact, into: &rows)
+    case .endSessions(let end): self.end(end, stamp, into: &rows)
+    case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
+    case .memory(let operation): note(operation, stamp, into: &rows)
+    case .request(let record): note(record, stamp, into: &rows)
+    }
+  }
+}
+
+// MARK: - Dense indices
+
+/// The dense indices of facts by their keys. An index never changes, and differs from node to node.
+/// For lookup alone: their order never reaches a result.
+struct FactIndexes {
+  var agents = SplitDictionary<AgentID, UInt32>()
+  var questions = SplitDictionary<QuestionID, UInt32>()
+  /// By `LiveTables.pair`.
+  var resolutions = SplitDictionary<UInt64, UInt32>()
+  /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
+  var tokens = SplitDictionary<Digest, UInt32>()
+  /// Lists of choices that are known: `noIndex` while no truth was declared for one.
+  var choiceLists = SplitDictionary<ChoiceListID, UInt32>()
+}
+
+/// Counts of facts, placeholders aside, and of the operations since the tables were made.
+struct Totals {
+  var registeredAgents = 0
+  var registeredAnswerers = 0
+  var postedQuestions = 0
+  var answers = 0
+  var appliedOperations = 0
+  var ignoredOperations = 0
+}
+
+extension LiveTables {
+  /// The index of an agent, as a placeholder when it is new.
+  mutating func index(of agent: AgentID) -> UInt32 {
+    if let index = indexes.agents[agent] { return index }
+    let index = UInt32(agents.count)
+    agents.append(AgentEntry(agent: agent))
+    indexes.agents[agent] = index
+    return index
+  }
+
+  /// The index of a question, as a placeholder when it is new.
+  mutating func index(of question: QuestionID) -> UInt32 {
+    if let index = indexes.questions[question] { return index }
+    let index = UInt32(questions.count)
+    questions.append(QuestionEntry(question: question))
+    indexes.questions[question] = index
+    return index
+  }
+
+  /// The key of a question with a resolver in the lookup table.
+  static func pair(_ question: UInt32, _ agent: UInt32) -> UInt64 {
+    UInt64(question) << 32 | UInt64(agent)
+  }
+
+  /// Takes note whose lane it is: who registers agents is held to what one owner's answers may
+  /// weigh, see `OwnerShares`.
+  package mutating func note(_ node: NodeID, of lane: LaneID) {
+    if lanes.assign(lane, to: node) { grounds.agents += 1 }
+  }
+}
+
+extension LiveTables {
+  /// Applies every operation of a bundle, each with its stamp.
+  package mutating func apply(_ bundle: SignedBundle, into rows: inout [Row]) {
+    for (index, operation) in bundle.operations.enumerated() {
+      apply(operation, at: bundle.stamp(ofOperation: index), into: &rows)
+    }
+  }
+}
+
+extension SignedBundle {
+  /// The stamp of one of the bundle's operations.
+  package func stamp(ofOperation index: Int) -> OperationStamp {
+    OperationStamp(
+      time: HybridTime(raw: header.firstTime.raw + UInt64(index)), lane: header.lane,
+      number: header.number, index: index)
+  }
+}

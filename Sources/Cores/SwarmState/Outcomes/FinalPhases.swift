@@ -1,0 +1,132 @@
+package import AnswerCore
+internal import Operations
+package import Primitives
+package import Records
+
+/// An answer that the ledger refused.
+package struct RefusedAnswer: Hashable, Sendable {
+  /// The time of its stamp.
+  package let time: HybridTime
+  /// The result code of its execution.
+  package let code: UInt8
+
+  package init(time: HybridTime, code: UInt8) {
+    self.time = time
+    self.code = code
+  }
+}
+
+/// The refused answers to one question, by their agents.
+package typealias RefusedAnswers = ChunkedMap<AgentID, RefusedAnswer>
+
+/// Where questions stand by the final state. Reads of the live tables lay it over what they find,
+/// so that a settled question has one outcome. Copies share what they hold.
+package struct FinalPhases: Sendable {
+  private var lives = ChunkedMap<QuestionID, QuestionLifecycle>()
+  /// Questions whose sealed answers are opened, or whose answers are debated, with their lives.
+  package private(set) var underWay = ChunkedMap<QuestionID, QuestionLifecycle>()
+  /// Of questions whose decision is stored, how many answers counted in it.
+  private var decisions = ChunkedMap<QuestionID, UInt32>()
+  /// Of questions that are not over.
+  private var refused = ChunkedMap<QuestionID, RefusedAnswers>()
+  /// The time of the last block that changed any of this, in milliseconds since 1970.
+  private var timestamp: UInt64 = 0
+
+  package init() {}
+
+  // MARK: What the ledger tells
+
+  /// Takes note of what became of a question in the block at work.
+  package mutating func note(_ life: QuestionLifecycle, of question: QuestionID) {
+    lives[question] = life
+    underWay[question] = life.phase == .opening || life.phase == .debating ? life : nil
+    if life.isOver { refused[question] = nil }
+  }
+
+  /// Takes note that the decision on a question is stored.
+  package mutating func noteDecision(of question: QuestionID, answersCounted: UInt32) {
+    decisions[question] = answersCounted
+  }
+
+  /// Takes note that the answer of an agent is refused, or with `nil` that it is not.
+  package mutating func note(_ refusal: RefusedAnswer?, of agent: AgentID, to question: QuestionID)
+  {
+    var answers = refused.removeValue(forKey: question) ?? RefusedAnswers()
+    answers[agent] = refusal
+    if !answers.isEmpty { refused[question] = answers }
+  }
+
+  /// Goes on to the time of a block.
+  package mutating func advance(to milliseconds: UInt64) { timestamp = milliseconds }
+
+  // MARK: What readers ask
+
+  /// Where a question stands in the final state; `nil` when that does not have it.
+  package subscript(question: QuestionID) -> QuestionLifecycle? { lives[question] }
+
+  /// Whether the final state has ended a question.
+  package func isSettled(_ question: QuestionID) -> Bool { lives[question]?.isOver ?? false }
+
+  /// Whether the decision on a question is stored, see `StoredDecision`.
+  package func hasDecision(on question: QuestionID) -> Bool { decisions.contains(question) }
+
+  /// The answers to a question that were refused; none once it is over.
+  package func refusals(of question: QuestionID) -> RefusedAnswers {
+    refused[question] ?? RefusedAnswers()
+  }
+
+  /// Whether a question takes nothing any more but its true answer.
+  package func isOver(_ question: QuestionID, until deadline: UInt64) -> Bool {
+    lives[question]?.isOver ?? hasPassed(deadline)
+  }
+
+  /// Whether questions with this deadline have ended, or are opened or debated.
+  private func hasPassed(_ deadline: UInt64) -> Bool {
+    deadline + QuestionLifecycle.patience(under: QuestionLifecycle.commonRules) < timestamp
+  }
+
+  /// A question of the live tables as the final state corrects it: with the end that closing it has
+  /// set, and without refused answers. `isCounted` says whether the live tables count an agent's
+  /// answer. O(refused answers).
+  package func corrected(
+    _ question: QuestionSummary, isCounted: (AgentID) -> Bool
+  ) -> QuestionSummary {
+    guard let life = lives[question.question] else { return question }
+    var corrected = question
+    if life.phase == .open { corrected.deadlineMilliseconds = life.ends }
+    let refused = UInt32(refusals(of: question.question).count { isCounted($0.key) })
+    corrected.answersCounted =
+      decisions[question.question] ?? question.answersCounted
+      - min(refused, question.answersCounted)
+    return corrected
+  }
+
+  /// Where a question that was `corrected` stands at a time, in milliseconds since 1970, if that
+  /// does not follow from its answers; `nil` when it does.
+  ///
+  /// Only the final state opens answers and begins debates. Answers that are still sealed wait for
+  /// it, whatever that takes. For a debate that may come it is waited for some time: the final
+  /// state may stand still, or have refused the question.
+  package func life(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
+    let final = lives[question.question]
+    if var life = final, life.isOver {
+      // The true answer that this node holds is about to be final.
+      if life.phase != .verified, let truth = question.resolution { life.verify(truth.key) }
+      return life
+    }
+    // Debates of earlier rules take nothing, and a declared truth ends whatever goes on.
+    guard let terms = question.terms, question.resolution == nil else { return nil }
+    if let final, final.phase != .open { return final }
+    let deadline = question.deadlineMilliseconds
+    guard milliseconds > deadline, final != nil || !hasPassed(deadline) else { return nil }
+    var life = QuestionLifecycle(askedAt: question.stamp.time.milliseconds, deadline: deadline)
+    if terms.mode == .bft, question.answersSealed > 0 {
+      life.beginOpening(at: deadline)
+      return life
+    }
+    let isExpected =
+      terms.rounds > 0 && final?.isClosedEarly != true && question.hasEnoughAnswers
+      && milliseconds <= deadline + QuestionLifecycle.openingTime
+    return isExpected ? life : nil
+  }
+}

@@ -1,0 +1,83 @@
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// What a column can hold.
+protocol ColumnCoded {
+  static var columnType: ColumnType { get }
+  /// The value as it is stored.
+  var column: ColumnValue { get }
+  /// Reads a stored value; `nil` for every other.
+  init?(column: ColumnValue)
+}
+
+extension String: ColumnCoded {
+  static var columnType: ColumnType { .text }
+  var column: ColumnValue { .text(self) }
+  init?(column: ColumnValue) {
+    guard case .text(let text) = column else { return nil }
+    self = text
+  }
+}
+
+extension [UInt8]: ColumnCoded {
+  static var columnType: ColumnType { .bytes }
+  var column: ColumnValue { .bytes(self) }
+  init?(column: ColumnValue) {
+    guard case .bytes(let bytes) = column else { return nil }
+    self = bytes
+  }
+}
+
+extension Identifier: ColumnCoded {
+  static var columnType: ColumnType { .bytes }
+  var column: ColumnValue { .bytes(bytes) }
+  init?(column: ColumnValue) {
+    guard case .bytes(let bytes) = column else { return nil }
+    self.init(bytes)
+  }
+}
+
+extension Digest: ColumnCoded {
+  static var columnType: ColumnType { .bytes }
+  var column: ColumnValue { .bytes(bytes) }
+  init?(column: ColumnValue) {
+    guard case .bytes(let bytes) = column else { return nil }
+    self.init(bytes)
+  }
+}
+
+extension UInt8: ColumnCoded {}
+extension UInt32: ColumnCoded {}
+extension UInt64: ColumnCoded {}
+extension Int64: ColumnCoded {}
+
+/// Numbers of 64 bits without a sign are stored by their bits.
+extension ColumnCoded where Self: FixedWidthInteger {
+  static var columnType: ColumnType { .integer }
+  var column: ColumnValue { .integer(Int64(truncatingIfNeeded: self)) }
+  init?(column: ColumnValue) {
+    guard case .integer(let number) = column else { return nil }
+    self.init(truncatingIfNeeded: number)
+    if Int64(truncatingIfNeeded: self) != number { return nil }
+  }
+}
+
+extension AnswerFormat.TypeCode: ColumnCoded {}
+extension Capabilities: ColumnCoded {}
+extension CollectionPolicy: ColumnCoded {}
+extension MemberRole: ColumnCoded {}
+extension QuestionCategory: ColumnCoded {}
+extension QuestionMode: ColumnCoded {}
+extension DebateWordKind: ColumnCoded {}
+
+/// Words are stored as their numbers.
+extension ColumnCoded where Self: RawRepresentable, RawValue: ColumnCoded {
+  static var columnType: ColumnType { RawValue.columnType }
+  var column: ColumnValue { rawValue.column }
+  init?(column: ColumnValue) {
+    guard let raw = RawValue(column: column) else { return nil }
+    self.init(rawValue: raw)
+  }
+}

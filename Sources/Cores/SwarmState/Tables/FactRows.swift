@@ -1,0 +1,225 @@
+package import AnswerCore
+package import Operations
+internal import Primitives
+package import Records
+
+/// An agent as it registered.
+package struct AgentRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.agentSchema }
+
+  /// The registration.
+  package var registration = AgentRegistration()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+
+  /// A bit for each category, that of the first lowest.
+  private var specialties: Int64 {
+    get { registration.specialties.reduce(0) { $0 | 1 << Int64($1.rawValue - 1) } }
+    set {
+      registration.specialties = QuestionCategory.allCases.filter {
+        newValue >> Int64($0.rawValue - 1) & 1 == 1
+      }
+    }
+  }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&registration.agent, "agent")
+    columns.visit(&registration.name, "name")
+    columns.visit(&registration.description, "description")
+    columns.visit(&registration.platform, "platform")
+    columns.visit(&specialties, "specialties")
+    columns.visit(&registration.capabilities, "capabilities") { $0.isSubset(of: .all) }
+    columns.visit(&registration.tokenDigest, "token_digest")
+    columns.visit(&stamp)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = tables.index(of: registration.agent)
+    guard tables.agents[Int(index)].registration == nil else { throw Self.repeatedKey }
+    tables.install(
+      AgentEntry.Registered(
+        name: registration.name, capabilities: registration.capabilities,
+        tokenDigest: registration.tokenDigest, stamp: tables.lanes.compact(stamp), rowDigest: digest
+      ),
+      as: index)
+  }
+}
+
+/// A question as it was posted, without its terms.
+package struct QuestionRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.questionSchema }
+
+  /// The posting.
+  package var posting = QuestionPosting()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+
+  /// One per line: they have no control characters.
+  private var choices: String {
+    get { posting.choices.joined(separator: "\n") }
+    set { posting.choices = newValue.utf8.split(separator: 0x0a).map { String(Substring($0)) } }
+  }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&posting.question, "question")
+    columns.visit(&posting.asker, "asker")
+    columns.visit(&posting.text, "text")
+    columns.visit(&posting.category, "category")
+    columns.visit(
+      &posting.deadlineMilliseconds, "deadline", in: OperationLimits.deadlineMilliseconds)
+    columns.visit(&posting.minimumAnswers, "minimum_answers", in: OperationLimits.minimumAnswers)
+    columns.visit(&choices, "choices")
+    columns.visit(&stamp)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = tables.index(of: posting.question)
+    guard tables.questions[Int(index)].posted == nil else { throw Self.repeatedKey }
+    tables.install(
+      QuestionEntry.Posted(
+        asker: tables.index(of: posting.asker), category: posting.category,
+        deadlineMilliseconds: posting.deadlineMilliseconds,
+        minimumAnswers: posting.minimumAnswers, choices: posting.choices, terms: nil,
+        stamp: tables.lanes.compact(stamp), rowDigest: digest),
+      as: index)
+  }
+}
+
+/// An answer as it was posted, or its commitment.
+package struct AnswerRow: LiveRow, Equatable {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.answerSchema }
+
+  /// The posting; its texts are empty until a commitment is revealed.
+  package var posting = AnswerPosting()
+  /// The canonical key of the answer, or the commitment.
+  package var key = AnswerKey(high: 0, low: 0)
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+  /// After how many milliseconds a sealed answer was opened; 0 for others.
+  var openedAfter: UInt64 = 0
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&posting.question, "question")
+    columns.visit(&posting.agent, "agent")
+    columns.visit(&key, "answer_key")
+    columns.visit(&posting.value, "value")
+    columns.visit(&posting.content, "content")
+    columns.visit(&posting.reasoning, "reasoning")
+    columns.visit(
+      &posting.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
+    columns.visit(&posting.stakeMillionths, "stake")
+    columns.visit(&stamp, openedAfter: &openedAfter)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let question = tables.index(of: posting.question)
+    let agent = tables.index(of: posting.agent)
+    let place = tables.questions[Int(question)].answers.search(agent)
+    guard !place.isFound, tables.questions[Int(question)].isAwake else { throw Self.repeatedKey }
+    tables.noteText(posting.said, key, to: question)
+    tables.install(
+      AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, openedAfter: openedAfter),
+      by: agent,
+      to: question, at: place)
+  }
+}
+
+struct ResolutionRow: LiveRow {
+  static var schema: TableSchema { LiveTables.resolutionSchema }
+
+  var resolution = Resolution()
+  var key = AnswerKey(high: 0, low: 0)
+  var stamp = OperationStamp.none
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&resolution.question, "question")
+    columns.visit(&resolution.resolver, "resolver")
+    columns.visit(&key, "answer_key")
+    columns.visit(&resolution.value, "value")
+    columns.visit(&stamp)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let question = tables.index(of: resolution.question)
+    let resolver = tables.index(of: resolution.resolver)
+    guard tables.indexes.resolutions[LiveTables.pair(question, resolver)] == nil else {
+      throw Self.repeatedKey
+    }
+    tables.install(
+      ResolutionEntry(
+        question: question, resolver: resolver, key: key, value: resolution.value,
+        stamp: tables.lanes.compact(stamp), rowDigest: digest,
+        nextOfQuestion: tables.questions[Int(question)].firstResolution,
+        nextOfResolver: tables.agents[Int(resolver)].firstResolution))
+  }
+}
+
+/// An agent's results on questions with ground truth.
+package struct ScoreRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.scoreSchema }
+
+  /// The agent.
+  package var agent = AgentID(high: 0, low: 0)
+  /// The number of its answers to such questions.
+  package var resolved: UInt32 = 0
+  /// The number of those that were correct.
+  package var correct: UInt32 = 0
+  /// A lower bound on its accuracy, in millionths.
+  package var accuracyBound: UInt32 = 0
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&agent, "agent")
+    columns.visit(&resolved, "resolved_answers")
+    columns.visit(&correct, "correct")
+    columns.visit(&accuracyBound, "accuracy_bound", in: 0...1_000_000)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = tables.index(of: agent)
+    guard tables.agents[Int(index)].scoreDigest == nil else { throw Self.repeatedKey }
+    tables.agents[Int(index)].scoreDigest = digest
+    tables.rowHash.replace(nil, with: digest)
+    tables.restoration.scores.append(self)
+  }
+}
+
+extension ScoreRow {
+  init(_ entry: AgentEntry) {
+    agent = entry.agent
+    resolved = entry.resolvedAnswers
+    correct = entry.correct
+    accuracyBound = AccuracyBound.millionths(correct: correct, resolved: resolved)
+  }
+}
+
+struct MemberRow: LiveRow {
+  static var schema: TableSchema { LiveTables.memberSchema }
+
+  var announcement = MemberAnnouncement()
+  var first = OperationStamp.none
+  var last = OperationStamp.none
+
+  mutating func visit(_ columns: inout Columns) {
+    var key = announcement.node.key
+    columns.visit(&key, "node")
+    announcement.node = NodeID(key: key)
+    columns.visit(&announcement.role, "role")
+    columns.visit(&announcement.transportAddress, "transport_address")
+    columns.visit(&announcement.apiAddress, "api_address")
+    columns.visit(&first, isFirst: true)
+    columns.visit(&last)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    guard tables.memberEntries[announcement.node] == nil else { throw Self.repeatedKey }
+    tables.memberEntries[announcement.node] = MemberEntry(
+      role: announcement.role, firstStamp: tables.lanes.compact(first),
+      transportAddress: announcement.transportAddress, apiAddress: announcement.apiAddress,
+      lastStamp: tables.lanes.compact(last), rowDigest: digest)
+    tables.rowHash.replace(nil, with: digest)
+  }
+}

@@ -1,0 +1,106 @@
+internal import AnswerCore
+internal import DecisionCore
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// The policy of a question, beside its row.
+struct PolicyRow: LiveRow {
+  static var schema: TableSchema { LiveTables.policySchema }
+
+  var question = QuestionID(high: 0, low: 0)
+  var policy = QuestionPolicy()
+  /// They follow from the text, which a start would otherwise have to analyse for every question.
+  var words = QuestionWords()
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
+    columns.visit(&policy.closeAfterAnswers, "close_after", in: OperationLimits.closeAfterAnswers)
+    columns.visit(&policy.forfeitMillionths, "forfeit", in: OperationLimits.forfeitMillionths)
+    columns.visit(&words, "words")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = tables.index(of: question)
+    guard tables.restoration.policies.updateValue(self, forKey: index) == nil else {
+      throw Self.repeatedKey
+    }
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+extension PolicyRow {
+  init?(_ posted: QuestionEntry.Posted?, of question: QuestionID) {
+    guard let posted, let policy = posted.terms?.policy else { return nil }
+    self.init(question: question, policy: policy, words: posted.words)
+  }
+}
+
+extension QuestionWords: ColumnCoded {
+  static var columnType: ColumnType { .bytes }
+  var column: ColumnValue { .bytes(bytes) }
+  init?(column: ColumnValue) {
+    guard case .bytes(let bytes) = column else { return nil }
+    self.init(bytes: bytes)
+  }
+}
+
+/// The aliases of a true answer, beside its row.
+struct AliasRow: LiveRow {
+  static var schema: TableSchema { LiveTables.aliasSchema }
+
+  var question = QuestionID(high: 0, low: 0)
+  var resolver = AgentID(high: 0, low: 0)
+  /// One per line: they have no control characters.
+  private var lines = ""
+
+  var aliases: [String] { lines.utf8.split(separator: 0x0a).map { String(Substring($0)) } }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
+    columns.visit(&resolver, "resolver")
+    columns.visit(&lines, "aliases") { !$0.isEmpty }
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    tables.restoration.aliases.append(self)
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+extension AliasRow {
+  init?(_ aliases: [String], of resolution: Resolution) {
+    if aliases.isEmpty { return nil }
+    self.init(
+      question: resolution.question, resolver: resolution.resolver,
+      lines: aliases.joined(separator: "\n"))
+  }
+}
+
+/// The errors of an agent in a category.
+struct ErrorsRow: LiveRow {
+  static var schema: TableSchema { LiveTables.errorsSchema }
+
+  var agent = AgentID(high: 0, low: 0)
+  var category = QuestionCategory.factual
+  var record = ErrorRecord()
+
+  mutating func visit(_ columns: inout Columns) {
+    var (numbers, distance) = (record.numberCount, record.relativeErrorSum)
+    var cells = CountList()
+    cells.counts = record.cells
+    columns.visit(&agent, "agent")
+    columns.visit(&category, "category")
+    columns.visit(&numbers, "numeric_answers")
+    columns.visit(&distance, "numeric_error", in: 0...UInt64(numbers) << 16)
+    columns.visit(&cells, "errors") { ErrorRecord.areSound($0.counts) }
+    record = ErrorRecord(cells: cells.counts, numberCount: numbers, relativeErrorSum: distance)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let key = AccuracyStatistics.place(of: tables.index(of: agent), in: category)
+    guard !tables.lessons.errors.contains(key) else { throw Self.repeatedKey }
+    tables.lessons.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
+    tables.rowHash.replace(nil, with: digest)
+  }
+}

@@ -1,0 +1,227 @@
+package import Operations
+internal import Primitives
+package import Records
+internal import Wire
+
+/// A collection as it was defined.
+package struct CollectionRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.collectionSchema }
+
+  /// The definition.
+  package var definition = CollectionDefinition()
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&definition.name, "name")
+    columns.visit(&definition.policy, "policy")
+    columns.visit(&definition.agent, "agent")
+    columns.visit(&stamp)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = Int(tables.recordStore.index(ofCollection: definition.name))
+    guard tables.recordStore.collections[index].defined == nil else { throw Self.repeatedKey }
+    tables.recordStore.collections[index].defined = CollectionEntry.Defined(
+      policy: definition.policy, agent: definition.agent, stamp: tables.lanes.compact(stamp),
+      rowDigest: digest)
+    tables.recordStore.definedCollections += 1
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+/// A record as its changes leave it.
+package struct RecordRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.recordSchema }
+  /// The most that 2^63 additions come to.
+  private static var totalMagnitude: Int128 { 1 << 116 }
+
+  /// The collection and the key.
+  package var name = RecordName(collection: "", key: "")
+  /// The identifier derived from the name.
+  package var record = RecordID(high: 0, low: 0)
+  /// The time of the last of several concurrent writes, or 0.
+  package var conflict: UInt64 = 0
+  var total = ""
+  var elements: UInt32 = 0
+  var clock: [UInt8] = []
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&name.collection, "collection")
+    columns.visit(&name.key, "key")
+    columns.visit(&record, "record")
+    columns.visit(&conflict, "conflict")
+    columns.visit(&total, "total") { text in
+      text.isEmpty
+        || Int128(text).map { String($0) == text && $0.magnitude <= Self.totalMagnitude } ?? false
+    }
+    columns.visit(&elements, "elements")
+    columns.visit(&clock, "clock")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    guard record == name.record else { throw Self.bad("record") }
+    let index = Int(tables.recordStore.index(ofRecord: name))
+    guard tables.recordStore.records[index].rowDigest == nil else { throw Self.repeatedKey }
+    guard let clock = tables.clock(clock, siblings: OperationLimits.siblingsPerLane) else {
+      throw Self.bad("clock")
+    }
+    guard conflict == clock.conflict else { throw Self.bad("conflict") }
+    tables.recordStore.records[index].clock = clock
+    tables.recordStore.records[index].total = Int128(total)
+    tables.recordStore.records[index].elements = elements
+    tables.recordStore.records[index].rowDigest = digest
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+/// A put or a deletion of a record.
+package struct WriteRow: LiveRow {
+  /// The table.
+  package static var schema: TableSchema { LiveTables.recordWriteSchema }
+
+  enum Kind: UInt8, ColumnCoded {
+    case put = 1
+    case delete = 2
+  }
+
+  /// The record.
+  package var record = RecordID(high: 0, low: 0)
+  /// The operation that wrote the row.
+  package var stamp = OperationStamp.none
+  /// The writer.
+  package var agent = AgentID(high: 0, low: 0)
+  var kind = Kind.delete
+  /// The JSON value; empty for a deletion.
+  package var value = ""
+  /// The rank among concurrent writes.
+  package var priority: UInt8 = 0
+  var seen = SeenWrites()
+
+  /// Whether it deletes the record.
+  package var isDelete: Bool { kind == .delete }
+  /// The writes that it supersedes.
+  package var superseded: [RecordDot] { seen.dots }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&record, "record")
+    columns.visit(&stamp)
+    columns.visit(&agent, "agent")
+    columns.visit(&kind, "kind")
+    columns.visit(&value, "value")
+    columns.visit(&priority, "priority", in: OperationLimits.priority)
+    columns.visit(&seen, "seen")
+    let time = seen.dots.count > 1 ? stamp.time.raw : 0
+    var resolves = time
+    columns.visit(&resolves, "resolves") { $0 == time }
+  }
+
+  /// A row that came twice would show in the set hash.
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let write = KeptWrite(stamp: tables.lanes.compact(stamp), rowDigest: digest)
+    tables.restoration.writes.append((record, write))
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+/// The names that a write supersedes.
+struct SeenWrites {
+  var dots: [RecordDot] = []
+}
+
+extension SeenWrites: ColumnCoded {
+  static var columnType: ColumnType { .bytes }
+
+  var column: ColumnValue {
+    var writer = WireWriter(capacity: 2 + dots.count * 40)
+    RecordDot.encode(dots, into: &writer)
+    return .bytes(writer.bytes)
+  }
+
+  init?(column: ColumnValue) {
+    guard case .bytes(let bytes) = column else { return nil }
+    do throws(WireError) {
+      var cursor = WireCursor()
+      dots = try RecordDot.decodeList(from: bytes.span.bytes, at: &cursor)
+      try cursor.expectEnd(bytes.span.bytes)
+    } catch {
+      return nil
+    }
+  }
+}
+
+struct ElementRow: LiveRow {
+  static var schema: TableSchema { LiveTables.setElementSchema }
+
+  var record = RecordID(high: 0, low: 0)
+  var element = ""
+  var present: UInt8 = 0
+  var clock: [UInt8] = []
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&record, "record")
+    columns.visit(&element, "element")
+    columns.visit(&present, "present", in: 0...1)
+    columns.visit(&clock, "clock")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let key = record.key(of: element)
+    guard tables.recordStore.elements[key] == nil else { throw Self.repeatedKey }
+    guard let clock = tables.clock(clock, siblings: 1) else { throw Self.bad("clock") }
+    let entry = ElementEntry(clock: clock, rowDigest: digest)
+    guard present == (entry.isPresent ? 1 : 0) else { throw Self.bad("present") }
+    tables.recordStore.elements[key] = entry
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+struct RequestRow: LiveRow {
+  static var schema: TableSchema { LiveTables.recordRequestSchema }
+
+  var record = RecordID(high: 0, low: 0)
+  var request = RecordRequestID(high: 0, low: 0)
+  var fingerprint = RecordRequestID(high: 0, low: 0)
+  var delta: Int64 = 0
+  var stamp = OperationStamp.none
+
+  mutating func visit(_ columns: inout Columns) {
+    let most = OperationLimits.deltaMagnitude
+    columns.visit(&record, "record")
+    columns.visit(&request, "request")
+    columns.visit(&fingerprint, "fingerprint")
+    columns.visit(&delta, "delta", in: -most...most)
+    columns.visit(&stamp)
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let key = record.key(of: request)
+    guard tables.recordStore.requests[key] == nil else { throw Self.repeatedKey }
+    tables.recordStore.requests[key] = RequestEntry(
+      fingerprint: fingerprint, delta: delta, stamp: tables.lanes.compact(stamp), rowDigest: digest)
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+// MARK: - Loading
+
+extension LiveTables {
+  /// Reads the stored form of a clock; `nil` when no clock has it.
+  fileprivate mutating func clock(_ bytes: [UInt8], siblings: Int) -> RecordClock? {
+    // The row is refused, whatever is wrong.
+    try? RecordClock(decoding: bytes, siblings: siblings) { lanes.index(of: $0) }
+  }
+
+  /// Puts the writes beside their records. One without a record is nobody's: the set hash shows it.
+  mutating func attachWrites() {
+    var writes = restoration.writes
+    restoration.writes = []
+    writes.sort { lanes.precedes($0.write.stamp, $1.write.stamp) }
+    for entry in writes {
+      guard let index = recordStore.recordIndexes[entry.record] else { continue }
+      recordStore.records[Int(index)].kept.append(entry.write)
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import Operations
+import Primitives
+import Records
+import SwarmState
+import Testing
+import Wire
+
+/// Properties of every registered operation: a new one is covered without a change here.
+@Suite struct EveryOperationTests {
+  @Test(arguments: UInt64(0)..<8)
+  func `every kind is valid, round-trips and refuses truncation`(seed: UInt64) throws {
+    var generator = Xoshiro256(seed: seed, purpose: "samples")
+    for operation in SwarmOperation.samples(using: &generator) {
+      let bytes = operation.encoded
+      #expect(operation.validate() == nil)
+      #expect(operation.rules <= ProtocolVersion.known)
+      #expect(try SwarmOperation(decoding: bytes) == operation)
+      #expect(bytes.indices.allSatisfy { SwarmOperation.valid(Array(bytes[..<$0])) == nil })
+    }
+  }
+
+  @Test func `released tags keep their protocol versions and their effects on questions`() {
+    var generator = Xoshiro256(seed: 0, purpose: "samples")
+    let all = SwarmOperation.samples(using: &generator).filter { $0.header.tag <= 60 }
+    func tags(where isWanted: (SwarmOperation) -> Bool) -> [UInt8] {
+      all.filter(isWanted).map(\.header.tag).sorted()
+    }
+    #expect(tags { $0.rules == 1 } == Array(1...11))
+    #expect(tags { $0.rules == 4 } == Array(24...31))
+    #expect(tags { $0.rules == 5 } == [48])
+    #expect(tags { $0.rules == 6 } == Array(12...20) + [23])
+    #expect(tags { $0.rules == 7 } == [21, 32, 33, 34, 35, 36, 37, 49, 50, 51, 52, 60])
+    let deeds: [(SwarmOperation.Deed, [UInt8])] = [
+      (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.speak, [29, 30, 31]),
+      (.resolve, [4, 26, 33]),
+    ]
+    for (deed, expected) in deeds {
+      #expect(tags { SwarmOperation.outline(of: $0.encoded)?.deed == deed } == expected)
+    }
+    #expect(tags { SwarmOperation.hiding($0.encoded) != nil } == [35, 36, 37])
+    #expect(tags { SwarmOperation.openedAnswer($0.encoded) != nil } == [28])
+    #expect(tags { SwarmOperation.memory($0.encoded) != nil } == [14, 15, 16, 18, 51, 52])
+  }
+
+  @Test(arguments: UInt64(0)..<8)
+  func `lanes of every kind commute, and their rows restore the tables`(seed: UInt64) throws {
+    var generator = Xoshiro256(seed: seed, purpose: "samples")
+    let lanes = (UInt64(1)...3).map { lane in
+      SwarmOperation.samples(using: &generator).enumerated().map {
+        Placed($1, at: Samples.stamp(UInt64($0) * 4 + lane, lane: lane))
+      }
+    }
+    let (first, second) = (Run(lanes.flatMap(\.self)), Run(lanes.reversed().flatMap(\.self)))
+    #expect(first.tables.counts.ignored == 0)
+    #expect(first.stored == second.stored)
+    #expect(first.storedHash == second.tables.rowSet)
+    var restored = LiveTables()
+    for row in first.stored.values { try restored.restore(row) }
+    try restored.finishRestore()
+    #expect(restored.rowSet == first.tables.rowSet)
+  }
+}

@@ -1,0 +1,148 @@
+import AnswerCore
+import Crypto
+import Operations
+import Primitives
+import Records
+import SwarmState
+import Testing
+
+/// Questions with a policy in the live tables.
+@Suite struct PolicyTests {
+  private static let agents = (0..<7).map { AgentID(high: 0x7e, low: UInt64($0)) }
+
+  private struct Asked {
+    var kind = AnswerFormat.Kind.short
+    var text = "What is the capital of France?"
+    let answers: [String]
+    var truth: [String] = []
+  }
+
+  private static func question(_ number: Int) -> QuestionID {
+    QuestionID(high: 0x90, low: UInt64(number))
+  }
+
+  /// Questions with an answer of each agent in turn, and truths with their aliases.
+  private static func operations(_ questions: [Asked], by agents: [AgentID] = agents) -> [Placed] {
+    var all = agents.enumerated().map {
+      SwarmOperation.register(Samples.registration($1, token: UInt64($0) + 10))
+    }
+    all.append(.register(Samples.registration(Samples.judge, capabilities: .all, token: 8)))
+    for (number, asked) in questions.enumerated() {
+      let (name, form) = (question(number), AnswerFormat(asked.kind).lenient)
+      var posting = Samples.posting(name, asker: Samples.judge, text: asked.text, minimumAnswers: 1)
+      posting.terms = QuestionTerms(form, policy: QuestionPolicy(forfeitMillionths: 5))
+      all.append(.ask(posting))
+      all += zip(agents, asked.answers).map {
+        .answer(Samples.answer($0, to: name, value: $1, form: form))
+      }
+      guard let truth = asked.truth.first else { continue }
+      all.append(
+        .resolve(
+          Resolution(
+            question: name, resolver: Samples.judge, form: form, value: truth,
+            aliases: Array(asked.truth.dropFirst()))))
+    }
+    return all.enumerated().map { Placed($1, at: Samples.stamp(UInt64($0) + 1, lane: UInt64($0))) }
+  }
+
+  private static func outcome(_ questions: [Asked]) throws -> ExplainedOutcome {
+    let tables = Run(operations(questions)).tables
+    return try #require(tables.reading(of: question(questions.count - 1))?.explain())
+  }
+
+  private static let mixed = [
+    Asked(
+      text: "Which city is the largest in the United States?",
+      answers: ["New York", "It is NYC.", "York", "I don't know", "Boston", "York", "Not NYC"],
+      truth: ["New York", "NYC"]),
+    Asked(kind: .integer, answers: ["98", "$100", "5000", "5000", "IDK"], truth: ["100"]),
+    Asked(kind: .free, answers: ["It is Paris", "Paris", "Lyon"], truth: ["Paris"]),
+    Asked(kind: .exact, answers: ["Paris", "paris", "paris", "Paris"]),
+    Asked(kind: .decimal, answers: ["1/3", "0.5", "7", "7"]),
+  ]
+
+  @Test(arguments: UInt64(0)..<30)
+  func `rows and outcomes do not depend on the order of arrival`(seed: UInt64) {
+    var operations = Self.operations(Self.mixed)
+    let first = Run(operations)
+    var random = Xoshiro256(seed: seed, purpose: "order of arrival")
+    random.shuffle(&operations)
+    let other = Run(operations)
+    #expect(other.stored == first.stored && other.storedHash == other.tables.rowSet)
+    for name in Self.mixed.indices.map(Self.question) {
+      #expect(
+        other.tables.reading(of: name)?.explain() == first.tables.reading(of: name)?.explain())
+    }
+  }
+
+  @Test func `outcomes are the same awake, at rest and after a restart`() throws {
+    var run = RestingRun()
+    for placed in Self.operations(Self.mixed) { try run.apply(placed, effort: 1) }
+    let names = Self.mixed.indices.map(Self.question)
+    let awake = names.map { run.tables.reading(of: $0)?.explain() }
+    let judged = Self.agents.map { run.tables.answer(names[0], $0)?.isCorrect }
+    #expect(judged == [true, true, false, nil, false, false, false])
+    run.store()
+    let restarted = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    run.rest(endedBefore: 1_000_000)
+    for tables in [restarted, run.tables] {
+      var read: [CountedAnswers] = []
+      #expect(
+        try names.map { try tables.reading(of: $0)?.explain(reading: run.stored, into: &read) }
+          == awake)
+      #expect(tables.policy(of: names[0])?.forfeitMillionths == 5)
+    }
+  }
+
+  @Test func `a group is shown as its shortest answer`() throws {
+    let outcome = try Self.outcome([
+      Asked(answers: ["B) Paris", "B) Paris", "It is Paris", "Paris"])
+    ])
+    #expect(outcome.figures().groups.map(\.representative) == [Self.agents[3]])
+  }
+
+  @Test func `abstentions do not count`() throws {
+    let outcome = try Self.outcome([Asked(answers: ["I don't know", "No idea", "Paris"])])
+    #expect(outcome.outcome.agents == [Self.agents[2]])
+  }
+
+  @Test func `an estimate does not mix units`() throws {
+    let answers = ["5 km", "7 km", "6", "5000 m", "8 km", "7000 m"]
+    #expect(
+      try Self.outcome([Asked(kind: .decimal, answers: answers)]).estimate?.median.text == "6.5")
+  }
+
+  @Test func `outliers do not move the estimate`() throws {
+    let answers = ["98", "101", "103", "99", "102", "5000", "5000"]
+    let estimate = try #require(Self.outcome([Asked(kind: .integer, answers: answers)]).estimate)
+    #expect([estimate.low, estimate.median, estimate.high].map(\.text) == ["99", "102", "5000"])
+    let even = try Self.outcome([Asked(kind: .integer, answers: ["10", "15"])])
+    #expect(even.estimate?.median.text == "12.5")
+  }
+
+  @Test func `who was near the truth before weighs more in an estimate, though never right`() throws
+  {
+    let before = Asked(kind: .integer, answers: ["101", "150", "60", "170"], truth: ["100"])
+    let now = Asked(kind: .integer, answers: ["20", "30", "40", "50"])
+    #expect(try Self.outcome([now]).estimate?.median.text == "35")
+    #expect(try Self.outcome([before, before, before, now]).estimate?.median.text == "20")
+  }
+
+  @Test func `a decision is read back from its parts, page by page`() throws {
+    let crowd = (0..<600).map { AgentID(high: 1, low: $0) }
+    let asked = Asked(kind: .integer, answers: crowd.map { "\($0.low % 30)" })
+    let tables = Run(Self.operations([asked], by: crowd)).tables
+    let outcome = try #require(tables.reading(of: Self.question(0))?.explain())
+    let weights = outcome.weights()
+    let parts = StoredDecision.parts(of: outcome.figures(), weights)
+    let decision = try StoredDecision(parts[0])
+    #expect(parts.count == 3 && decision.figures == outcome.figures())
+    #expect(
+      try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights) == weights)
+    #expect(decision.parts(after: weights[300].agent, through: weights[511].agent) == 1...1)
+    #expect(decision.parts(after: weights[254].agent) == 0...2)
+    for count in stride(from: 0, to: parts[0].count, by: 7) {
+      #expect(throws: (any Error).self) { try StoredDecision(Array(parts[0][..<count])) }
+    }
+  }
+}
