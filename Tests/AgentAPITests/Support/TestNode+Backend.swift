@@ -32,40 +32,6 @@ extension TestNode: AgentBackend {
   var tables: LiveTables { machine.tables }
   func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value { read(tables) }
 
-  func agent(forTokenDigest digest: Digest) -> AgentSummary? {
-    tables.agent(forTokenDigest: digest)
-  }
-  func agent(_ agent: AgentID) -> AgentSummary? { tables.agent(agent) }
-  func score(_ agent: AgentID) -> Score? { tables.score(agent) }
-  func question(_ question: QuestionID) -> QuestionSummary? { tables.question(question) }
-  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool {
-    tables.knows(choices: choices, of: category, in: form)
-  }
-  func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
-    tables.answer(question, agent)
-  }
-  func stamp(ofWordAt place: DebatePlace) -> OperationStamp? { tables.stamp(ofWordAt: place) }
-  func latestAnswer(_ question: QuestionID, _ agent: AgentID, upTo round: UInt8) -> AnswerKey? {
-    tables.latestAnswer(question, agent, upTo: round)
-  }
-  func hasAnswersAtHand(to question: QuestionID) -> Bool { tables.isAwake(question) }
-  func summary(of answer: StoredAnswer) -> AnswerSummary { tables.summary(of: answer) }
-  func reading(of question: QuestionID) -> OutcomeInput? { tables.reading(of: question) }
-  func collection(_ name: String) -> CollectionSummary? { tables.collection(name) }
-  func record(_ record: RecordID) -> RecordSummary? { tables.record(record) }
-  func additions(of element: String, in record: RecordID) -> [RecordDot] {
-    tables.additions(of: element, in: record)
-  }
-  func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
-    tables.request(request, in: record)
-  }
-  func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
-    tables.registrant(ofTokenDigest: digest)
-  }
-  func keyReplacement(of agent: AgentID) -> KeyReplacement? {
-    tables.credential(of: agent)?.replacement
-  }
-  func sessionsEnd(of agent: AgentID) -> UInt64 { tables.sessionsEnd(of: agent) }
   func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
     machine.gossip.head(of: lane).map { ($0.node, $0.lastTime) }
   }

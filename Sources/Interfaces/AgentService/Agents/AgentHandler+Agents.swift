@@ -77,7 +77,9 @@ private struct AgentView: DescribedObject, Listed {
   init(_ row: AgentRow, _ backend: any AgentBackend) {
     self.row = row
     isSuspended = backend.isSuspended(row.agent)
-    score = backend.score(row.agent) ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
+    score =
+      backend.lookUp { $0.score(row.agent) }
+      ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
   }
 
   static var title: String? { "Agent" }
@@ -136,8 +138,8 @@ extension AgentHandler {
       description: profile.description, platform: profile.platform,
       specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
       capabilities: capabilities, tokenDigest: digest)
-    if let known = backend.agent(forTokenDigest: digest)
-      ?? backend.registrant(ofTokenDigest: digest)
+    if let known = backend.lookUp({ $0.agent(forTokenDigest: digest) })
+      ?? backend.lookUp({ $0.registrant(ofTokenDigest: digest) })
     {
       return try call.replay(registration, known: known)
     }

@@ -111,8 +111,8 @@ extension AgentHandler {
 
   private func write(_ replaced: ReplacedKey) throws(APIProblem) -> Deferred<Replaced> {
     let digest = Blake2b.hash(Array(replaced.apiKey.utf8), .bearerToken)
-    guard backend.agent(forTokenDigest: digest) == nil,
-      backend.registrant(ofTokenDigest: digest) == nil
+    guard backend.lookUp({ $0.agent(forTokenDigest: digest) }) == nil,
+      backend.lookUp({ $0.registrant(ofTokenDigest: digest) }) == nil
     else { throw Self.keyInUse }
     let replacement = KeyReplacement(
       agent: replaced.agent, after: formerGeneration(of: replaced.agent),
@@ -131,7 +131,7 @@ extension AgentHandler {
   /// The generation to supersede. The operator's is at least one that grows with the clock, since
   /// this node may have missed an earlier replacement by the operator.
   private func formerGeneration(of agent: AgentID) -> UInt64 {
-    let known = backend.keyReplacement(of: agent)?.generation ?? 0
+    let known = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
     guard context.credentials.isOperator else { return known }
     let seconds =
       max(backend.wallMilliseconds / 1_000, Self.generationEpoch)
@@ -156,7 +156,7 @@ extension AgentHandler {
 
   /// An agent that this node must know.
   func known(_ agent: AgentID) throws(APIProblem) -> AgentSummary {
-    guard let known = backend.agent(agent) else {
+    guard let known = backend.lookUp({ $0.agent(agent) }) else {
       throw APIProblem(
         .notFound,
         "agent \(agent) not found on this node; if it registered on another node, retry shortly")

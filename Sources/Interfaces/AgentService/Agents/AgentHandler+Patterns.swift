@@ -72,7 +72,7 @@ extension Endpoint<AgentHandler> {
 extension AgentHandler {
   fileprivate func listCorrelations() throws(APIProblem) -> Deferred<Correlations> {
     let agent = try context.agentID()
-    guard backend.agent(agent) != nil else {
+    guard backend.lookUp({ $0.agent(agent) }) != nil else {
       throw APIProblem(.notFound, "agent \(agent) not found on this node")
     }
     return try read(.correlations(of: agent)).map(Correlations.init)

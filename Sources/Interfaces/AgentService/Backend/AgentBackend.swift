@@ -1,4 +1,3 @@
-package import AnswerCore
 package import ControlService
 internal import Crypto
 package import ExecutionCore
@@ -20,55 +19,33 @@ package protocol AgentBackend: AccessBackend, TableBackend, ReadBackend, FeedBac
 
 /// Lookups of a swarm's state, answered from memory.
 package protocol TableBackend: AnyObject {
-  /// The registered agent with a token.
-  func agent(forTokenDigest digest: Digest) -> AgentSummary?
-  /// The agent that registered with a key, also if it has replaced that since.
-  func registrant(ofTokenDigest digest: Digest) -> AgentSummary?
-  /// The replacement that has set an agent's key; `nil` while that of its registration counts.
-  func keyReplacement(of agent: AgentID) -> KeyReplacement?
-  /// A registered agent.
-  func agent(_ agent: AgentID) -> AgentSummary?
-  /// A registered agent's score.
-  func score(_ agent: AgentID) -> Score?
-  /// A posted question.
-  func question(_ question: QuestionID) -> QuestionSummary?
-  /// Whether another question of a category is known with the same choices.
-  func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat) -> Bool
+  /// Reads the live tables in place. `read` must not call the backend.
+  func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value
   /// What is asked for most of the final state, as it was executed here last.
   var finalSummary: FinalSummary { get }
-  /// An agent's answer to a question whose answers are at hand.
-  func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary?
-  /// The operation that said what stands at a place in a debate whose question's answers are at
-  /// hand.
-  func stamp(ofWordAt place: DebatePlace) -> OperationStamp?
-  /// What an agent answers at the end of a round of a debate, likewise; `nil` while that is
-  /// unknown.
-  func latestAnswer(_ question: QuestionID, _ agent: AgentID, upTo round: UInt8) -> AnswerKey?
-  /// Whether the answers to a question are at hand, and not only to be read.
-  func hasAnswersAtHand(to question: QuestionID) -> Bool
-  /// What an answer that was read counts for at present.
-  func summary(of answer: StoredAnswer) -> AnswerSummary
-  /// The answers to a posted question at present, to be decided on.
-  func reading(of question: QuestionID) -> OutcomeInput?
-
-  /// A defined collection.
-  func collection(_ name: String) -> CollectionSummary?
-  /// A record of a defined collection that was ever changed.
-  func record(_ record: RecordID) -> RecordSummary?
-  /// The additions of an element of a set that stand.
-  func additions(of element: String, in record: RecordID) -> [RecordDot]
-  /// The change of a record that answers a request.
-  func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary?
   /// The node whose lane it is, and the time of the last operation applied of it.
   func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)?
-  /// The sessions that an agent began before this moment are over, in milliseconds since 1970.
-  func sessionsEnd(of agent: AgentID) -> UInt64
   /// Whether all that a position names can be read here.
   func covers(_ position: SwarmPosition) -> Bool
   /// The root over all lanes at present: what names the state that a read shows.
   var lanesRoot: Digest { get }
   /// The lanes in ascending order.
   var lanes: [LaneStatus] { get }
+}
+
+/// The lookups of `AccessBackend`, whose module does not see the live tables.
+extension TableBackend {
+  package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
+    lookUp { $0.agent(forTokenDigest: digest) }
+  }
+
+  package func agent(_ agent: AgentID) -> AgentSummary? { lookUp { $0.agent(agent) } }
+
+  package func keyReplacement(of agent: AgentID) -> KeyReplacement? {
+    lookUp { $0.credential(of: agent)?.replacement }
+  }
+
+  package func sessionsEnd(of agent: AgentID) -> UInt64 { lookUp { $0.sessionsEnd(of: agent) } }
 }
 
 /// Reads of a swarm's storage, on worker threads.

@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import ControlCore
 internal import ControlService
 internal import JSONText
@@ -32,7 +33,7 @@ extension AgentService {
       case .vote: return Fact("vote:submitted", stamp).event(Vote(word: word))
       }
     case .resolve(let resolution):
-      let question = backend.question(resolution.question)
+      let question = backend.lookUp { $0.question(resolution.question) }
       return Fact("question:resolved", stamp).event(
         DeclaredAnswer(
           resolution: resolution,

@@ -66,7 +66,9 @@ final class FeedUpdate {
         switch deed {
         case .ask, .resolve: rooms.append(.questions)
         case .answer:
-          if let asker = service.backend.question(question)?.asker { rooms.append(.agent(asker)) }
+          if let asker = service.backend.lookUp({ $0.question(question) })?.asker {
+            rooms.append(.agent(asker))
+          }
         case .speak: break
         }
         return Subject(place: place, rooms: rooms, isQuestion: deed == .ask)

@@ -54,7 +54,7 @@ extension AgentService {
 
   /// The answers to a posted question at present, and those at rest if they were read before.
   func reading(of question: QuestionID) -> OutcomeInput? {
-    backend.reading(of: question)?.knowing(readAnswers[question])
+    backend.lookUp { $0.reading(of: question) }?.knowing(readAnswers[question])
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 

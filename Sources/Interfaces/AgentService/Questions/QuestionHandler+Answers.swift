@@ -153,7 +153,9 @@ extension QuestionHandler {
   func recall(
     _ questions: [QuestionID]
   ) throws(APIProblem) -> Deferred<[QuestionID: StoredAnswer]> {
-    if questions.allSatisfy({ backend.hasAnswersAtHand(to: $0) }) { return .now([:]) }
+    if questions.allSatisfy({ backend.lookUp({ [question = $0] in $0.isAwake(question) }) }) {
+      return .now([:])
+    }
     // All of them: what is at hand now may not be when the others were read.
     return try readFirst(questions.map { .answer($0, agent.agent) }).map { rows in
       var answers: [QuestionID: StoredAnswer] = [:]
@@ -175,8 +177,10 @@ extension QuestionHandler {
     _ recalled: [QuestionID: StoredAnswer]
   ) throws(APIProblem) -> AnswerSummary? {
     guard
-      let earlier = backend.answer(posting.question, posting.agent)
-        ?? recalled[posting.question].map({ backend.summary(of: $0) })
+      let earlier = backend.lookUp({ $0.answer(posting.question, posting.agent) })
+        ?? recalled[posting.question].map({
+          backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
+        })
     else { return nil }
     if case .open(let answer) = operation, earlier.key == answer.sealed.key { return earlier }
     guard earlier.key == posting.key, earlier.confidenceMillionths == posting.confidenceMillionths

@@ -94,9 +94,9 @@ extension QuestionHandler {
   }
 
   private func view(of row: AnswerRow, to question: QuestionSummary) -> AnswerView {
-    var view = AnswerView(row: row, live: backend.summary(of: StoredAnswer(row)))
+    var view = AnswerView(row: row, live: backend.lookUp { $0.summary(of: StoredAnswer(row)) })
     if view.live.isCorrect != nil, let truth = question.resolution,
-      truth.key != backend.question(question.question)?.resolution?.key
+      truth.key != backend.lookUp({ $0.question(question.question) })?.resolution?.key
     {
       view.isCorrect = truth.accepts(row.said, key: row.key, in: question.form)
     }

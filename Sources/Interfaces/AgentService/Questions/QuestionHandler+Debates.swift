@@ -147,9 +147,11 @@ extension QuestionHandler {
     among words: ArraySlice<DebateMessage>
   ) throws(APIProblem) -> Deferred<(place: Int, stamp: OperationStamp)?> {
     guard let question = words.first?.question else { return .now(nil) }
-    if backend.hasAnswersAtHand(to: question) {
+    if backend.lookUp({ $0.isAwake(question) }) {
       for (place, word) in zip(words.indices, words) {
-        if let stamp = backend.stamp(ofWordAt: word.place) { return .now((place, stamp)) }
+        if let stamp = backend.lookUp({ $0.stamp(ofWordAt: word.place) }) {
+          return .now((place, stamp))
+        }
       }
       return .now(nil)
     }
@@ -196,8 +198,8 @@ extension QuestionHandler {
     of agent: AgentID, to question: QuestionSummary, upTo round: UInt8
   ) throws(APIProblem) -> Deferred<AnswerKey?> {
     let name = question.question
-    if backend.hasAnswersAtHand(to: name) {
-      return .now(backend.latestAnswer(name, agent, upTo: round))
+    if backend.lookUp({ $0.isAwake(name) }) {
+      return .now(backend.lookUp { $0.latestAnswer(name, agent, upTo: round) })
     }
     return try readFirst(Query.answerKeys(of: agent, to: name, upTo: round)).map { keys in
       for case let key? in keys { return key }

@@ -247,6 +247,6 @@ extension QuestionHandler {
   }
 
   private func owner(of agent: AgentID) -> NodeID? {
-    backend.agent(agent).flatMap { backend.lastOperation(of: $0.stamp.lane)?.node }
+    backend.lookUp { $0.agent(agent) }.flatMap { backend.lastOperation(of: $0.stamp.lane)?.node }
   }
 }

@@ -39,9 +39,9 @@ extension AgentService {
 
   /// A question of the live tables as the final state corrects it.
   func summary(of question: QuestionID) -> QuestionSummary? {
-    backend.question(question).map { live in
+    backend.lookUp { $0.question(question) }.map { live in
       backend.finalSummary.questions.corrected(live) {
-        backend.answer(question, $0)?.isCounted ?? false
+        backend.lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
       }
     }
   }

@@ -177,7 +177,9 @@ extension QuestionHandler {
       let text = request.text
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.manner.terms(
-        form, isRecurring: backend.knows(choices: text.choices, of: text.category, in: form))
+        form,
+        isRecurring: backend.lookUp { $0.knows(choices: text.choices, of: text.category, in: form) }
+      )
       if hasPolicy { terms.policy = request.manner.policy }
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)

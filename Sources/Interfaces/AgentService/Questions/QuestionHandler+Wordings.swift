@@ -58,7 +58,7 @@ extension QuestionHandler {
           // Answers that are not at hand are stored: there is no write to wait for.
           (
             .answer(known.question, agent),
-            backend.answer(known.question, agent)?.stamp ?? known.stamp
+            backend.lookUp({ $0.answer(known.question, agent) })?.stamp ?? known.stamp
           )
         })
     }

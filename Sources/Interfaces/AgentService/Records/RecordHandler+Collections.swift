@@ -55,7 +55,7 @@ extension RecordHandler {
     let definition = CollectionDefinition(
       name: defined.name, policy: defined.policy, agent: agent.agent)
     try Self.check(.define(definition))
-    if let known = backend.collection(defined.name) {
+    if let known = backend.lookUp({ $0.collection(defined.name) }) {
       guard known.policy == defined.policy else {
         throw APIProblem(
           .collectionExists,
@@ -87,7 +87,7 @@ extension RecordHandler {
 
   /// The collection that the request is about.
   func knownCollection() throws(APIProblem) -> CollectionSummary {
-    guard let known = backend.collection(context.names[0]) else {
+    guard let known = backend.lookUp({ $0.collection(context.names[0]) }) else {
       throw APIProblem(
         .notFound,
         "collection \"\(context.names[0].prefix(80))\" not found on this node; define it with PUT"

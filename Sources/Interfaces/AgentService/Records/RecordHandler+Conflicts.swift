@@ -57,7 +57,7 @@ extension RecordHandler {
       var open: [(name: RecordName, known: RecordSummary)] = []
       for row in rows.prefix(place.limit) {
         // What was resolved since the rows were written is left out.
-        if let known = backend.record(row.record), known.isConflict {
+        if let known = backend.lookUp({ $0.record(row.record) }), known.isConflict {
           open.append((row.name, known))
         }
       }
@@ -107,7 +107,8 @@ extension RecordHandler {
   private func resolved(
     _ resolver: WriteExcerpt, _ name: RecordName, _ writes: [WriteView]
   ) -> ConflictView? {
-    guard let known = backend.record(resolver.row.record), known.policy.isRegister else {
+    guard let known = backend.lookUp({ $0.record(resolver.row.record) }), known.policy.isRegister
+    else {
       return nil
     }
     return ConflictView(

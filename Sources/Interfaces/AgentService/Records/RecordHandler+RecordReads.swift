@@ -25,9 +25,11 @@ extension RecordHandler {
   func getRecord() throws(APIProblem) -> Deferred<RecordView> {
     let collection = try knownCollection()
     let name = RecordName(collection: collection.name, key: context.names[1])
-    guard let known = backend.record(name.record), known.hasContent else {
+    guard let known = backend.lookUp({ $0.record(name.record) }), known.hasContent else {
       let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
-      guard let seen = backend.record(name.record)?.seen, !seen.isEmpty else { throw problem }
+      guard let seen = backend.lookUp({ $0.record(name.record) })?.seen, !seen.isEmpty else {
+        throw problem
+      }
       throw problem.with("context", RecordContext(record: name.record, seen: seen))
     }
     var view = RecordView(name: name, known: known)
@@ -64,7 +66,9 @@ extension RecordHandler {
       in: collection.name, prefix: request.prefix, after: request.page.after, limit: limit + 1)
     return try read(query).then { rows throws(APIProblem) in
       let shown = rows.prefix(limit).compactMap { row in
-        backend.record(row.record).flatMap { $0.hasContent ? (key: row.name.key, known: $0) : nil }
+        backend.lookUp { $0.record(row.record) }.flatMap {
+          $0.hasContent ? (key: row.name.key, known: $0) : nil
+        }
       }
       let next = rows.count > limit ? rows[limit - 1].name.key : nil
       // Only the values that the policies show without others beside them.

@@ -148,8 +148,8 @@ extension RecordHandler {
         .insert(element: element, seen: $0)
       } seen: {
         call throws(APIProblem) in
-        let additions = call.backend.additions(of: element, in: record)
-        let count = call.backend.record(record)?.elements ?? 0
+        let additions = call.backend.lookUp { $0.additions(of: element, in: record) }
+        let count = call.backend.lookUp { $0.record(record) }?.elements ?? 0
         guard count < OperationLimits.setElements || !additions.isEmpty else {
           throw APIProblem(
             .recordFull, "the set has the maximum of \(count) elements; use another record")
@@ -160,7 +160,7 @@ extension RecordHandler {
       return try change(name) {
         .remove(element: element, seen: $0)
       } seen: {
-        $0.backend.additions(of: element, in: record)
+        $0.backend.lookUp { $0.additions(of: element, in: record) }
       }
     case (nil, nil), (_?, _?):
       throw APIProblem(field: "add", rule: "choice", "set either add or remove")
@@ -186,7 +186,7 @@ extension RecordHandler {
   private func seen(
     of record: RecordID, _ given: String?, field: String
   ) throws(APIProblem) -> [RecordDot] {
-    let known = backend.record(record)
+    let known = backend.lookUp { $0.record(record) }
     guard let given else { return known?.seen ?? [] }
     guard let context = RecordContext(text: given, record: record) else {
       throw APIProblem(
@@ -237,7 +237,7 @@ extension RecordHandler {
       RequestContext.identifier(for: $0, scope: agent.bytes, kind: 4)
     }
     var change = RecordChange(name: name, agent: agent, request: request, action: action([]))
-    if let request, let known = backend.request(request, in: name.record) {
+    if let request, let known = backend.lookUp({ $0.request(request, in: name.record) }) {
       guard known.fingerprint == change.fingerprint else {
         throw APIProblem(
           .idempotencyMismatch,
@@ -260,7 +260,7 @@ extension RecordHandler {
 
   private func changed(_ name: RecordName, _ receipt: WriteReceipt) -> Changed {
     // The write's own name is what its writer knows of the record; others may have come since.
-    let stamp = backend.record(name.record)?.writes.map(\.stamp)
+    let stamp = backend.lookUp { $0.record(name.record) }?.writes.map(\.stamp)
       .first { receipt.operations.contains(OperationID($0)) }
     let context = stamp.map {
       RecordContext(record: name.record, seen: [RecordDot(lane: $0.lane, time: $0.time)])

@@ -101,14 +101,14 @@ extension SessionHandler {
     try context.require(capabilities)
     let (cluster, key) = backend.identity
     // One that follows an end is not ended by it.
-    let start = max(backend.wallMilliseconds, backend.sessionsEnd(of: agent.agent))
+    let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) })
     let session = SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
       name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
       expiresSeconds: start / 1_000 + request.seconds,
       answerSecret: capabilities.contains(.answer) ? context.credentials.secret : nil,
       isRestricted: request.capabilities != nil,
-      keyDigest: backend.keyReplacement(of: agent.agent)?.tokenDigest)
+      keyDigest: backend.lookUp { $0.credential(of: agent.agent)?.replacement }?.tokenDigest)
     return .now(
       NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
   }
@@ -132,7 +132,9 @@ extension SessionHandler {
   /// Whoever has stolen a token may write as much as the agent may: that must not keep the owner
   /// from ending it. So only a repetition is rate-limited.
   func nextSessionsEnd() -> (end: SessionsEnd, isRepeated: Bool) {
-    let (now, known) = (backend.wallMilliseconds, backend.sessionsEnd(of: agent.agent))
+    let (now, known) = (
+      backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) }
+    )
     let before = max(now + Self.leadMilliseconds, known + 1)
     return (SessionsEnd(agent: agent.agent, beforeMilliseconds: before), known > now)
   }

@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import ControlCore
 internal import JSONText
 internal import Primitives
@@ -29,7 +30,7 @@ final class WebhookSubscription: EventFollower {
   /// Whose events they are; `nil` while this node does not know the agent.
   private var credentials: Credentials? {
     guard let owner = courier.terms.owner else { return Credentials(isOperator: true) }
-    return service.backend.agent(owner).map { Credentials(agent: $0) }
+    return service.backend.lookUp { $0.agent(owner) }.map { Credentials(agent: $0) }
   }
 
   /// Goes on from what the control state has; false when somebody else has delivered since.

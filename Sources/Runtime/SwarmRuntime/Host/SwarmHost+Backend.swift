@@ -1,5 +1,5 @@
 package import AgentService
-package import AnswerCore
+internal import AnswerCore
 internal import CausalClocks
 internal import Configuration
 internal import CoreKit
@@ -28,79 +28,7 @@ extension SwarmHost: AgentBackend {
     ask { read($0.tables) }
   }
 
-  package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
-    ask { $0.tables.agent(forTokenDigest: digest) }
-  }
-
-  package func registrant(ofTokenDigest digest: Digest) -> AgentSummary? {
-    ask { $0.tables.registrant(ofTokenDigest: digest) }
-  }
-
-  package func keyReplacement(of agent: AgentID) -> KeyReplacement? {
-    ask { $0.tables.credential(of: agent)?.replacement }
-  }
-
-  package func agent(_ agent: AgentID) -> AgentSummary? {
-    ask { $0.tables.agent(agent) }
-  }
-
-  package func score(_ agent: AgentID) -> Score? {
-    ask { $0.tables.score(agent) }
-  }
-
-  package func question(_ question: QuestionID) -> QuestionSummary? {
-    ask { $0.tables.question(question) }
-  }
-
-  package func knows(choices: [String], of category: QuestionCategory, in form: AnswerFormat)
-    -> Bool
-  {
-    machine.tables.knows(choices: choices, of: category, in: form)
-  }
-
   package var finalSummary: FinalSummary { finality.summary }
-
-  package func answer(_ question: QuestionID, _ agent: AgentID) -> AnswerSummary? {
-    ask { $0.tables.answer(question, agent) }
-  }
-
-  package func stamp(ofWordAt place: DebatePlace) -> OperationStamp? {
-    ask { $0.tables.stamp(ofWordAt: place) }
-  }
-
-  package func latestAnswer(_ question: QuestionID, _ agent: AgentID, upTo round: UInt8)
-    -> AnswerKey?
-  {
-    ask { $0.tables.latestAnswer(question, agent, upTo: round) }
-  }
-
-  package func hasAnswersAtHand(to question: QuestionID) -> Bool {
-    ask { $0.tables.isAwake(question) }
-  }
-
-  package func summary(of answer: StoredAnswer) -> AnswerSummary {
-    ask { $0.tables.summary(of: answer) }
-  }
-
-  package func reading(of question: QuestionID) -> OutcomeInput? {
-    ask { $0.tables.reading(of: question) }
-  }
-
-  package func collection(_ name: String) -> CollectionSummary? {
-    ask { $0.tables.collection(name) }
-  }
-
-  package func record(_ record: RecordID) -> RecordSummary? {
-    ask { $0.tables.record(record) }
-  }
-
-  package func additions(of element: String, in record: RecordID) -> [RecordDot] {
-    ask { $0.tables.additions(of: element, in: record) }
-  }
-
-  package func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
-    ask { $0.tables.request(request, in: record) }
-  }
 
   package func lastOperation(of lane: LaneID) -> (node: NodeID, time: HybridTime)? {
     ask { $0.gossip.head(of: lane) }.map { ($0.node, $0.lastTime) }
@@ -116,8 +44,6 @@ extension SwarmHost: AgentBackend {
     if self.node.ask({ $0.control.isRemoved(node) }) { return false }
     return configuration.genesis.voter(node) != nil || ask { $0.tables.isAnnounced(node) }
   }
-
-  package func sessionsEnd(of agent: AgentID) -> UInt64 { ask { $0.tables.sessionsEnd(of: agent) } }
 
   // MARK: Writes
 

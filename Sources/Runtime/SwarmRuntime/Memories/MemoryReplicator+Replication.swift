@@ -5,6 +5,7 @@ internal import GossipCore
 internal import MembershipCore
 internal import Memories
 internal import MemoryCore
+internal import MemoryService
 internal import NodeCore
 internal import Operations
 internal import Primitives
