@@ -5,6 +5,7 @@ import JSONText
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Debates: what may be said when, and what is shown of it.
@@ -277,7 +278,7 @@ struct QuestionPhaseTests {
     http.node.wallMilliseconds += 2_000
     #expect(phases(question) == ["VERIFIED"])
     let id = try #require(QuestionID(text: question))
-    let stamp = try #require(http.node.question(id)?.resolution?.stamp)
+    let stamp = try #require(http.node.tables.question(id)?.resolution?.stamp)
     let refusal: [ColumnValue] = [
       .bytes(stamp.lane.digest.bytes), .integer(Int64(stamp.number)), .integer(Int64(stamp.index)),
       .integer(0), .integer(Int64(ResultCode.notAllowed.rawValue)), .bytes([]),

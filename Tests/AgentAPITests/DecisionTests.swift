@@ -3,6 +3,7 @@ import HTTPServer
 import JSONText
 import Primitives
 import Records
+import ServiceKit
 import SwarmState
 import Testing
 
@@ -127,8 +128,8 @@ import Testing
 
   @Test func `outcomes are kept until there are too many`() throws {
     let name = try #require(QuestionID(text: try question(answers: 3)))
-    let reading = try #require(http.node.reading(of: name))
-    let question = try #require(http.node.question(name))
+    let reading = try #require(http.node.tables.reading(of: name))
+    let question = try #require(http.node.tables.question(name))
     let outcome = reading.explain()
     var known = KnownOutcomes()
     func keep(_ name: QuestionID, at milliseconds: UInt64) {
@@ -145,7 +146,7 @@ import Testing
     for time in 1...2 as ClosedRange<UInt64> { keep(name, at: time) }
     #expect(known.outcome(of: name, reading.version) == outcome)
     try http.answer(name.description, by: 4...4)
-    let later = try #require(http.node.reading(of: name)).version
+    let later = try #require(http.node.tables.reading(of: name)).version
     #expect(known.outcome(of: name, later) == nil)
     #expect(known[name]?.milliseconds == 2)
     for number in 0..<UInt64(10_000) { keep(QuestionID(high: 0, low: number), at: 3) }

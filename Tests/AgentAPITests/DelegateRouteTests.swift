@@ -3,6 +3,7 @@ import JSONText
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Questions of the mode `dpor`, as delegates and others see them.
@@ -42,7 +43,7 @@ import Testing
     let delegates = try appoint()
     let id = try #require(ask().json["id"]?.string)
     let question = try #require(QuestionID(text: id))
-    #expect(http.node.question(question)?.terms?.delegates == delegates)
+    #expect(http.node.tables.question(question)?.terms?.delegates == delegates)
     #expect(agents.map { unanswered(by: $0).count } == [1, 1, 1, 1, 1, 1, 1, 0])
     let refused = answer(id, by: agents[7])
     #expect(refused.status == 403 && refused.problem == "forbidden")

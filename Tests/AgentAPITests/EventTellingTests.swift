@@ -5,6 +5,7 @@ import JSONText
 import NodeCore
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// What followers of rooms are told of final blocks, and of what is so at present.

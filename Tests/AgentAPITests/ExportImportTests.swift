@@ -2,8 +2,10 @@ import HTTPServer
 import JSONText
 import Memories
 import MemoryStorage
+import Operations
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// The export of a space, and its import into the same, another, or another cluster's space.

@@ -4,6 +4,7 @@ import HTTPServer
 import JSONText
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// A write, prepared in a scene.

@@ -1,6 +1,8 @@
+import AgentService
 import ControlCore
 import HTTPServer
 import JSONText
+import Operations
 import Primitives
 import Records
 import Testing

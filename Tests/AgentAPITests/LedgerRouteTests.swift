@@ -5,6 +5,7 @@ import JSONText
 import Primitives
 import ProofFiles
 import Records
+import ServiceKit
 import Testing
 
 /// The final ledger over the interface: blocks, proofs, receipts and writes.

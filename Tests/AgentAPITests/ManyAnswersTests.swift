@@ -2,6 +2,7 @@ import HTTPServer
 import JSONText
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// Outcomes of questions with more answers than the loop looks at.

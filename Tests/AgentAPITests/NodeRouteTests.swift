@@ -2,9 +2,13 @@ import AgentService
 import Crypto
 import HTTPServer
 import JSONText
+import MemoryService
+import Operations
 import Primitives
 import Records
 import ServiceKit
+import SwarmQueries
+import SwarmState
 import Testing
 
 /// Routes about the node: health, status, metrics, proofs, tickets.

@@ -3,6 +3,7 @@ import JSONText
 import Operations
 import Primitives
 import Records
+import SwarmQueries
 import Testing
 
 /// Collections, records of every policy, and conflicts between nodes.

@@ -1,4 +1,5 @@
 import AgentAPI
+import AgentService
 import ControlCore
 import HTTPServer
 import JSONText

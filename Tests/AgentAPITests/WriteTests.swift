@@ -2,6 +2,7 @@ import HTTPServer
 import JSONText
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// Write levels, deadlines, overload and requests that meet.

@@ -1,4 +1,5 @@
 import Archives
+import Configuration
 import LedgerStorage
 import Primitives
 import Records

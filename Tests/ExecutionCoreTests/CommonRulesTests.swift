@@ -3,6 +3,7 @@ import ExecutionCore
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Questions under the rules by which the ledger counts what live tables count.

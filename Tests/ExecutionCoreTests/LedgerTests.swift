@@ -2,8 +2,10 @@ import AnswerCore
 import Crypto
 import ExecutionCore
 import Merkle
+import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 @Suite struct LedgerTests {

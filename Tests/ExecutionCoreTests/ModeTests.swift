@@ -3,6 +3,7 @@ import ExecutionCore
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Sealed answers, debates and rewards in the final state.

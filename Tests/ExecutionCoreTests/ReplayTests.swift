@@ -5,6 +5,7 @@ import Merkle
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 @Suite struct ReplayTests {

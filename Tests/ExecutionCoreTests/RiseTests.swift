@@ -1,5 +1,6 @@
 import AnswerCore
 import ExecutionCore
+import Operations
 import Primitives
 import Records
 import SwarmState

@@ -3,6 +3,7 @@ import Crypto
 import ExecutionCore
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 @Suite struct RulesTests {

@@ -4,6 +4,7 @@ import ExecutionCore
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// Chains that begin with the state of another one.

@@ -3,6 +3,7 @@ import ExecutionCore
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// True answers to questions for texts.

@@ -1,4 +1,5 @@
 import LaneStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit

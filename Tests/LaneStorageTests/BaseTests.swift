@@ -2,6 +2,7 @@ import Crypto
 import Database
 import LaneStorage
 import Merkle
+import Platform
 import Primitives
 import Records
 import StorageTestKit

@@ -1,6 +1,7 @@
 import Database
 import Glibc
 import LaneStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit

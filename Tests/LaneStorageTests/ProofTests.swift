@@ -1,6 +1,7 @@
 import Crypto
 import LaneStorage
 import Merkle
+import Platform
 import Primitives
 import Records
 import StorageTestKit

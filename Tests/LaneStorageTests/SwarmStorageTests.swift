@@ -2,6 +2,7 @@ import Crypto
 import Database
 import Glibc
 import LaneStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit

@@ -1,6 +1,7 @@
 import Crypto
 import Database
 import LaneStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit

@@ -1,5 +1,6 @@
 import Database
 import LaneStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit

@@ -1,5 +1,6 @@
 import Memories
 import MemoryCore
+import Operations
 import Primitives
 import Records
 import Testing

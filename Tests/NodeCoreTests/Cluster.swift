@@ -7,6 +7,7 @@ import Operations
 import Primitives
 import RaftCore
 import Records
+import SwarmState
 import Testing
 
 /// Some nodes' machines in one process: messages and disks are immediate, unless a test holds them

@@ -1,3 +1,4 @@
+import Configuration
 import Database
 import Foundation
 import HTTPClient

@@ -1,5 +1,6 @@
 import CoreKit
 import Reactor
+import SwarmRuntime
 import Testing
 
 @Suite struct `The clocks of a turn` {

@@ -1,3 +1,4 @@
+import Configuration
 import Crypto
 import GossipCore
 import Primitives

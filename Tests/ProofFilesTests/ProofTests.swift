@@ -1,3 +1,4 @@
+import Configuration
 import ExecutionCore
 import JSONText
 import Merkle

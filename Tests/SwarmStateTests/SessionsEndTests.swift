@@ -1,6 +1,7 @@
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 @Suite struct SessionsEndTests {

@@ -1,4 +1,5 @@
 import Crypto
+import Operations
 import Primitives
 import Records
 import SwarmState

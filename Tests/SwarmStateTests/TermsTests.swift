@@ -1,4 +1,6 @@
 import AnswerCore
+import Operations
+import SwarmState
 import Testing
 
 /// What questions ask for, beside their rows.

@@ -339,9 +339,7 @@ extension MemoryHandler {
   }
 
   fileprivate func putSpaceReader(_ request: ReaderRequest) throws(APIProblem) -> Deferred<Spaces> {
-    guard let reader = AgentID(text: context.names[1]),
-      self.backend.lookUp({ $0.agent(reader) }) != nil
-    else {
+    guard let reader = AgentID(text: context.names[1]), self.backend.agent(reader) != nil else {
       throw APIProblem(.notFound, "agent \"\(context.names[1].prefix(80))\" not found on this node")
     }
     let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing

@@ -6,6 +6,7 @@ import JSONText
 import Operations
 import Primitives
 import Records
+import ServiceKit
 import Testing
 
 /// The other end of a conversation, which notes what is said.

@@ -1,6 +1,7 @@
 import AgentAPI
 import HTTPServer
 import JSONText
+import ServiceKit
 import Testing
 
 /// What clients read under an address, hear of, and are set to work with.

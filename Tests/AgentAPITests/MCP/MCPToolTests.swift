@@ -1,6 +1,7 @@
 import AgentAPI
 import HTTPServer
 import JSONText
+import ServiceKit
 import Testing
 
 /// What models can have done, and what they read of it.

@@ -2,6 +2,7 @@ import AgentService
 import Database
 import Operations
 import Records
+import SwarmQueries
 import SwarmState
 
 /// The state tables in an in-memory SQLite database, so that the API's SQL is really run.

@@ -8,6 +8,8 @@ import NodeCore
 import Operations
 import Primitives
 import Records
+import ServiceKit
+import SwarmQueries
 import SwarmState
 import Wire
 

@@ -1,9 +1,11 @@
+import AgentService
 import ControlCore
 import ControlService
 import Crypto
 import NodeCore
 import Primitives
 import Records
+import ServiceKit
 
 /// The control log of a sole voter: each command commits at once and is applied to a real
 /// `ControlState`, unless a test injects a fault. Raft and the leader's timers do not run.

@@ -1,4 +1,5 @@
 import AgentService
+import ControlService
 import Crypto
 import GossipCore
 import Merkle
@@ -6,6 +7,7 @@ import NodeCore
 import Operations
 import Primitives
 import Records
+import ServiceKit
 import SwarmState
 
 /// Sample values for what a node's process reports and the API only renders.

@@ -1,6 +1,7 @@
 import AgentService
 import BFTCore
 import ControlCore
+import ControlService
 import CoreKit
 import Crypto
 import ExecutionCore
@@ -9,6 +10,8 @@ import NodeCore
 import Operations
 import Primitives
 import Records
+import ServiceKit
+import SwarmQueries
 import SwarmState
 
 /// A node without threads, files or sockets: it drives a real `SwarmMachine`, `ControlState` and

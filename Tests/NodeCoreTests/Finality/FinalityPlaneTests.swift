@@ -5,6 +5,7 @@ import GossipCore
 import NodeCore
 import Primitives
 import Records
+import SwarmState
 import Testing
 
 /// The only validator of a chain: what it votes for is final as soon as it is durable; or somebody

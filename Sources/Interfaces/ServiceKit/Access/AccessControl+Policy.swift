@@ -17,8 +17,7 @@ extension AccessControl {
     }
     if backend.isSuspended(agent) { return .suspended }
     if let session = credentials.session { return refusal(of: session) }
-    guard let digest = credentials.keyDigest,
-      backend.lookUp({ $0.agent(forTokenDigest: digest) })?.agent != agent
+    guard let digest = credentials.keyDigest, backend.agent(forTokenDigest: digest)?.agent != agent
     else { return nil }
     return APIProblem(.unauthenticated, "the API key was rotated")
   }

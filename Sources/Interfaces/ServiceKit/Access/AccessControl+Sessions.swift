@@ -1,4 +1,3 @@
-internal import SwarmState
 internal import Crypto
 internal import Operations
 internal import Primitives
@@ -14,7 +13,7 @@ extension AccessControl {
     let session = try check(token)
     if let refusal = refusal(of: session) { throw refusal }
     let secret = session.answerSecret ?? Blake2b.hash(token, .answerSalt)
-    let find = { [self] in backend.lookUp { $0.agent(session.agent) } }
+    let find = { [self] in backend.agent(session.agent) }
     if let agent = find() {
       return .now(Credentials(agent: agent, session: session, secret: secret))
     }
@@ -37,11 +36,9 @@ extension AccessControl {
       reason = "the session has expired"
     } else if session.issuedSeconds > now + AccessControl.clockSeconds {
       reason = "the session was issued by a node whose clock is ahead of this one"
-    } else if session.startMilliseconds < backend.lookUp({ $0.sessionsEnd(of: session.agent) }) {
+    } else if session.startMilliseconds < backend.sessionsEnd(of: session.agent) {
       reason = "the agent has revoked the session"
-    } else if session.keyDigest
-      != backend.lookUp({ $0.credential(of: session.agent)?.replacement })?.tokenDigest
-    {
+    } else if session.keyDigest != backend.keyReplacement(of: session.agent)?.tokenDigest {
       // A node that had not heard of the replacement can have made it after the end of sessions.
       reason = "the agent's API key was rotated after the session was issued"
     } else {

@@ -66,7 +66,7 @@ package final class AccessControl {
           .forbidden, "this node has no operator token, so operator endpoints are disabled")
       }
       if isOperator(digest) { return .now(Credentials(isOperator: true)) }
-      guard backend.lookUp({ $0.agent(forTokenDigest: digest) }) == nil else {
+      guard backend.agent(forTokenDigest: digest) == nil else {
         throw APIProblem(
           .forbidden, "this endpoint requires the operator token, not an agent's token")
       }
@@ -93,7 +93,7 @@ package final class AccessControl {
   ) throws(APIProblem) -> Deferred<Credentials> {
     let digest = Blake2b.hash(token, .bearerToken)
     let secret = Blake2b.hash(token, .answerSalt)
-    if let agent = backend.lookUp({ $0.agent(forTokenDigest: digest) }) {
+    if let agent = backend.agent(forTokenDigest: digest) {
       return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
     }
     if isOperator(digest) {
@@ -103,7 +103,7 @@ package final class AccessControl {
     }
     let unknown = takesOperator ? Self.unknownBearer : Self.unknownAgent
     return try awaitAgent(unknown) { [self] in
-      backend.lookUp { $0.agent(forTokenDigest: digest) }
+      backend.agent(forTokenDigest: digest)
     }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
   }
 
