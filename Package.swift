@@ -332,193 +332,114 @@ let programs: [Target] = [
     path: "Sources/Programs/swarmoracle", swiftSettings: settings),
 ]
 
+// The formatter would put each bracket on a line of its own, and a manifest cannot be split.
+// swift-format-ignore
 let testTargets: [Target] = [
   tests("TidyTests", [], isOptimized: true),
   tests("PrimitivesTests", ["Primitives"]),
   tests("WireTests", ["Primitives", "Wire"]),
   tests("CryptoTests", ["Primitives", "Crypto"]),
   tests("MerkleTests", ["Primitives", "Crypto", "Merkle", "CSodium"]),
-  tests(
-    "RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
+  tests("RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
   tests("JSONTextTests", ["Primitives", "JSONText"]),
   tests("GraphQLTextTests", ["JSONText", "GraphQLText"], exclude: ["Golden"]),
   tests("CausalClocksTests", ["Primitives", "Records", "CoreKit", "CausalClocks"]),
   tests("AnswerCoreTests", ["Primitives", "AnswerCore"], exclude: ["Golden"]),
   tests("DecisionCoreTests", ["Primitives", "DecisionCore"], exclude: ["Golden"]),
-  tests(
-    "SwarmStateTests",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "AnswerCore", "DecisionCore",
-      "Operations",
-    ]),
-  tests(
-    "GossipCoreTests",
-    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "GossipCore"]),
+  tests("SwarmStateTests", ["Primitives", "Wire", "Crypto", "Records", "SwarmState", "AnswerCore",
+    "DecisionCore", "Operations"]),
+  tests("GossipCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
+    "GossipCore"]),
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
-  tests(
-    "ExecutionCoreTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState", "AnswerCore",
-      "ExecutionCore", "Operations",
-    ]),
-  tests(
-    "SnapshotCoreTests",
-    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "SnapshotCore"]),
-  tests(
-    "FinalitySimulatorTests",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore", "FinalitySimulator"]),
+  tests("ExecutionCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
+    "AnswerCore", "ExecutionCore", "Operations"]),
+  tests("SnapshotCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
+    "SnapshotCore"]),
+  tests("FinalitySimulatorTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore",
+    "FinalitySimulator"]),
   tests("ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "ControlCore"]),
   tests("WebhookCoreTests", ["Primitives", "Records", "ControlCore", "WebhookCore"]),
   tests("MembershipCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "MembershipCore"]),
-  tests(
-    "CoordinatorCoreTests",
-    ["Primitives", "Wire", "Records", "CoreKit", "CoordinatorCore"]),
+  tests("CoordinatorCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "CoordinatorCore"]),
   tests("FeedCoreTests", ["Primitives", "Records", "FeedCore"]),
-  tests(
-    "MemoryCoreTests",
-    ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "MemoryCore", "Operations"]),
-  tests(
-    "ControlStorageTests",
-    ["Primitives", "Records", "Platform", "ControlStorage", "Journal", "StorageTestKit"]),
-  tests(
-    "MemoryStorageTests",
-    ["Platform", "Primitives", "Crypto", "Records", "MemoryStorage", "Database"]),
+  tests("MemoryCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "MemoryCore",
+    "Operations"]),
+  tests("ControlStorageTests", ["Primitives", "Records", "Platform", "ControlStorage", "Journal",
+    "StorageTestKit"]),
+  tests("MemoryStorageTests", ["Platform", "Primitives", "Crypto", "Records", "MemoryStorage",
+    "Database"]),
   tests("AdminSocketTests", ["Reactor", "AdminSocket"]),
   tests("ServiceNoticesTests", ["Telemetry", "Reactor", "ServiceNotices", "ServerTestKit"]),
   tests("HistoriesTests", ["Primitives", "JSONText", "Histories"]),
   tests("ReactorTests", ["Reactor"]),
-  tests(
-    "LaneStorageTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Platform", "LaneStorage",
-      "CSQLite", "Database", "StorageTestKit",
-    ]),
+  tests("LaneStorageTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
+    "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit"]),
   tests("QUICTransportTests", ["Reactor", "QUICTransport"]),
   tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Reactor", "WebSockets"]),
-  tests(
-    "ConfigurationTests",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "Configuration"]),
-  tests(
-    "AgentAPITests",
-    [
-      "GraphQLText", "Primitives", "Crypto", "Records", "JSONText", "HTTPServer", "SwarmState",
-      "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore", "Wire", "ExecutionCore",
-      "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage", "MemoryCore",
-      "AllocationCounter", "Configuration", "ControlService", "MemoryService", "Operations",
-      "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
-    ], exclude: ["Golden"]),
-  tests(
-    "ProofFilesTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText", "Configuration",
-      "ProofFiles", "ExecutionCore",
-    ], exclude: ["Golden"]),
+  tests("ConfigurationTests", ["Primitives", "Wire", "Crypto", "Records", "Telemetry",
+    "Configuration"]),
+  tests("AgentAPITests", ["GraphQLText", "Primitives", "Crypto", "Records", "JSONText",
+    "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore",
+    "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
+    "MemoryCore", "AllocationCounter", "Configuration", "ControlService", "MemoryService",
+    "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore"],
+    exclude: ["Golden"]),
+  tests("ProofFilesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText",
+    "Configuration", "ProofFiles", "ExecutionCore"], exclude: ["Golden"]),
   tests("CertificatesTests", ["Certificates"]),
   tests("CompressionTests", ["Compression"]),
-  tests(
-    "MemoriesTests",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "MemoryCore", "MemoryStorage",
-      "Memories", "CoreKit", "Database", "Operations",
-    ]),
-  tests(
-    "ArchivesTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
-      "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database", "LedgerStorage",
-      "Operations",
-    ], exclude: ["Golden"]),
-  tests(
-    "SimulatorTests",
-    [
-      "Primitives", "Crypto", "Records", "CoreKit", "GossipCore", "MembershipCore", "NodeCore",
-      "Simulator",
-    ]),
-  tests(
-    "NodeCoreTests",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore", "ControlCore",
-      "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState", "AnswerCore",
-      "Operations",
-    ]),
-  tests(
-    "NodeRuntimeTests",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "JSONText", "GossipCore",
-      "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer", "QUICTransport", "Reactor",
-      "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles", "SnapshotCore",
-      "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database", "Platform",
-      "ServiceKit", "SwarmRuntime",
-    ], exclude: ["Golden"]),
+  tests("MemoriesTests", ["Primitives", "Wire", "Crypto", "Records", "SwarmState", "MemoryCore",
+    "MemoryStorage", "Memories", "CoreKit", "Database", "Operations"]),
+  tests("ArchivesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore",
+    "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
+    "LedgerStorage", "Operations"], exclude: ["Golden"]),
+  tests("SimulatorTests", ["Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
+    "MembershipCore", "NodeCore", "Simulator"]),
+  tests("NodeCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore",
+    "ControlCore", "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState",
+    "AnswerCore", "Operations"]),
+  tests("NodeRuntimeTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
+    "JSONText", "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer",
+    "QUICTransport", "Reactor", "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles",
+    "SnapshotCore", "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database",
+    "Platform", "ServiceKit", "SwarmRuntime"], exclude: ["Golden"]),
   .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
     name: "ServerTestKit", path: "Tests/ServerTestKit", swiftSettings: settings + unoptimized),
   .target(
     name: "ProgramTestKit", dependencies: ["ProgramKit", "ServerTestKit"],
     path: "Tests/ProgramTestKit", swiftSettings: settings + unoptimized),
-  tests(
-    "ProgramKitTests",
-    [
-      "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry", "JSONText",
-      "Configuration",
-    ]),
+  tests("ProgramKitTests", ["ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry",
+    "JSONText", "Configuration"]),
   tests("LoadKitTests", ["LoadKit", "ServerTestKit"]),
-  tests(
-    "ScenarioKitTests",
-    [
-      "ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Configuration",
-      "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
-    ]),
-  tests(
-    "BenchmarksTests",
-    [
-      "Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText", "Simulator", "Database",
-      "ProgramTestKit",
-    ]),
+  tests("ScenarioKitTests", ["ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records",
+    "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime"]),
+  tests("BenchmarksTests", ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
+    "Simulator", "Database", "ProgramTestKit"]),
   tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration"]),
-  tests(
-    "ModelAgentsTests",
-    [
-      "ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient", "JSONText", "Primitives",
-      "Platform",
-    ]),
+  tests("ModelAgentsTests", ["ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
+    "JSONText", "Primitives", "Platform"]),
   tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),
   tests("ClientCodeTests", ["ClientCode", "JSONText"]),
-  tests(
-    "CommandLineToolTests",
-    [
-      "CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit", "Primitives", "Crypto",
-      "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient", "Platform",
-      "Archives",
-    ], exclude: ["Golden"]),
+  tests("CommandLineToolTests", ["CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit",
+    "Primitives", "Crypto", "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient",
+    "Platform", "Archives"], exclude: ["Golden"]),
   tests("DatabaseTests", ["Database", "Platform", "Primitives", "Records", "StorageTestKit"]),
-  tests(
-    "JournalTests",
-    [
-      "ControlStorage", "Crypto", "Journal", "Platform", "Primitives", "Records", "StorageTestKit",
-      "Telemetry", "VoteStorage", "Wire",
-    ]),
-  tests(
-    "LedgerStorageTests",
-    [
-      "Crypto", "Database", "LedgerStorage", "Merkle", "Platform", "Primitives", "Records",
-      "StorageTestKit", "Telemetry", "Wire",
-    ]),
+  tests("JournalTests", ["ControlStorage", "Crypto", "Journal", "Platform", "Primitives", "Records",
+    "StorageTestKit", "Telemetry", "VoteStorage", "Wire"]),
+  tests("LedgerStorageTests", ["Crypto", "Database", "LedgerStorage", "Merkle", "Platform",
+    "Primitives", "Records", "StorageTestKit", "Telemetry", "Wire"]),
   tests("PlatformTests", ["Platform", "StorageTestKit"]),
   .target(
     name: "StorageTestKit", dependencies: ["Platform"], path: "Tests/StorageTestKit",
     swiftSettings: settings + unoptimized),
-  tests(
-    "VoteStorageTests",
-    [
-      "Crypto", "Journal", "Platform", "Primitives", "Records", "StorageTestKit", "Telemetry",
-      "VoteStorage",
-    ]),
+  tests("VoteStorageTests", ["Crypto", "Journal", "Platform", "Primitives", "Records",
+    "StorageTestKit", "Telemetry", "VoteStorage"]),
 ]
 
 let everything =

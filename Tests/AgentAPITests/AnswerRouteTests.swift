@@ -159,7 +159,8 @@ struct AnswerRouteTests {
   @Test func `a replay reads its row even when it is not on disk yet`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada))/answers"
-    // An answer and a question come from another node, and are applied here before they are on the disk.
+    // An answer and a question come from another node, and are applied here before they are on the
+    // disk.
     let other = TestClient()
     other.node.receive(Array(http.node.calls.submitted.joined()))
     #expect(other.post(path, token: ada.token, TestClient.answer()).status == 201)

@@ -31,6 +31,7 @@ import Testing
   @Test(arguments: [
     "let a = try? f()", "// never fatalError( here", "precondition(ok)",
     "// Unreachable: execv returns only on failure\nfatalError()", "let text = \"try!\"",
+    "let a = try !f()",
   ])
   func `a reasoned crash passes`(text: String) {
     #expect(WordRules.crashes(Planted.core(text)).isEmpty)

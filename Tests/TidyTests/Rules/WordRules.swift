@@ -60,7 +60,8 @@ enum WordRules {
     var findings: [Finding] = []
     for index in file.code.indices.dropLast() {
       let (token, next) = (file.code[index], file.code[index + 1])
-      if token.isText("try"), next.isText("!") {
+      // With a space between them, `!` negates the expression that is tried.
+      if token.isText("try"), next.isText("!"), file.lines[token.line - 1].contains("try!") {
         findings.append(Finding(file, token.line, "`try!`: throw, or handle the error"))
       }
       if token.isText("fatalError"), next.isText("("),
