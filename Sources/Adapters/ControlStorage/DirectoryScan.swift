@@ -103,8 +103,8 @@ struct DirectoryScan: Sendable {
       "term \(slot.state.term) is older than the log's last entry")
     require(
       slot.durableFrame <= log.chain.lastFrame, file, place,
-      "the log ends after frame \(log.chain.lastFrame), but \(slot.durableFrame) frames were durable"
-    )
+      "the log ends after frame \(log.chain.lastFrame), "
+        + "but \(slot.durableFrame) frames were durable")
     require(
       (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, place,
       "the log ends after frame \(log.chain.lastFrame), before what the snapshot replaced")

@@ -7,8 +7,8 @@ package import Records
 ///
 /// It follows from the facts and the texts, and lives in the texts' database, so that a text and
 /// all that was derived from it are deleted in one transaction. Whatever changes a card or a text
-/// only marks its entry as stale; `MemoryEngine` evaluates stale entries in bounded steps. A crash loses
-/// at most the last marks together with `place`, from which they are made again.
+/// only marks its entry as stale; `MemoryEngine` evaluates stale entries in bounded steps. A crash
+/// loses at most the last marks together with `place`, from which they are made again.
 ///
 /// | Table | Holds |
 /// |---|---|

@@ -2,7 +2,7 @@ internal import Glibc
 
 /// File operations by path. Only those that say so are durable when they return.
 package enum FileSystem {
-  /// Creates a directory durably unless it exists. Its parent must exist; `operation` is for errors.
+  /// Creates a missing directory durably. Its parent must exist; errors name `operation`.
   package static func makeDirectory(
     _ path: String, operation: String = "create the directory"
   ) throws(IOError) {

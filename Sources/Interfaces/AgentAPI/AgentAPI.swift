@@ -36,7 +36,7 @@ package struct Responder {
   }
 }
 
-/// The door over HTTP: turns requests into those of the service's endpoints, and results into JSON.
+/// The HTTP front end of the service: it routes requests to endpoints, and encodes results as JSON.
 ///
 /// A request passes the same checks in the same order whatever its route, so that a refusal says
 /// the first thing that is wrong:

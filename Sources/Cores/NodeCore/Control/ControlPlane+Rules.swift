@@ -4,8 +4,8 @@ internal import MembershipCore
 internal import Primitives
 internal import Records
 
-/// The rules that all nodes read alike, see `ProtocolVersion`: which ones every member knows, and how
-/// they get into the control state.
+/// The rules that all nodes read alike, see `ProtocolVersion`: which ones every member knows, and
+/// how they get into the control state.
 ///
 /// ```
 /// members tell what they know ─► validators consent ─► final state ─► leader ─► control state

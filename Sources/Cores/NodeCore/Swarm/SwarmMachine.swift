@@ -43,8 +43,8 @@ package struct SwarmMachine: ProtocolCore {
   var cluster = ClusterView()
   /// The rules in the final state, where blocks are agreed on.
   var finalRules: UInt16?
-  /// The rules by which this node may write and send here, see `ProtocolVersion`: those that stand in
-  /// the control state and in the final state. It reads all that it knows.
+  /// The rules by which this node may write and send here, see `ProtocolVersion`: those that stand
+  /// in the control state and in the final state. It reads all that it knows.
   package internal(set) var rules: UInt16 = 0
   /// The lanes and what peers hold of them.
   package internal(set) var gossip: Gossip

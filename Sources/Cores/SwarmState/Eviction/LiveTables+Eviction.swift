@@ -3,7 +3,8 @@ internal import Primitives
 package import Records
 
 /// The schedule by which answers to ended questions leave memory. A question is in `schedule`
-/// exactly when its `restsAfter` is set, and no operation is applied while there is a `current` one.
+/// exactly when its `restsAfter` is set, and no operation is applied while there is a `current`
+/// one.
 struct Eviction {
   /// Questions with answers in memory, by the time after which they may be evicted.
   var schedule = ChunkedMap<RestDue, Void>()

@@ -84,7 +84,9 @@ package struct MergedResponse<First: DescribedObject, Second: DescribedObject>: 
 
 /// One of two answers: a tentative one or a final one.
 package enum Either<First: Response, Second: Response>: Response {
+  /// The tentative answer.
   case first(First)
+  /// The final answer.
   case second(Second)
 
   package static var shape: Shape { .either(First.shape, Second.shape) }
