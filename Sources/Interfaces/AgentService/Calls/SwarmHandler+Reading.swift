@@ -14,15 +14,9 @@ extension SwarmHandler {
     try read([query.statement]) { sets throws(CorruptRow) in try sets[0].map(query.decode) }
   }
 
-  /// Reads the rows of a query, and decodes only those that are accessed.
-  func scan<Value>(
-    _ query: Query<Value>
-  ) throws(APIProblem) -> Deferred<LazyMapSequence<RowSet, Result<Value, APIProblem>>> {
-    try read([query.statement]) { sets in
-      sets[0].lazy.map { row in
-        Result { () throws(CorruptRow) in try query.decode(row) }.mapError(APIProblem.init)
-      }
-    }
+  /// Reads one row set for each query, for callers that decode only some of the rows.
+  func rowSets(_ queries: [RowQuery]) -> Deferred<[RowSet]> {
+    backend.knownRows(for: queries).map { .now($0) } ?? found { service.read(queries, for: $0) }
   }
 
   /// Reads the first row of each query, all from one snapshot.
@@ -37,9 +31,7 @@ extension SwarmHandler {
   private func read<Value>(
     _ queries: [RowQuery], decode: @escaping ([RowSet]) throws(CorruptRow) -> Value
   ) throws(APIProblem) -> Deferred<Value> {
-    let rows: Deferred<[RowSet]> =
-      backend.knownRows(for: queries).map { .now($0) } ?? found { service.read(queries, for: $0) }
-    return try rows.map { sets throws(APIProblem) in
+    try rowSets(queries).map { sets throws(APIProblem) in
       precondition(
         sets.count == queries.count, "\(sets.count) row sets for \(queries.count) queries")
       do throws(CorruptRow) { return try decode(sets) } catch { throw APIProblem(error) }

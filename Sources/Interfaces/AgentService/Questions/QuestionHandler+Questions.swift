@@ -247,7 +247,8 @@ extension QuestionHandler {
     let count = filter.testsRows ? 200 : place.limit + 1
     let query = Query.questions(
       filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
-    return try scan(query).then { rows throws(APIProblem) in
+    return try rowSets([query.statement]).then { sets throws(APIProblem) in
+      let rows = sets[0]
       let now = backend.wallMilliseconds
       var shown: [(row: QuestionRow, live: QuestionSummary)] = []
       var weighed: UInt32 = 0
@@ -260,7 +261,10 @@ extension QuestionHandler {
           isMore = true
           break
         }
-        let row = try rows[index].get()
+        let row: QuestionRow
+        do throws(CorruptRow) { row = try query.decode(rows[index]) } catch {
+          throw APIProblem(error)
+        }
         last = row
         let posting = row.posting
         guard filter.matches(posting.text), let live = service.summary(of: posting.question) else {

@@ -51,6 +51,13 @@ package struct Output {
     newName = response.newName
     write = response.write
   }
+
+  /// Erases a handler's result. A ready one skips `map`, whose closure would be allocated, since
+  /// this code is not specialized across modules.
+  static func of(_ result: Deferred<some Response>) throws(APIProblem) -> Deferred<Output> {
+    if case .now(let response) = result { return .now(Output(response)) }
+    return try result.map { Output($0) }
+  }
 }
 
 /// The HTTP route of an endpoint, and its name in the SDKs.
@@ -127,7 +134,7 @@ extension Endpoint {
       name, binding, summary, access, use, isSecret, problems, query: isBody ? [] : rule.fields,
       body: isBody ? rule : nil, result: Result.shape, changesNode: changesNode
     ) { handler, values throws(APIProblem) in
-      try function(handler)(Input(values)).map { Output($0) }
+      try Output.of(function(handler)(Input(values)))
     }
   }
 
@@ -142,7 +149,7 @@ extension Endpoint {
       name, binding, summary, access, use, isSecret, problems, query: [], body: nil,
       result: Result.shape
     ) { handler, _ throws(APIProblem) in
-      try function(handler)().map { Output($0) }
+      try Output.of(function(handler)())
     }
   }
 
