@@ -29,7 +29,7 @@ struct LogRecord: FramePayload {
     for entry in entries { entry.encode(into: &writer) }
   }
 
-  /// How many of `entries` one frame of at most `limit` bytes takes: at least one.
+  /// The number of `entries` that fit in a frame of `limit` bytes, at least one.
   static func prefixCount(of entries: ArraySlice<RaftEntry>, limit: Int) -> Int {
     var byteCount = headBytes
     var count = 0

@@ -5,10 +5,10 @@ internal import Records
 package struct Migration: Sendable {
   /// The version after the step, counting from 1 without gaps.
   package let version: Int64
-  /// What is run, in one transaction with the new version.
+  /// The statements, run in one transaction with the version change.
   package let statements: [String]
 
-  /// What is done after the statements, in the same transaction.
+  /// A step that runs after the statements, in the same transaction.
   package let action: @Sendable (SQLiteConnection) throws(SQLiteError) -> Void
 
   package init(

@@ -5,7 +5,7 @@ internal import Records
 internal import Synchronization
 internal import Telemetry
 
-/// What the scrubber has done since storage was opened.
+/// The scrubber's counters since storage was opened.
 package struct ScrubStatistics: Hashable, Sendable {
   package internal(set) var rounds: UInt64 = 0
   package internal(set) var interruptions: UInt64 = 0
@@ -26,7 +26,7 @@ extension ScrubStatistics: Measured {
   ]
 }
 
-/// How a round that somebody asked for ended.
+/// The result of a requested scrub round.
 package enum ScrubOutcome: Hashable, Sendable {
   /// Everything was read and is sound: so many bytes.
   case sound(bytes: UInt64)
@@ -43,7 +43,7 @@ package enum ScrubOutcome: Hashable, Sendable {
 /// over half of the interval.
 final class LaneScrubber: Sendable {
   static let closing = ScrubOutcome.interrupted("storage is closing")
-  /// How long a node that has just started has disk and processors for itself.
+  /// The delay after startup that keeps scrubbing off the disk and CPU.
   private static let soonNanoseconds: UInt64 = 10_000_000_000
 
   let schedule: Scrubber<ScrubOutcome>

@@ -60,7 +60,7 @@ enum LogReader {
     return lanes
   }
 
-  /// What a row says of one end of a lane.
+  /// One end of a lane, as stored in a row.
   struct Base {
     let index: Int64
     let lastSequence: UInt64
