@@ -1,3 +1,4 @@
+import Platform
 import Archives
 import Configuration
 import Crypto

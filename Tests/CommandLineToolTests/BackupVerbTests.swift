@@ -1,3 +1,4 @@
+import Platform
 import Archives
 import CommandLineTool
 import Configuration
@@ -23,7 +24,7 @@ import Testing
     #expect(first.status == 0, "\(first.errors)")
     #expect(try ArchiveSecret(contentsOf: path).recipient.text + "\n" == first.output)
     #expect(tool.transcript("backup", "key", path).output == first.output)
-    #expect(try Files.mode(of: path) == 0o600)
+    #expect(try Files.status(of: path).mode == 0o600)
   }
 
   @Test func `list says what is there and how far it leads`() throws {

@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import JSONText
@@ -86,7 +87,7 @@ import Testing
     #expect(report.status == 0, "\(report.output)")
     let bytes = try Files.read(file)
     #expect(bytes.count.isMultiple(of: 512))
-    #expect(try Files.mode(of: file) == 0o600)
+    #expect(try Files.status(of: file).mode == 0o600)
     let text = String(decoding: bytes, as: UTF8.self)
     for secret in secrets { #expect(!text.contains(secret)) }
     #expect(text.contains("it happened word=[secret] id=\"[secret]\""))

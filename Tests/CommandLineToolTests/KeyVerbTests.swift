@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import Glibc
@@ -48,7 +49,7 @@ import Testing
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     defer { close(descriptor) }
     _ = lseek(descriptor, 5, SEEK_SET)
-    let bytes = try Files.read(descriptor: descriptor, named: path, limit: 4)
+    let bytes = try Files.read(ByteStream(descriptor, name: path), limit: 4)
     #expect(bytes == Array("body".utf8))
   }
 

@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import HTTPClient
@@ -66,7 +67,7 @@ import Testing
     #expect(
       try Files.names(in: tokens).filter { $0.hasSuffix(".token") }
         == ["org-big-2.token", "org-big.token", "small-2.token", "small.token"])
-    #expect(try Files.mode(of: "\(tokens)/small.token") == 0o600)
+    #expect(try Files.status(of: "\(tokens)/small.token").mode == 0o600)
   }
 
   @Test func `are described by a file`() throws {

@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import Primitives
@@ -41,9 +42,9 @@ import Testing
     #expect(second.transportSeeds.map(\.description).contains("192.0.2.1:4001"))
     #expect(founders[1].genesis.voter(founders[1].node)?.transport == second.transportAdvertise)
     for founder in founders {
-      #expect(try Files.mode(of: founder.directory) == 0o700)
+      #expect(try Files.status(of: founder.directory).mode == 0o700)
       for secret in ["node.key", "operator.token"] {
-        #expect(try Files.mode(of: "\(founder.directory)/\(secret)") == 0o600)
+        #expect(try Files.status(of: "\(founder.directory)/\(secret)").mode == 0o600)
       }
     }
     let file = try ClusterFile(in: place)
@@ -91,7 +92,7 @@ import Testing
   @Test func `packs founders that tar unpacks as they were`() throws {
     let (status, output, _) = plan("192.0.2.1", "192.0.2.2", "--archives")
     #expect(status == 0 && output.contains("swarmoracle@node-2' <\(place)/node-2.tar"))
-    #expect(try Files.mode(of: "\(place)/node-1.tar") == 0o600)
+    #expect(try Files.status(of: "\(place)/node-1.tar").mode == 0o600)
     #expect(!Files.exists("\(place)/node-1"))
     let script = """
       cd "$1" && tar -tf node-2.tar && tar -xf node-1.tar 2>&1 && tar -xf node-2.tar 2>&1
@@ -108,7 +109,7 @@ import Testing
     #expect(names == files.map { "node-2/\($0)" })
     let founders = try founders(2)
     #expect(founders[0].cluster == founders[1].cluster)
-    #expect(try Files.mode(of: founders[0].directory) == 0o700)
+    #expect(try Files.status(of: founders[0].directory).mode == 0o700)
   }
 
   @Test func `gives all founders the certificate for agents`() throws {
@@ -122,7 +123,7 @@ import Testing
     #expect(founder.settings.apiURL == "https://192.0.2.1:8001")
     let copy = try #require(founder.apiPrivateKeyFile)
     #expect(try Files.read(copy) == Files.read(key))
-    #expect(try Files.mode(of: copy) == 0o600)
+    #expect(try Files.status(of: copy).mode == 0o600)
   }
 
   @Test(arguments: [

@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import JSONText

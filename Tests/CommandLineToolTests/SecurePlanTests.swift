@@ -1,3 +1,4 @@
+import Platform
 import CommandLineTool
 import Configuration
 import Primitives
@@ -35,7 +36,7 @@ import Testing
     #expect(result.output.contains("export SSL_CERT_FILE=\(place)/ca.crt\n"))
     for index in 1...2 { try expectSecure("\(place)/node-\(index)") }
     #expect(try text("\(place)/node-1/api.key") != text("\(place)/node-2/api.key"))
-    #expect(try Files.mode(of: "\(place)/ca.key") == 0o600)
+    #expect(try Files.status(of: "\(place)/ca.key").mode == 0o600)
   }
 
   @Test func `has credentials for a further node`() throws {

@@ -1,3 +1,4 @@
+import Platform
 import Configuration
 import Foundation
 import Records
@@ -157,7 +158,7 @@ import Testing
     _ = try write(settings(), isVoter: false, ticket: ticket)
     let configuration = try NodeConfiguration(loading: directory.path)
     #expect(configuration.ticket == ticket)
-    #expect(try Files.mode(of: directory.file("join.ticket")) == 0o600)
+    #expect(try Files.status(of: directory.file("join.ticket")).mode == 0o600)
   }
 
   @Test func `is refused when its key is no voter's and there is no ticket`() throws {
@@ -182,7 +183,7 @@ import Testing
 
   @Test func `is not written twice`() throws {
     _ = try write(settings())
-    #expect(throws: FileError.self) { try write(settings()) }
+    #expect(throws: IOError.self) { try write(settings()) }
   }
 }
 

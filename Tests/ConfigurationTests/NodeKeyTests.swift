@@ -1,3 +1,4 @@
+import Platform
 import Configuration
 import Glibc
 import Testing
@@ -11,7 +12,7 @@ import Testing
     let path = directory.file("node.key")
     let key = try NodeKey.create(at: path)
     #expect(try NodeKey(contentsOf: path).node == key.node)
-    #expect(try Files.mode(of: path) == 0o600)
+    #expect(try Files.status(of: path).mode == 0o600)
     #expect(try Files.read(path).count == 65)
   }
 
@@ -19,7 +20,7 @@ import Testing
     let path = directory.file("node.key")
     let key = try NodeKey.create(at: path)
     let refusal = Examples.refusal { _ = try NodeKey.create(at: path) }
-    #expect(refusal == "create \(path): File exists")
+    #expect(refusal == "could not create \(path): File exists")
     #expect(try NodeKey(contentsOf: path).node == key.node)
   }
 
@@ -88,7 +89,7 @@ import Testing
     #expect(loaded.text == token.text)
     #expect(loaded.digest == token.digest)
     #expect(OperatorToken.make().text != token.text)
-    #expect(try Files.mode(of: path) == 0o600)
+    #expect(try Files.status(of: path).mode == 0o600)
     #expect(chmod(path, 0o644) == 0)
     #expect(throws: ConfigurationError.self) { try OperatorToken(contentsOf: path) }
   }
@@ -111,7 +112,7 @@ import Testing
     let path = directory.file("none")
     #expect(
       Examples.refusal { _ = try NodeKey(contentsOf: path) }
-        == "stat \(path): No such file or directory")
+        == "could not stat \(path): No such file or directory")
   }
 }
 
@@ -125,7 +126,7 @@ import Testing
     try Files.replace(path, with: Array("one".utf8))
     try Files.replace(path, with: Array("two, longer".utf8), mode: 0o600)
     #expect(try Files.read(path) == Array("two, longer".utf8))
-    #expect(try Files.mode(of: path) == 0o600)
+    #expect(try Files.status(of: path).mode == 0o600)
     #expect(!Files.exists("\(path).new-\(getpid())"))
   }
 
@@ -138,9 +139,9 @@ import Testing
 
   @Test func `show their end`() throws {
     let path = directory.file("log")
-    #expect(Files.size(of: path) == 0)
+    #expect(Int(Files.byteCount(of: path)) == 0)
     try Files.create(path, Array("old new".utf8))
-    #expect(Files.size(of: path) == 7)
+    #expect(Int(Files.byteCount(of: path)) == 7)
     #expect(try Files.readEnd(path, limit: 100, from: 4) == Array("new".utf8))
     #expect(try Files.readEnd(path, limit: 2) == Array("ew".utf8))
     #expect(try Files.readEnd(path, limit: 100, from: 90) == Array("old new".utf8))
@@ -159,7 +160,7 @@ import Testing
     try Files.save("/dev/fd/\(ends[1])", Array("piped".utf8))
     var bytes = [UInt8](repeating: 0, count: 9)
     #expect(read(ends[0], &bytes, bytes.count) == 5)
-    #expect(throws: FileError.self) { try Files.save(directory.file("none/x"), []) }
+    #expect(throws: IOError.self) { try Files.save(directory.file("none/x"), []) }
   }
 
   @Test func `find their directories made`() throws {
@@ -168,7 +169,7 @@ import Testing
     try Files.makeDirectory(path)
     #expect(Files.isDirectory(path))
     try Files.create(directory.file("file"), [])
-    #expect(throws: FileError.self) { try Files.makeDirectory(directory.file("file/x")) }
+    #expect(throws: IOError.self) { try Files.makeDirectory(directory.file("file/x")) }
   }
 
   @Test func `are not looked for under another name when theirs is not valid UTF-8`() async {

@@ -158,7 +158,7 @@ import Testing
   @Test func `a directory belongs to one process`() throws {
     let directory = try TemporaryDirectory()
     let opened = try ControlStorage.open(directory.control)
-    #expect(throws: OpenControlStorageError.self) { try ControlStorage.open(directory.control) }
+    #expect(throws: OpenJournalError.self) { try ControlStorage.open(directory.control) }
     #expect(try flockFromOutside(directory.control) == 1)
     do {
       _ = try ControlStorage.open(directory.control)

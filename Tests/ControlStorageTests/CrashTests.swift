@@ -52,7 +52,7 @@ import Testing
         directory.control, reports, interception: crash.interception)
       try expect(opened.recovery, in: [[model]], reported: 0, source, place)
       return opened
-    } catch let error as OpenControlStorageError {
+    } catch let error as OpenJournalError {
       guard case .system = error.reason else { throw error }
       return nil
     }

@@ -158,12 +158,12 @@ import Testing
         try #require(!(try ControlStorage.inspect(image).damages.isEmpty))
       }
     }
-    #expect(throws: OpenControlStorageError.self) { try ControlStorage.open(image) }
+    #expect(throws: OpenJournalError.self) { try ControlStorage.open(image) }
     unlink(path)
-    #expect(throws: OpenControlStorageError.self) { try ControlStorage.open(image) }
+    #expect(throws: OpenJournalError.self) { try ControlStorage.open(image) }
     for length in [0, 1, 100, 4_095] {
       try TestFiles.write(Array(bytes[..<length]), to: path)
-      #expect(throws: OpenControlStorageError.self) { try ControlStorage.open(image) }
+      #expect(throws: OpenJournalError.self) { try ControlStorage.open(image) }
     }
   }
 

@@ -1,3 +1,4 @@
+import Journal
 import ControlStorage
 import Glibc
 import Platform
@@ -39,7 +40,7 @@ extension ControlStorage {
   static func open(
     _ directory: String, life: UInt64 = 7, _ reports: Reports = Reports(),
     interception: FileInterception? = nil, change: (inout ControlStorageOptions) -> Void = { _ in }
-  ) throws(OpenControlStorageError) -> Opened {
+  ) throws(OpenJournalError) -> Opened {
     var options = ControlStorageOptions()
     options.segmentBytes = ControlStorageOptions.segmentBytesMin
     options.interception = interception

@@ -12,7 +12,7 @@ import Testing
     _ ledger: LedgerDatabase, to pages: UInt64, _ maker: inout ChainMaker
   ) throws -> Bool {
     for _ in 0..<LedgerCheckpointTests.blocksMax {
-      if FileSystem.byteCount(of: "\(ledger.directory)/ledger.db") >= pages * 4_096 { return true }
+      if Files.byteCount(of: "\(ledger.directory)/ledger.db") >= pages * 4_096 { return true }
       try ledger.commit(.executing(maker.next()), durable: false)
     }
     return false
@@ -38,7 +38,7 @@ import Testing
     #expect(try grow(ledger, to: 120, &maker))
     let tip = try ledger.reads.tip()
     try ledger.close()
-    #expect(FileSystem.byteCount(of: "\(directory.ledger)/ledger.db-wal") == 0)
+    #expect(Files.byteCount(of: "\(directory.ledger)/ledger.db-wal") == 0)
     let again = try LedgerDatabase.open(directory)
     #expect(try tip != nil && again.reads.tip() == tip)
     try again.close()

@@ -87,7 +87,7 @@ struct MemoryRepairTests {
     try directory.zeroPage(1, of: .texts)
     // A crash between the renaming of the database and that of its log.
     let path = MemoryFile.texts.path(in: directory.path)
-    try FileSystem.move(path, to: path + ".damaged-20260101T000000Z")
+    try Files.moveIfPresent(path, to: path + ".damaged-20260101T000000Z")
     #expect(try directory.repair.salvage(.texts).map(\.keptCount) == [40])
     #expect(try directory.open().holding(texts) == texts)
   }
@@ -99,7 +99,7 @@ struct MemoryRepairTests {
     try directory.fill(texts)
     var random = Xoshiro256(seed: seed, purpose: "flips")
     // Half of the flips hit names, which indexes have as well.
-    let size = Int(FileSystem.byteCount(of: MemoryFile.texts.path(in: directory.path)))
+    let size = Int(Files.byteCount(of: MemoryFile.texts.path(in: directory.path)))
     let name = try directory.offset(of: texts[random.next(below: 60)].memory.bytes, in: .texts)
     let offset = seed % 2 == 0 ? random.next(below: size) : name + random.next(below: 32)
     try directory.flipBit(at: offset, of: .texts)
@@ -144,7 +144,7 @@ struct MemoryRepairTests {
     let (directory, aside) = (try StoreDirectory(), try StoreDirectory())
     let texts = Sample.texts(0..<20)
     try aside.fill(Array(texts[(hasOwn ? 10 : 0)...]), isCheckpointed: false)
-    try hasOwn ? directory.fill(Array(texts[..<10])) : FileSystem.removeDirectory(directory.path)
+    try hasOwn ? directory.fill(Array(texts[..<10])) : Files.removeDirectory(directory.path)
     try directory.repair.adopt(aside.path, mark: "20260101T000000Z")
     for file in MemoryFile.allCases { _ = try directory.repair.salvage(file) }
     #expect(try directory.open().holding(texts) == texts)
@@ -156,7 +156,7 @@ struct MemoryRepairTests {
     let directory = try StoreDirectory()
     #expect(directory.findings(file).isEmpty)
     try directory.fill(Sample.texts(0..<3))
-    try FileSystem.remove(file.path(in: directory.path))
+    try Files.removeIfPresent(file.path(in: directory.path))
     #expect(directory.findings(file) == ["the file is missing or empty"])
     #expect(try directory.repair.findingAtOpening(file) != nil)
     try directory.repairNow(file)
@@ -171,7 +171,7 @@ struct MemoryRepairTests {
     let texts = Sample.texts(0..<3)
     try directory.fill(texts)
     try directory.repair.setAside(file)
-    if isCreated { try FileSystem.replace(file.path(in: directory.path), with: []) }
+    if isCreated { try Files.replacePrivate(file.path(in: directory.path), with: []) }
     #expect(try directory.repair.findingAtOpening(file) == nil)
     #expect(try directory.repair.salvage(file).count == 1)
     let store = try directory.open()

@@ -85,13 +85,13 @@ final class StoreDirectory {
     return try repair.salvage(file)
   }
 
-  var names: [String] { FileSystem.names(in: path).sorted() }
+  var names: [String] { Files.namesIfReadable(in: path).sorted() }
 
   func setAside(_ file: MemoryFile) -> [String] {
     names.filter { $0.hasPrefix(file.rawValue + SetAside.infix) && $0.hasSuffix("Z") }
   }
 
-  var byteCount: UInt64 { names.reduce(0) { $0 + FileSystem.byteCount(of: "\(path)/\($1)") } }
+  var byteCount: UInt64 { names.reduce(0) { $0 + Files.byteCount(of: "\(path)/\($1)") } }
 
   /// Whether some bytes are in any file.
   func contains(_ bytes: some Sequence<UInt8>) throws -> Bool {

@@ -1,3 +1,4 @@
+import Platform
 import AdminSocket
 import Archives
 import Configuration

@@ -1,3 +1,4 @@
+import Platform
 import AdminSocket
 import Configuration
 import Crypto

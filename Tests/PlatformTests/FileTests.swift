@@ -26,9 +26,9 @@ struct FileTests {
 
   @Test func `replacing a file overrides the remains of a crash`() throws {
     try TestFiles.write([9, 9, 9], to: "\(path).new")
-    try FileSystem.replace(path, with: [1])
-    #expect(FileSystem.contents(of: path) == [1])
-    #expect(FileSystem.names(in: temporary.path) == ["file"])
+    try Files.replacePrivate(path, with: [1])
+    #expect(Files.contents(of: path) == [1])
+    #expect(Files.namesIfReadable(in: temporary.path) == ["file"])
   }
 
   @Test func `a torn write leaves its first bytes`() throws {
@@ -58,6 +58,6 @@ struct FileTests {
 
   @Test(arguments: [("a/b/", "a"), ("/a", "/"), ("/", "/"), ("a", ".")])
   func `a path has a parent`(path: String, parent: String) {
-    #expect(FileSystem.parent(of: path) == parent)
+    #expect(Files.parent(of: path) == parent)
   }
 }

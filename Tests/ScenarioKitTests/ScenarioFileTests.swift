@@ -1,3 +1,4 @@
+import Platform
 import Assets
 import Configuration
 import Foundation

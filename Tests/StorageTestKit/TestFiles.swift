@@ -54,7 +54,7 @@ package enum TestFiles {
 
   /// The names in a directory, sorted.
   package static func names(in directory: String) -> [String] {
-    FileSystem.names(in: directory)
+    Files.namesIfReadable(in: directory)
   }
 
   /// The files below a directory that this process has open.

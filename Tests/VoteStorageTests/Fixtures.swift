@@ -1,3 +1,4 @@
+import Journal
 import Crypto
 import Glibc
 import Platform
@@ -136,7 +137,7 @@ extension VoteJournal {
     _ directory: TemporaryDirectory, _ reports: Reports = Reports(), key: NodeID = Owner.key,
     chain: ChainID = Owner.chain, interception: FileInterception? = nil,
     change: (inout VoteJournalOptions) -> Void = { _ in }
-  ) throws(OpenVoteJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
+  ) throws(OpenJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
     var options = VoteJournalOptions()
     options.fileBytes = 32_768
     options.interception = interception

@@ -1,3 +1,4 @@
+import Journal
 import Crypto
 import Glibc
 import Platform
@@ -39,10 +40,10 @@ import VoteStorage
     return recovery
   }
 
-  private static func refusal(_ image: JournalImage) throws -> OpenVoteJournalError.Reason? {
+  private static func refusal(_ image: JournalImage) throws -> OpenJournalError.Reason? {
     let directory = try TemporaryDirectory()
     try image.restore(directory.journal)
-    let error = #expect(throws: OpenVoteJournalError.self) { try VoteJournal.open(directory) }
+    let error = #expect(throws: OpenJournalError.self) { try VoteJournal.open(directory) }
     #expect(JournalImage(directory.journal).files == image.files)
     #expect(error?.description.contains("move the directory away") == true)
     return error?.reason
@@ -76,7 +77,8 @@ import VoteStorage
         var flipped = image
         flipped.files[0][VoteDamageTests.start + frame * 4_096 + offset] ^= 4
         if frame < 2 {
-          guard case .damaged(let file, let place, _)? = try VoteDamageTests.refusal(flipped)
+          guard case .damaged(let damages)? = try VoteDamageTests.refusal(flipped),
+            let file = damages.first?.file, let place = damages.first?.offset
           else {
             Issue.record("byte \(offset) of frame \(frame) is not missed")
             continue

@@ -152,7 +152,7 @@ import VoteStorage
   @Test func `a second opening is refused until the first has closed`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
-    let error = #expect(throws: OpenVoteJournalError.self) { try VoteJournal.open(directory) }
+    let error = #expect(throws: OpenJournalError.self) { try VoteJournal.open(directory) }
     #expect(error?.reason == .locked(processIdentifier: getpid()))
     try journal.write(1, [[1]])
     try journal.close()
@@ -163,12 +163,13 @@ import VoteStorage
     let directory = try TemporaryDirectory()
     try VoteJournal.open(directory).journal.close()
     let other = NodeID(key: Blake2b.hash([7], .chain))
-    let foreign = OpenVoteJournalError.Reason.foreign(key: Owner.key, chain: Owner.chain)
-    let error = #expect(throws: OpenVoteJournalError.self) {
+    let foreign = OpenJournalError.Reason.foreign(
+      owner: "node \(Owner.key.key.short) on chain \(Owner.chain.digest.short)")
+    let error = #expect(throws: OpenJournalError.self) {
       try VoteJournal.open(directory, key: other)
     }
     #expect(error?.reason == foreign)
-    let second = #expect(throws: OpenVoteJournalError.self) {
+    let second = #expect(throws: OpenJournalError.self) {
       try VoteJournal.open(directory, chain: ChainID(digest: .zero))
     }
     #expect(second?.reason == foreign)

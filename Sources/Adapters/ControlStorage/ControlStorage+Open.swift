@@ -1,4 +1,4 @@
-internal import Journal
+package import Journal
 package import Platform
 package import Records
 package import Telemetry
@@ -30,65 +30,47 @@ extension ControlStorage {
     directory path: String, newLife: UInt64, options: ControlStorageOptions = .init(),
     logger: Logger = .silent, onDurable: @escaping @Sendable (UInt64) -> Void,
     onFailure: @escaping @Sendable (IOError) -> Void
-  ) throws(OpenControlStorageError) -> Opened {
+  ) throws(OpenJournalError) -> Opened {
     options.check()
     let directory = Directory(path, interception: options.interception)
-    try translate(path) { () throws(IOError) in try directory.make() }
-    let lock = try takeLock(path)
-    let (scan, isNew) = try translate(path) { () throws(IOError) in
-      let scan = try DirectoryScan(directory)
-      guard scan.isNew else { return (scan, false) }
-      try HardStateFile.create(directory, BlockWriter(), life: newLife)
-      return (try DirectoryScan(directory), true)
-    }
-    guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
-      throw OpenControlStorageError(.damaged(scan.damages), directory: path)
-    }
-    let disk = try translate(path) { () throws(IOError) in
-      try ControlDisk(
+    do {
+      try directory.make()
+      let lock = try DirectoryLock(directory: path)
+      var scan = try DirectoryScan(directory)
+      let isNew = scan.isNew
+      if isNew {
+        try HardStateFile.create(directory, BlockWriter(), life: newLife)
+        scan = try DirectoryScan(directory)
+      }
+      guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
+        throw OpenJournalError.Reason.damaged(scan.damages)
+      }
+      let disk = try ControlDisk(
         directory, scan, slots, log: log, recovery, segmentBytes: options.segmentBytes,
         reserve: options.reserve)
-    }
-    if let torn = log.torn {
-      logger.log(
-        .warning, "discarded a torn write at the end of the Raft log",
-        [LogField("file", torn.file), LogField("offset", String(torn.end))])
-    }
-    var shared = ControlDisk.Shared()
-    shared.observe(disk)
-    let writer = GroupWriter(
-      disk, shared: shared, stepsMax: options.queuedStepsMax, bytesMax: options.queuedBytesMax,
-      onDurable: onDurable
-    ) { failure in
-      logger.log(.error, "Raft storage failed; stopping", [LogField("cause", failure.description)])
-      onFailure(failure)
-    }
-    let storage = ControlStorage(files: directory, life: disk.life, lock: lock, writer: writer)
-    return Opened(storage: storage, recovery: recovery, isNew: isNew)
-  }
-
-  private static func takeLock(_ path: String) throws(OpenControlStorageError) -> DirectoryLock {
-    do throws(DirectoryLock.Refusal) {
-      return try DirectoryLock(directory: path)
-    } catch {
-      switch error {
-      case .held(let processIdentifier):
-        throw OpenControlStorageError(
-          .locked(processIdentifier: processIdentifier), directory: path)
-      case .system(let code, let operation):
-        throw OpenControlStorageError(
-          .system(IOError(operation, path, code: code)), directory: path)
+      if let torn = log.torn {
+        logger.log(
+          .warning, "discarded a torn write at the end of the Raft log",
+          [LogField("file", torn.file), LogField("offset", String(torn.end))])
       }
+      var shared = ControlDisk.Shared()
+      shared.observe(disk)
+      let writer = GroupWriter(
+        disk, shared: shared, stepsMax: options.queuedStepsMax, bytesMax: options.queuedBytesMax,
+        onDurable: onDurable
+      ) { failure in
+        logger.log(
+          .error, "Raft storage failed; stopping", [LogField("cause", failure.description)])
+        onFailure(failure)
+      }
+      let storage = ControlStorage(files: directory, life: disk.life, lock: lock, writer: writer)
+      return Opened(storage: storage, recovery: recovery, isNew: isNew)
+    } catch {
+      throw OpenJournalError(
+        error, directory: path,
+        recovery: "it rejoins the Raft group as a new incarnation; never start from a copy of the "
+          + "old files, because a node that forgets its vote can elect two leaders")
     }
   }
 
-  private static func translate<Result>(
-    _ path: String, _ body: () throws(IOError) -> Result
-  ) throws(OpenControlStorageError) -> Result {
-    do throws(IOError) {
-      return try body()
-    } catch {
-      throw OpenControlStorageError(.system(error), directory: path)
-    }
-  }
 }

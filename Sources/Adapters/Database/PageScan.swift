@@ -34,7 +34,7 @@ package final class PageScan {
   package init(_ path: String, readsLog: Bool = false) throws(IOError) {
     log = readsLog ? LogPages(path + "-wal", pageBytes: PageScan.pageBytes) : nil
     file = try DiskFile(reading: path)
-    let bytes = FileSystem.byteCount(of: path)
+    let bytes = Files.byteCount(of: path)
     pageCount = log?.pageCount ?? Int(clamping: bytes / UInt64(PageScan.pageBytes))
   }
 

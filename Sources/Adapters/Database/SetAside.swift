@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Glibc
 package import Platform
 
@@ -13,11 +14,11 @@ package struct SetAside: Hashable, Sendable {
 
   /// Chooses a name by the time, which none of `files` was given earlier.
   package init(directory: String, files: [String]) {
-    var seconds = time_t(SystemClock.wallMilliseconds / 1_000)
+    var seconds = SystemClock.wallMilliseconds / 1_000
     var mark = SetAside.text(of: seconds)
     // Two findings within a second: the later one gets a later name.
     while files.contains(where: {
-      FileSystem.exists(SetAside(directory: directory, mark: mark).path(of: $0))
+      Files.exists(SetAside(directory: directory, mark: mark).path(of: $0))
     }) {
       seconds += 1
       mark = SetAside.text(of: seconds)
@@ -52,7 +53,7 @@ package struct SetAside: Hashable, Sendable {
 
   /// The paths of the copies of a database that were set aside, oldest first.
   package static func paths(of file: String, in directory: String) -> [String] {
-    let names = FileSystem.names(in: directory).filter { name in
+    let names = Files.namesIfReadable(in: directory).filter { name in
       name.hasPrefix(file + infix)
         && !SQLiteFile.suffixes.dropFirst().contains(where: name.hasSuffix)
     }
@@ -60,19 +61,12 @@ package struct SetAside: Hashable, Sendable {
   }
 
   private func move(_ file: String, _ suffix: String) throws(IOError) {
-    try FileSystem.move("\(directory)/\(file)\(suffix)", to: path(of: file) + suffix)
-    try FileSystem.syncDirectory(directory)
+    try Files.moveIfPresent("\(directory)/\(file)\(suffix)", to: path(of: file) + suffix)
+    try Files.syncDirectory(directory)
   }
 
-  private static func text(of seconds: time_t) -> String {
-    var seconds = seconds
-    var parts = tm()
-    _ = unsafe gmtime_r(&seconds, &parts)
-    func digits(_ number: Int32, _ count: Int) -> String {
-      let text = "\(number)"
-      return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
-    }
-    return digits(parts.tm_year + 1_900, 4) + digits(parts.tm_mon + 1, 2) + digits(parts.tm_mday, 2)
-      + "T" + digits(parts.tm_hour, 2) + digits(parts.tm_min, 2) + digits(parts.tm_sec, 2) + "Z"
+  /// The basic format of ISO 8601, such as `20260131T081500Z`.
+  private static func text(of seconds: UInt64) -> String {
+    CalendarTime.text(milliseconds: seconds * 1_000).prefix(19).filter { !"-:".contains($0) } + "Z"
   }
 }

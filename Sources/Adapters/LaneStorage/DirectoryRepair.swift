@@ -83,19 +83,19 @@ package struct DirectoryRepair {
     var report = RepairReport(damage: marker.damage)
     if marker.damage.file == .log { report.salvage = try replaceLog(aside, marker) }
     // With the lanes replaced the rows may reflect what the lanes do not hold.
-    if !FileSystem.exists(aside.path(of: StateSchema.file)) || isLeftover(StateSchema.file) {
+    if !Files.exists(aside.path(of: StateSchema.file)) || isLeftover(StateSchema.file) {
       try move(StateSchema.file, aside)
     }
     report.setAside = DatabaseFile.allCases.map { aside.path(of: $0.name) }
-      .filter(FileSystem.exists)
+      .filter(Files.exists)
     try books.settle()
     return report
   }
 
   /// Whether the database is gone but something that belongs to it is still there.
   private func isLeftover(_ file: String) -> Bool {
-    !FileSystem.exists("\(directory)/\(file)")
-      && SQLiteFile.suffixes.contains { FileSystem.exists("\(directory)/\(file)\($0)") }
+    !Files.exists("\(directory)/\(file)")
+      && SQLiteFile.suffixes.contains { Files.exists("\(directory)/\(file)\($0)") }
   }
 
   private func replaceLog(
@@ -103,16 +103,16 @@ package struct DirectoryRepair {
   ) throws -> SalvageReport? {
     let path = "\(directory)/\(LogSchema.file)"
     var report: SalvageReport?
-    if !FileSystem.exists(aside.path(of: LogSchema.file)) {
+    if !Files.exists(aside.path(of: LogSchema.file)) {
       report = try salvage(path, marker.withdrawal)
       try didReach(.copied)
       try move(LogSchema.file, aside)
-    } else if !FileSystem.exists(path) {
+    } else if !Files.exists(path) {
       try move(LogSchema.file, aside)
     }
-    if !FileSystem.exists(path) {
-      try FileSystem.move("\(directory)/\(DirectoryRepair.copy)", to: path)
-      try FileSystem.syncDirectory(directory)
+    if !Files.exists(path) {
+      try Files.moveIfPresent("\(directory)/\(DirectoryRepair.copy)", to: path)
+      try Files.syncDirectory(directory)
       try didReach(.replaced)
     }
     return report
@@ -126,7 +126,7 @@ package struct DirectoryRepair {
     let copy = "\(directory)/\(DirectoryRepair.copy)"
     let rescued = RescuedBundles.database(in: directory)
     try SQLiteFile(path: copy).remove()
-    guard FileSystem.exists(path) else {
+    guard Files.exists(path) else {
       // Lanes that are gone: a new file begins them anew.
       return SalvageReport()
     }
@@ -137,7 +137,7 @@ package struct DirectoryRepair {
     // Both were moved into their databases and synced.
     try SQLiteFile(path: copy).removeLog()
     _ = try RescuedBundles(directory: directory)?.removeIfEmpty()
-    try FileSystem.syncDirectory(directory)
+    try Files.syncDirectory(directory)
     return report
   }
 }

@@ -41,10 +41,8 @@ package struct OpenStorageError: Error, Sendable {
   init(_ error: any Error, in file: DatabaseFile, directory: String) {
     switch error {
     case let error as OpenStorageError: self = error
-    case DirectoryLock.Refusal.held(let holder):
-      self.init(.locked(processIdentifier: holder), directory: directory)
-    case DirectoryLock.Refusal.system(let code, let operation):
-      self.init(.system(code: code, operation: operation), directory: directory)
+    case let held as DirectoryLock.Held:
+      self.init(.locked(processIdentifier: held.processIdentifier), directory: directory)
     case let error as IOError:
       self.init(.system(code: error.code, operation: error.operation), directory: directory)
     case let error as SQLiteError where error.isDamage:
@@ -71,8 +69,7 @@ extension OpenStorageError: CustomStringConvertible {
       """
     switch reason {
     case .locked(let holder):
-      let name = holder.map { "process \($0)" } ?? "another process"
-      return "\(directory) is in use by \(name); stop it first"
+      return DirectoryLock.advice(directory, holder: holder)
     case .newerVersion(let file, let found, let known):
       return
         """

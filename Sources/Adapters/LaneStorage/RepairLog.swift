@@ -147,9 +147,9 @@ package struct RepairLog: Sendable {
   /// Forgets marker and history: an operator takes it from here.
   package func clear() throws(Failure) {
     do throws(IOError) {
-      try FileSystem.remove("\(directory)/\(RepairLog.markerName)")
-      try FileSystem.remove("\(directory)/\(RepairLog.historyName)")
-      try FileSystem.syncDirectory(directory)
+      try Files.removeIfPresent("\(directory)/\(RepairLog.markerName)")
+      try Files.removeIfPresent("\(directory)/\(RepairLog.historyName)")
+      try Files.syncDirectory(directory)
     } catch {
       throw Failure(description: "\(directory): \(error)")
     }
@@ -157,15 +157,15 @@ package struct RepairLog: Sendable {
 
   /// Removes the marker: what it named is repaired.
   package func settle() throws(IOError) {
-    try FileSystem.remove("\(directory)/\(RepairLog.markerName)")
-    try FileSystem.syncDirectory(directory)
+    try Files.removeIfPresent("\(directory)/\(RepairLog.markerName)")
+    try Files.syncDirectory(directory)
   }
 
   private func write(_ lines: [String], to name: String) throws(Failure) {
     let text = lines.map { $0 + "\n" }.joined()
     let digest = Blake2b.hash(Array(text.utf8), .storedValues).hexadecimal
     do throws(IOError) {
-      try FileSystem.replace("\(directory)/\(name)", with: Array("\(digest)\n\(text)".utf8))
+      try Files.replacePrivate("\(directory)/\(name)", with: Array("\(digest)\n\(text)".utf8))
     } catch {
       throw Failure(description: "\(directory)/\(name): \(error)")
     }
@@ -173,8 +173,8 @@ package struct RepairLog: Sendable {
 
   private func read(_ name: String) throws(Failure) -> [String]? {
     let path = "\(directory)/\(name)"
-    guard FileSystem.exists(path) else { return nil }
-    guard let bytes = FileSystem.contents(of: path), bytes.last == UInt8(ascii: "\n"),
+    guard Files.exists(path) else { return nil }
+    guard let bytes = Files.contents(of: path), bytes.last == UInt8(ascii: "\n"),
       let end = bytes.firstIndex(of: UInt8(ascii: "\n"))
     else { throw unreadable(name) }
     let rest = Array(bytes[(end + 1)...])

@@ -55,7 +55,7 @@ struct ScrubRound {
     if isStopped { return }
     settle(report, .state, &outcome)
     if outcome.damage != nil { return }
-    outcome.bytes += FileSystem.byteCount(of: "\(directory)/\(DatabaseFile.state.name)")
+    outcome.bytes += Files.byteCount(of: "\(directory)/\(DatabaseFile.state.name)")
 
     if FileCheck(connection: log, file: .log, tables: tables).run(&logReport) {
       check.checkTables(&logReport)
@@ -64,7 +64,7 @@ struct ScrubRound {
     isStopped = !readLanes(check, lanes, &logReport)
     settle(logReport, .log, &outcome)
     if isStopped { return }
-    outcome.bytes += FileSystem.byteCount(of: "\(directory)/\(DatabaseFile.log.name)")
+    outcome.bytes += Files.byteCount(of: "\(directory)/\(DatabaseFile.log.name)")
     outcome.isComplete = outcome.interruption == nil
   }
 

@@ -21,7 +21,7 @@ package final class StorageImport {
   package init(directory: String, tables: [TableSchema]) throws {
     self.directory = directory
     upserts = RowUpserts(tables)
-    try FileSystem.makeDirectory(directory)
+    try Directory(directory).make()
     for file in DatabaseFile.allCases { try file.file(in: directory).remove() }
     log = try DatabaseFile.log.file(in: directory).open(.bulk)
     state = try DatabaseFile.state.file(in: directory).open(.bulk, cacheBytes: RowRuns.cacheBytes)
@@ -74,6 +74,6 @@ package final class StorageImport {
     try log.endBulk { () throws(SQLiteError) in
       try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log)
     }
-    try FileSystem.syncDirectory(directory)
+    try Files.syncDirectory(directory)
   }
 }

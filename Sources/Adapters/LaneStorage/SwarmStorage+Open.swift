@@ -70,7 +70,7 @@ private struct Opening: Sendable {
 
   func lock() throws(OpenStorageError) -> DirectoryLock {
     try wrap(.log) {
-      try FileSystem.makeDirectory(directory)
+      try Directory(directory).make()
       return try DirectoryLock(directory: directory)
     }
   }

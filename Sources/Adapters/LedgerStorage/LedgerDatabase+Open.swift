@@ -30,7 +30,7 @@ extension LedgerDatabase {
     options: LedgerOptions = LedgerOptions()
   ) throws(LedgerError) -> LedgerDatabase {
     let lock = try LedgerError.wrapping(in: directory) {
-      try FileSystem.makeDirectory(directory)
+      try Directory(directory).make()
       return try DirectoryLock(directory: directory)
     }
     do throws(LedgerError) {
@@ -89,7 +89,7 @@ extension LedgerDatabase {
   private static func check(_ opened: inout OpenedLedger) throws(LedgerError) {
     let (reads, directory) = (opened.reads, opened.directory)
     let wasClosed = try reads.value(LedgerMeta.clean) != nil
-    let isLarge = FileSystem.byteCount(of: reads.connection.path) > checkedBytesMax
+    let isLarge = Files.byteCount(of: reads.connection.path) > checkedBytesMax
     let findings = try LedgerError.wrapping(in: directory) {
       let findings = wasClosed || isLarge ? [] : try reads.connection.quickCheck()
       if findings.isEmpty { try reads.connection.checkpointAndTruncate() }

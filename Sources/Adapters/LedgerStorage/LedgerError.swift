@@ -49,8 +49,7 @@ extension LedgerError: CustomStringConvertible {
   package var description: String {
     switch reason {
     case .locked(let holder):
-      let name = holder.map { "process \($0)" } ?? "another process"
-      return "\(directory) is in use by \(name); stop it first"
+      return DirectoryLock.advice(directory, holder: holder)
     case .newerVersion(let found, let known):
       return
         """
@@ -104,10 +103,8 @@ extension LedgerError {
       throw LedgerError(error, directory: directory)
     } catch let error as IOError {
       throw LedgerError(.system(code: error.code, operation: error.operation), directory: directory)
-    } catch DirectoryLock.Refusal.system(let code, let operation) {
-      throw LedgerError(.system(code: code, operation: operation), directory: directory)
-    } catch DirectoryLock.Refusal.held(let holder) {
-      throw LedgerError(.locked(processIdentifier: holder), directory: directory)
+    } catch let held as DirectoryLock.Held {
+      throw LedgerError(.locked(processIdentifier: held.processIdentifier), directory: directory)
     } catch {
       preconditionFailure("\(error) is not a failure of storage")
     }

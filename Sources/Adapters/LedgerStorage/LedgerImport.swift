@@ -22,7 +22,7 @@ package final class LedgerImport {
     self.directory = directory
     self.tables = tables
     keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
-    try FileSystem.makeDirectory(directory)
+    try Directory(directory).make()
     try LedgerSchema.database(in: directory).remove()
     connection = try LedgerSchema.database(in: directory).open(
       .bulk, cacheBytes: RowRuns.cacheBytes)
@@ -88,6 +88,6 @@ package final class LedgerImport {
     try connection.endBulk { () throws(SQLiteError) in
       try LedgerMeta.write(LedgerMeta.clean, [1], connection)
     }
-    try FileSystem.syncDirectory(directory)
+    try Files.syncDirectory(directory)
   }
 }

@@ -73,7 +73,7 @@ package final class TreeFile: TrieLeaves {
   /// root.
   package static func tree(in directory: String) throws(TrieFault) -> SparseMerkleTrie? {
     let path = path(in: directory)
-    guard FileSystem.exists(path) else { return nil }
+    guard Files.exists(path) else { return nil }
     let file: DiskFile
     let size: Int
     do throws(IOError) {
@@ -170,18 +170,18 @@ package final class TreeFile: TrieLeaves {
     block.write(UInt64(sections.count))
     try flush()
     try file.sync()
-    try FileSystem.move(file.path, to: path(in: directory))
-    try FileSystem.syncDirectory(directory)
+    try Files.moveIfPresent(file.path, to: path(in: directory))
+    try Files.syncDirectory(directory)
     return try SparseMerkleTrie(sections, in: TreeFile(file, height: height))
   }
 
   /// Removes the file, from which a start would take the tree.
   package static func remove(from directory: String) throws(IOError) {
-    try FileSystem.remove(path(in: directory))
+    try Files.removeIfPresent(path(in: directory))
   }
 
   /// Removes what was written of a file when its program ended.
   static func removeUnfinished(from directory: String) throws(IOError) {
-    try FileSystem.remove(unfinishedPath(in: directory))
+    try Files.removeIfPresent(unfinishedPath(in: directory))
   }
 }

@@ -24,7 +24,7 @@ package struct MemoryCheck: Sendable {
     }
     if let finding = repair.findingOfLoss(file) { findings.append(finding) }
     let path = file.path(in: directory)
-    guard FileSystem.byteCount(of: path) > 0 else { return }
+    guard Files.byteCount(of: path) > 0 else { return }
     do throws(SQLiteError) {
       // A first start may have ended before it created the tables.
       guard try !file.database(at: path).open(.reader).isEmpty() else { return }

@@ -68,8 +68,8 @@ extension MemoryDatabase {
     do {
       // The index of a log describes the file that it was made for.
       for path in [path, rewritePath] { try SQLiteFile(path: path).removeLog() }
-      try FileSystem.move(rewritePath, to: path)
-      try FileSystem.syncDirectory(directory)
+      try Files.moveIfPresent(rewritePath, to: path)
+      try Files.syncDirectory(directory)
       connection = try MemoryDatabase.connect(file, at: path)
     } catch {
       // Without a connection nothing can be stored: the node restarts, as after damage.

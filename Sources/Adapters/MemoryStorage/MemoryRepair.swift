@@ -36,18 +36,18 @@ package struct MemoryRepair: Sendable {
 
   /// Records durably that a database has to be repaired before it is opened again.
   package func mark(_ file: MemoryFile, finding: String) throws {
-    try FileSystem.replace(markerPath(file), with: Array(finding.utf8))
+    try Files.replacePrivate(markerPath(file), with: Array(finding.utf8))
   }
 
   /// The finding that a marker records, if there is one.
   package func markedFinding(_ file: MemoryFile) -> String? {
-    FileSystem.contents(of: markerPath(file)).map { String(decoding: $0, as: UTF8.self) }
+    Files.contents(of: markerPath(file)).map { String(decoding: $0, as: UTF8.self) }
   }
 
   /// The finding that a database is absent or empty although the other one is not.
   func findingOfLoss(_ file: MemoryFile) -> String? {
     let present = MemoryFile.allCases.filter {
-      FileSystem.byteCount(of: $0.path(in: directory)) > 0
+      Files.byteCount(of: $0.path(in: directory)) > 0
     }
     return present.isEmpty || present.contains(file) ? nil : "the file is missing or empty"
   }
@@ -55,11 +55,11 @@ package struct MemoryRepair: Sendable {
   /// The damage that keeps a database from being opened, if any; reads only header and schema.
   package func findingAtOpening(_ file: MemoryFile) throws -> String? {
     let path = file.path(in: directory)
-    guard FileSystem.byteCount(of: path) > 0 else {
+    guard Files.byteCount(of: path) > 0 else {
       // A repair that a crash interrupted is no new damage: `salvage` completes it.
       let isInterrupted =
         !SetAside.paths(of: file.rawValue, in: directory).isEmpty
-        && FileSystem.byteCount(of: path + "-wal") == 0
+        && Files.byteCount(of: path + "-wal") == 0
       return isInterrupted ? nil : findingOfLoss(file)
     }
     do throws(SQLiteError) {
@@ -76,23 +76,23 @@ package struct MemoryRepair: Sendable {
   /// Renames a damaged database, and removes its marker.
   package func setAside(_ file: MemoryFile) throws {
     let path = file.path(in: directory)
-    if !FileSystem.exists(path), SetAside.paths(of: file.rawValue, in: directory).isEmpty {
+    if !Files.exists(path), SetAside.paths(of: file.rawValue, in: directory).isEmpty {
       // Its write-ahead log may still be there, and is salvaged under this name.
-      try FileSystem.replace(path, with: [])
+      try Files.replacePrivate(path, with: [])
     }
-    if FileSystem.exists(path) {
+    if Files.exists(path) {
       try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
     }
-    try FileSystem.remove(markerPath(file))
-    try FileSystem.syncDirectory(directory)
+    try Files.removeIfPresent(markerPath(file))
+    try Files.syncDirectory(directory)
   }
 
   /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
   /// they may hold the only copies, and erasure has to reach them. `mark` is the time of that.
   package func adopt(_ other: String, mark: String) throws {
-    guard FileSystem.exists(directory) else {
-      try FileSystem.move(other, to: directory)
-      return try FileSystem.syncDirectory(FileSystem.parent(of: directory))
+    guard Files.exists(directory) else {
+      try Files.moveIfPresent(other, to: directory)
+      return try Files.syncDirectory(Files.parent(of: directory))
     }
     for file in MemoryFile.allCases {
       let own = file.path(in: other)
@@ -103,10 +103,10 @@ package struct MemoryRepair: Sendable {
         try SQLiteFile(path: source).move(to: target)
       }
     }
-    try FileSystem.syncDirectory(directory)
+    try Files.syncDirectory(directory)
     // Markers and unfinished rewrites.
-    for name in FileSystem.names(in: other) { try FileSystem.remove("\(other)/\(name)") }
-    try FileSystem.removeDirectory(other)
+    for name in Files.namesIfReadable(in: other) { try Files.removeIfPresent("\(other)/\(name)") }
+    try Files.removeDirectory(other)
   }
 
   /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,
@@ -115,11 +115,11 @@ package struct MemoryRepair: Sendable {
     let paths = SetAside.paths(of: file.rawValue, in: directory)
     guard let newest = paths.last else { return [] }
     let path = file.path(in: directory)
-    if !FileSystem.exists(path) {
+    if !Files.exists(path) {
       // A crash interrupted `setAside`: SQLite would delete a log that has no database.
       for suffix in SQLiteFile.suffixes.dropFirst()
-      where !FileSystem.exists(newest + suffix) {
-        try FileSystem.move(path + suffix, to: newest + suffix)
+      where !Files.exists(newest + suffix) {
+        try Files.moveIfPresent(path + suffix, to: newest + suffix)
       }
     }
     let database = try MemoryDatabase(file, in: directory, reserve: nil)

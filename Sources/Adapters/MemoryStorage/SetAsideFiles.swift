@@ -41,7 +41,7 @@ struct SetAsideFiles {
       guard held.map({ held in names.contains { held.contains(Self.key($0[...])) } }) ?? true
       else { continue }
       try SQLiteFile(path: file.path).remove()
-      try FileSystem.syncDirectory(directory)
+      try Files.syncDirectory(directory)
       files.remove(at: index)
     }
   }
@@ -54,10 +54,10 @@ struct SetAsideFiles {
 
   private static func names(in file: File) -> Set<UInt64>? {
     var names: Set<UInt64> = []
-    for path in [file.path, file.path + "-wal"] where FileSystem.exists(path) {
+    for path in [file.path, file.path + "-wal"] where Files.exists(path) {
       // The caller treats a file that cannot be read as one that contains everything.
       guard let source = try? DiskFile(reading: path) else { return nil }
-      for offset in stride(from: 0, to: Int(FileSystem.byteCount(of: path)), by: chunkBytes) {
+      for offset in stride(from: 0, to: Int(Files.byteCount(of: path)), by: chunkBytes) {
         // As above.
         guard let chunk = try? source.read(at: offset, upTo: chunkBytes + overlapBytes) else {
           return nil

@@ -13,6 +13,9 @@ package final class Computation<Value: Sendable>: Sendable {
     }
   }
 
+  /// Whether `value` returns without waiting for the work.
+  package var isDone: Bool { outcome.read { $0 != nil } }
+
   /// Waits until the value is made, and gives it or throws what making it threw; also for the
   /// second time.
   package func value() throws -> Value {

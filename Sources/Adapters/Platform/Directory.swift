@@ -13,7 +13,19 @@ package struct Directory: Sendable {
 
   /// Creates the directory durably unless it exists. Its parent must exist.
   package func make() throws(IOError) {
-    try FileSystem.makeDirectory(path, operation: "make \(path)")
+    if unsafe mkdir(path, 0o700) == 0 {
+      try Files.syncDirectory(Files.parent(of: path))
+
+      /// Waits for a lock on the directory itself, which lasts as long as the returned file.
+      package func lock() throws(IOError) -> DiskFile {
+        let directory = try DiskFile(path, name: path, flags: O_RDONLY | O_DIRECTORY)
+        // Network file systems may refuse to lock a directory, and must remain usable.
+        _ = try? directory.lock()
+        return directory
+      }
+    } else if errno != EEXIST {
+      throw IOError("create the directory", path, code: errno)
+    }
   }
 
   /// The names of all entries, sorted.
@@ -66,6 +78,6 @@ package struct Directory: Sendable {
   /// Makes the directory's entries durable.
   package func sync() throws(IOError) {
     try interception?.check(.syncDirectory, "sync", path)
-    try FileSystem.syncDirectory(path)
+    try Files.syncDirectory(path)
   }
 }

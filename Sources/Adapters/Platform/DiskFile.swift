@@ -34,19 +34,29 @@ package final class DiskFile: Sendable {
     try self.init(path, name: path, flags: O_RDWR | O_CREAT | (isNew ? O_TRUNC : 0))
   }
 
-  /// Opens an existing file read-only.
-  package convenience init(reading path: String) throws(IOError) {
-    try self.init(path, name: path, flags: O_RDONLY)
+  /// Opens an existing file read-only. A named pipe blocks until it has a writer, if it `mayBlock`.
+  package convenience init(reading path: String, mayBlock: Bool = true) throws(IOError) {
+    try self.init(path, name: path, flags: mayBlock ? O_RDONLY : O_RDONLY | O_NONBLOCK)
+  }
+
+  /// Creates a file that must not exist yet, for cached writes.
+  package convenience init(creating path: String, mode: UInt32 = 0o600) throws(IOError) {
+    try self.init(path, name: path, flags: O_WRONLY | O_CREAT | O_EXCL, mode: mode, verb: "create")
+  }
+
+  /// Opens an existing file for cached reads and writes.
+  package convenience init(updating path: String) throws(IOError) {
+    try self.init(path, name: path, flags: O_RDWR)
   }
 
   init(
-    _ path: String, name: String, flags: Int32, verb: String = "open",
+    _ path: String, name: String, flags: Int32, mode: UInt32 = 0o600, verb: String = "open",
     interception: FileInterception? = nil
   ) throws(IOError) {
-    var descriptor = unsafe open(path, flags | O_CLOEXEC, 0o600)
+    var descriptor = unsafe open(path, flags | O_CLOEXEC, mode)
     if descriptor < 0 && errno == EINVAL {
       // A file system without direct writes.
-      descriptor = unsafe open(path, flags & ~cplatform_direct_flag() | O_CLOEXEC, 0o600)
+      descriptor = unsafe open(path, flags & ~cplatform_direct_flag() | O_CLOEXEC, mode)
     }
     guard descriptor >= 0 else { throw IOError(verb, name, code: errno) }
     self.path = path
@@ -58,11 +68,34 @@ package final class DiskFile: Sendable {
 
   deinit { _ = close(descriptor) }
 
-  /// The file's size.
-  package func byteCount() throws(IOError) -> Int {
+  /// The file as a stream, from its current position on.
+  package var stream: ByteStream { ByteStream(descriptor, name: name, owner: self) }
+
+  /// The file's metadata.
+  package func status() throws(IOError) -> FileStatus {
     var status = stat()
     guard unsafe fstat(descriptor, &status) == 0 else { throw IOError("read", name, code: errno) }
-    return Int(status.st_size)
+    return FileStatus(raw: status)
+  }
+
+  /// The file's size.
+  package func byteCount() throws(IOError) -> Int { try status().byteCount }
+
+  /// Acquires the exclusive `flock`; false if another holds it and this call is not `waiting`.
+  @discardableResult package func lock(waiting: Bool = true) throws(IOError) -> Bool {
+    while flock(descriptor, waiting ? LOCK_EX : LOCK_EX | LOCK_NB) != 0 {
+      if errno == EWOULDBLOCK { return false }
+      guard errno == EINTR else { throw IOError("lock", name, code: errno) }
+    }
+    return true
+  }
+
+  /// Releases the lock. Closing alone does not while a child between fork and exec shares the file.
+  package func unlock() { _ = flock(descriptor, LOCK_UN) }
+
+  /// Empties the file.
+  package func truncate() throws(IOError) {
+    guard ftruncate(descriptor, 0) == 0 else { throw IOError("truncate", name, code: errno) }
   }
 
   /// Reads `count` bytes, or fewer if the file ends before.

@@ -12,7 +12,7 @@ package enum Admission: Hashable, Sendable {
 
 /// A bounded FIFO queue and the threads that serve it.
 ///
-/// `Platform` is the one layer over the operating system's files (`FileSystem`, `DiskFile`), clocks
+/// `Platform` is the one layer over the operating system's files (`Files`, `DiskFile`), clocks
 /// (`SystemClock`) and threads (`Worker`, `WorkerThread`, `Monitor`).
 ///
 /// A thread's body owns its loop, and with it whatever state need not be `Sendable`:

@@ -2,7 +2,7 @@ internal import CPlatform
 internal import Glibc
 internal import Synchronization
 
-/// A thread of the operating system that runs one closure and is joined by its owner.
+/// A thread of the operating system that runs one closure .
 package final class WorkerThread: Sendable {
   private let thread: Mutex<pthread_t?>
 
@@ -21,17 +21,16 @@ package final class WorkerThread: Sendable {
     self.thread = Mutex(thread)
   }
 
+  /// A thread that nobody has joined runs on, and frees its stack when it ends.
+  deinit { if let thread = thread.withLock({ $0 }) { pthread_detach(thread) } }
+
   /// Has the calling thread bring what it writes to the disk piece by piece, so that it never holds
   /// up for long those who sync little.
   package static func writeGently() { cplatform_write_gently() }
 
   /// Waits until the closure has returned; the second call returns at once.
   package func join() {
-    let thread = thread.withLock { slot in
-      defer { slot = nil }
-      return slot
-    }
-    guard let thread else { return }
+    guard let thread = thread.withLock({ $0.take() }) else { return }
     let status = pthread_join(thread, nil)
     precondition(status == 0, "pthread_join failed with \(status)")
   }

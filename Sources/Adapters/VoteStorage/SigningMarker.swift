@@ -61,7 +61,7 @@ struct SigningMarker: Sendable {
   }
 
   private func append(_ entry: [UInt8]) throws(IOError) {
-    let old = FileSystem.exists(path) ? try directory.read(name) : []
+    let old = Files.exists(path) ? try directory.read(name) : []
     let file = try directory.open(name, .cached)
     // What is there already is written again as it is: an append in the middle of a file needs no
     // other operation than this one.
@@ -70,7 +70,7 @@ struct SigningMarker: Sendable {
   }
 
   private var directory: Directory {
-    Directory(FileSystem.parent(of: path), interception: interception)
+    Directory(Files.parent(of: path), interception: interception)
   }
 
   private var name: String {

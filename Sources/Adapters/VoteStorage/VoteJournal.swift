@@ -1,4 +1,5 @@
-internal import Journal
+internal import Primitives
+package import Journal
 package import Platform
 package import Records
 package import Telemetry
@@ -70,13 +71,13 @@ extension VoteJournal {
   ///   - onDurable: called on the journal's thread with the sequence up to which all is durable.
   ///   - onFailure: called once, on the journal's thread; the owner must stop signing.
   /// - Returns: the journal, and what it held.
-  /// - Throws: `OpenVoteJournalError`, whose description says what to do.
+  /// - Throws: `OpenJournalError`, whose description says what to do.
   package static func open(
     directory: String, marker: String, key: NodeID, chain: ChainID,
     options: VoteJournalOptions = VoteJournalOptions(), logger: Logger,
     onDurable: @escaping @Sendable (_ throughSequence: UInt64) -> Void,
     onFailure: @escaping @Sendable (IOError) -> Void
-  ) throws(OpenVoteJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
+  ) throws(OpenJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {
     options.check()
     let files = Directory(directory, interception: options.interception)
     do {
@@ -96,7 +97,11 @@ extension VoteJournal {
       }
       return (VoteJournal(lock: lock, writer: writer), recovery)
     } catch {
-      throw OpenVoteJournalError(.init(error), directory: directory)
+      throw OpenJournalError(
+        error, directory: directory,
+        recovery: "before it votes, it asks the other validators what it may have signed; never "
+          + "start from a copy of the old files, because a validator that forgets a vote can sign "
+          + "two blocks")
     }
   }
 
@@ -119,26 +124,10 @@ extension VoteJournal {
     let found = try VoteFiles(VoteFiles.read(directory))
     let scan = found.current?.scan
     if let other = scan?.header.owner, other != owner {
-      throw OpenVoteJournalError.Reason.foreign(key: other.key, chain: other.chain)
+      throw OpenJournalError.Reason.foreign(
+        owner: "node \(other.key.key.short) on chain \(other.chain.digest.short)")
     }
     let disk = try VoteDisk(directory, found, owner: owner, marker: marker, options)
     return (disk, VoteRecovery(records: scan?.records ?? [], isAmnesiac: disk.isAmnesiac))
-  }
-}
-
-extension OpenVoteJournalError.Reason {
-  /// Classifies an error of opening.
-  fileprivate init(_ error: any Error) {
-    self =
-      switch error {
-      case let reason as Self: reason
-      case let failure as IOError: .system(failure)
-      case let damage as JournalDamage:
-        .damaged(file: damage.file, offset: damage.offset, finding: damage.finding)
-      case DirectoryLock.Refusal.held(let holder): .locked(processIdentifier: holder)
-      case DirectoryLock.Refusal.system(let code, let operation):
-        .system(IOError(operation, "lock", code: code))
-      default: preconditionFailure("opening a vote journal threw \(error)")
-      }
   }
 }

@@ -45,58 +45,6 @@ package struct VoteRecovery: Hashable, Sendable {
   }
 }
 
-/// A failure to open a vote journal; nothing durable was changed in it.
-package struct OpenVoteJournalError: Error, Hashable, Sendable {
-  /// What is wrong.
-  package enum Reason: Error, Hashable, Sendable {
-    /// Another process holds the directory; `nil` when it did not say which.
-    case locked(processIdentifier: Int32?)
-    /// Something that was durable is gone or changed.
-    case damaged(file: String, offset: UInt64, finding: String)
-    /// It belongs to another key or another chain.
-    case foreign(key: NodeID, chain: ChainID)
-    /// The operating system refused an operation.
-    case system(IOError)
-  }
-
-  /// What is wrong.
-  package let reason: Reason
-  /// The directory.
-  package let directory: String
-
-  init(_ reason: Reason, directory: String) {
-    self.reason = reason
-    self.directory = directory
-  }
-}
-
-extension OpenVoteJournalError: CustomStringConvertible {
-  /// What is wrong and what to do about it.
-  package var description: String {
-    switch reason {
-    case .locked(let holder):
-      let name = holder.map { "process \($0)" } ?? "another process"
-      return "\(directory) is in use by \(name); stop it first: one key must not vote twice"
-    case .damaged(let file, let offset, let finding):
-      return
-        """
-        \(directory) is corrupt (\(file) at byte \(offset): \(finding)); move the directory away \
-        and start the node again: before it votes, it asks the other validators what it may have \
-        signed; never start from a copy of the old files, because a validator that forgets a vote \
-        can sign two blocks
-        """
-    case .foreign(let key, let chain):
-      return
-        """
-        \(directory) is the vote journal of node \(key.key.short) for chain \
-        \(chain.digest.short); use a separate directory for each key and chain
-        """
-    case .system(let failure):
-      return "\(directory): \(failure)"
-    }
-  }
-}
-
 /// The work of a vote journal since it was opened.
 package struct VoteJournalStatistics: Hashable, Sendable {
   package internal(set) var queue = GroupStatistics()

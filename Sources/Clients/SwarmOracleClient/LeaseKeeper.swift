@@ -31,7 +31,8 @@ final class LeaseKeeper: Sendable {
   func start(like owner: APIClient) {
     let (endpoints, preferred) = (owner.endpoints, owner.preferred)
     let (token, authorityFile) = (owner.token, owner.authorityFile)
-    DetachedThread.run { [self] in
+    // Dispatch queues do not run in a forked child.
+    _ = WorkerThread { [self] in
       // Short attempts leave time to fail over from a hanging node before the lease expires.
       let client = APIClient(
         endpoints: endpoints, preferred: preferred, token: token,
@@ -57,24 +58,5 @@ final class LeaseKeeper: Sendable {
       client.turn()
       return false
     }
-  }
-}
-
-/// A POSIX thread that nobody joins. Dispatch queues do not run in a forked child.
-private final class DetachedThread: Sendable {
-  private let body: @Sendable () -> Void
-
-  private init(_ body: @escaping @Sendable () -> Void) { self.body = body }
-
-  static func run(_ body: @escaping @Sendable () -> Void) {
-    var thread = pthread_t()
-    let status = pthread_create(
-      &thread, nil,
-      { context in
-        if let context { Unmanaged<DetachedThread>.fromOpaque(context).takeRetainedValue().body() }
-        return nil
-      }, Unmanaged.passRetained(DetachedThread(body)).toOpaque())
-    precondition(status == 0, "pthread_create failed with \(status)")
-    pthread_detach(thread)
   }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 internal import Primitives
@@ -7,8 +8,7 @@ internal import Wire
 final class ArchiveInput {
   /// The file's size when it was opened.
   let byteCount: UInt64
-  private let path: String
-  private let descriptor: Int32
+  private let file: DiskFile
   private var offset = 0
   /// Whether the archive has the format with memories; known once the envelope is read.
   private(set) var hasMemories = false
@@ -16,19 +16,12 @@ final class ArchiveInput {
   private(set) var digest = PieceDigest(after: [])
 
   init(_ path: String) throws {
-    self.path = path
-    // A pipe would have this wait for somebody to write.
-    descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    var status = stat()
-    let isRead = fstat(descriptor, &status) == 0
-    byteCount = isRead ? UInt64(max(0, status.st_size)) : 0
-    guard !isRead || status.st_mode & S_IFMT == S_IFREG else {
+    file = try DiskFile(reading: path, mayBlock: false)
+    byteCount = UInt64(try file.byteCount())
+    guard try file.status().isRegular else {
       throw ArchiveError(path: path, reason: "not a regular file")
     }
   }
-
-  deinit { close(descriptor) }
 
   /// A piece of an archive.
   struct Piece {
@@ -38,7 +31,7 @@ final class ArchiveInput {
 
   /// Reads magic and heading.
   func readEnvelope() throws -> ArchiveEnvelope {
-    let magic = try read(at: 0, count: ArchiveForm.magic.count)
+    let magic = try file.read(at: 0, upTo: ArchiveForm.magic.count)
     hasMemories = magic == ArchiveForm.memoriesMagic
     guard hasMemories || magic == ArchiveForm.magic else {
       throw ArchiveInput.fault(ofMagic: magic)
@@ -57,12 +50,12 @@ final class ArchiveInput {
   /// Reads the next piece, which must be what was written.
   func readPiece() throws -> Piece {
     let start = offset
-    let head = try read(at: offset, count: 4)
+    let head = try file.read(at: offset, upTo: 4)
     guard head.count == 4 else { throw ArchiveInput.tooShort }
     let (count, isEnd) = ArchiveInput.length(head)
     guard count <= (isEnd && hasMemories ? ArchiveForm.endBytesMax : ArchiveForm.pieceBytesMax)
     else { throw ArchiveInput.damage(start) }
-    let rest = try read(at: offset + 4, count: count + Digest.byteCount)
+    let rest = try file.read(at: offset + 4, upTo: count + Digest.byteCount)
     guard rest.count == count + Digest.byteCount else { throw ArchiveInput.tooShort }
     let content = Array(rest[..<count])
     guard digest.advance(head, content).elementsEqual(rest[count...]) else {
@@ -77,13 +70,13 @@ final class ArchiveInput {
   func readEnd() throws -> ArchiveEnd {
     let size = Int(byteCount)
     let tail = 4 + 8 + Digest.byteCount
-    let (count, isEnd) = ArchiveInput.length(try read(at: max(0, size - tail), count: 4))
+    let (count, isEnd) = ArchiveInput.length(try file.read(at: max(0, size - tail), upTo: 4))
     let start = size - Digest.byteCount - count - 4
     guard isEnd, start >= offset else { throw ArchiveInput.tooShort }
-    digest = PieceDigest(after: try read(at: start - Digest.byteCount, count: Digest.byteCount))
+    digest = PieceDigest(after: try file.read(at: start - Digest.byteCount, upTo: Digest.byteCount))
     offset = start
     // In a file that was cut off, what looks like a length points at no piece.
-    guard ArchiveInput.length(try read(at: start, count: 4)) == (count, true) else {
+    guard ArchiveInput.length(try file.read(at: start, upTo: 4)) == (count, true) else {
       throw ArchiveInput.tooShort
     }
     return try ArchiveEnd(try readPiece().content, hasMemories: hasMemories)
@@ -95,23 +88,7 @@ final class ArchiveInput {
   }
 
   /// Whether all was read.
-  func isAtEnd() throws -> Bool { try read(at: offset, count: 1).isEmpty }
-
-  /// So many bytes from a place on, fewer where the file ends.
-  private func read(at start: Int, count: Int) throws -> [UInt8] {
-    var bytes = [UInt8](repeating: 0, count: count)
-    var done = 0
-    while done < count {
-      let got = bytes.withUnsafeMutableBytes { buffer in
-        pread(descriptor, buffer.baseAddress?.advanced(by: done), count - done, start + done)
-      }
-      if got < 0 && errno == EINTR { continue }
-      guard got >= 0 else { throw FileError(operation: "read", path: path, code: errno) }
-      if got == 0 { break }
-      done += got
-    }
-    return Array(bytes.prefix(done))
-  }
+  func isAtEnd() throws -> Bool { try file.read(at: offset, upTo: 1).isEmpty }
 
   private static var tooShort: ArchiveFault {
     ArchiveFault("it is truncated: the backup or the copy did not finish")

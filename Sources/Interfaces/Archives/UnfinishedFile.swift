@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 
@@ -10,16 +11,14 @@ final class UnfinishedFile {
   let path: String
   /// Bytes written so far.
   private(set) var byteCount: UInt64 = 0
-  private var temporary: String { path + ArchiveForm.unfinishedSuffix }
-  private var descriptor: Int32
+  private let file: DiskFile
+  private var isPending = true
 
   /// Begins a file under the first name that is free of those that `name` gives for 0, 1, 2….
   init(in directory: String, name: (UInt64) -> String) throws {
     // Held while names are compared: of two makers one comes after the other.
-    let lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard lock >= 0 else { throw FileError(operation: "open", path: directory, code: errno) }
-    defer { close(lock) }
-    while flock(lock, LOCK_EX) != 0 && errno == EINTR {}
+    let lock = try Directory(directory).lock()
+    defer { lock.unlock() }
     try UnfinishedFile.removeRemains(in: directory)
     var number: UInt64 = 0
     var path = Files.resolve(name(number), in: directory)
@@ -29,12 +28,9 @@ final class UnfinishedFile {
       path = Files.resolve(name(number), in: directory)
     }
     self.path = path
-    let temporary = path + ArchiveForm.unfinishedSuffix
-    descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else {
-      throw FileError(operation: "create", path: temporary, code: errno)
-    }
-    _ = flock(descriptor, LOCK_EX | LOCK_NB)
+    file = try DiskFile(creating: path + ArchiveForm.unfinishedSuffix)
+    // Where files cannot be locked, none is taken for the remains of a crash either.
+    _ = try? file.lock(waiting: false)
   }
 
   deinit { discard() }
@@ -44,40 +40,34 @@ final class UnfinishedFile {
     let suffix = ArchiveForm.suffix + ArchiveForm.unfinishedSuffix
     for name in try Files.names(in: directory) where name.hasSuffix(suffix) {
       let path = Files.resolve(name, in: directory)
-      let found = open(path, O_WRONLY | O_CLOEXEC)
-      guard found >= 0 else { continue }
-      defer { close(found) }
-      if flock(found, LOCK_EX | LOCK_NB) == 0 { unlink(path) }
+      // A file that cannot be locked or removed is another maker's, or stays for the operator.
+      guard let found = try? DiskFile(updating: path), (try? found.lock(waiting: false)) == true
+      else { continue }
+      try? Files.removeIfPresent(path)
     }
   }
 
   func write(_ bytes: [UInt8]) throws {
-    try Files.write(bytes[...], to: descriptor, temporary)
+    try file.stream.write(bytes)
     byteCount += UInt64(bytes.count)
   }
 
   /// Makes durable what was written.
-  func sync() throws {
-    guard fdatasync(descriptor) == 0 else { throw failure("sync") }
-  }
+  func sync() throws { try file.sync() }
 
   /// Gives the file its name, durably.
   func finish() throws {
     try sync()
-    try Files.move(temporary, to: path)
-    close(descriptor)
-    descriptor = -1
+    try Files.move(file.path, to: path)
+    isPending = false
   }
 
   /// Removes the file, unless it is finished.
   func discard() {
-    guard descriptor >= 0 else { return }
-    unlink(temporary)
-    close(descriptor)
-    descriptor = -1
+    guard isPending else { return }
+    isPending = false
+    // The next maker removes what stays. Truncating frees the space while the file is still open.
+    if (try? Files.remove(file.path)) != nil { try? file.truncate() }
   }
 
-  private func failure(_ operation: String) -> FileError {
-    FileError(operation: operation, path: temporary, code: errno)
-  }
 }

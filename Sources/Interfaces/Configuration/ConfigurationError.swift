@@ -26,24 +26,3 @@ package struct ConfigurationError: Error, Hashable, Sendable, CustomStringConver
     return "\(text): \(reason)"
   }
 }
-
-/// A failed system call on a file.
-package struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// What was attempted, such as `open`.
-  package let operation: String
-  /// The file's path.
-  package let path: String
-  /// The error number of the system.
-  package let code: Int32
-
-  package init(operation: String, path: String, code: Int32) {
-    self.operation = operation
-    self.path = path
-    self.code = code
-  }
-
-  /// One line: `open /x: No such file or directory`.
-  package var description: String {
-    "\(operation) \(path): \(SystemError.text(code))"
-  }
-}

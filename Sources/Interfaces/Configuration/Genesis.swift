@@ -1,3 +1,4 @@
+internal import Platform
 internal import Crypto
 internal import JSONText
 package import Primitives

@@ -1,3 +1,4 @@
+internal import Platform
 package import Crypto
 package import Primitives
 package import Records

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Glibc
 
 /// Files whose content must stay with their owner.
@@ -43,12 +44,8 @@ package enum SecretFile {
     let groups = ownGroups
     var open: [(path: String, mode: UInt32)] = []
     for path in paths {
-      var status = stat()
-      guard stat(path, &status) == 0 else {
-        throw FileError(operation: "stat", path: path, code: errno)
-      }
-      let access = Access(
-        mode: status.st_mode & 0o7777, owner: status.st_uid, group: status.st_gid)
+      let status = try Files.status(of: path)
+      let access = Access(mode: status.mode, owner: status.owner.user, group: status.owner.group)
       if !access.isSecret(toGroups: groups) { open.append((path, access.mode)) }
     }
     guard let first = open.first else { return }

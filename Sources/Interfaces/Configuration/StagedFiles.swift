@@ -1,3 +1,4 @@
+internal import Platform
 internal import Glibc
 
 /// Files and directories that appear in a directory together, or not at all, whenever their maker
@@ -17,17 +18,14 @@ package final class StagedFiles {
   private let directory: String
   private let last: String
   /// Held as long as the files are made: two makers would take each other's for remains.
-  private let lock: Int32
+  private let lock: DiskFile
 
   /// Begins with nothing: goes on with a move that was interrupted, and removes what else is left.
   ///
   /// `last` is the file whose presence says that all the others are there. It must be written as a
   /// whole, by ``Files/replace(_:with:mode:)``.
   package init(in directory: String, last: String) throws {
-    let lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard lock >= 0 else { throw FileError(operation: "open", path: directory, code: errno) }
-    while flock(lock, LOCK_EX) != 0 && errno == EINTR {}
-    self.lock = lock
+    lock = try Directory(directory).lock()
     self.directory = directory
     self.last = last
     place = Files.resolve(StagedFiles.name, in: directory)
@@ -35,8 +33,6 @@ package final class StagedFiles {
     if wentOn { try moveAll() }
     try Files.removeTree(place)
   }
-
-  deinit { close(lock) }
 
   /// Makes the files with `body` and moves them to their place. A failure of `body` leaves nothing.
   package func make(_ body: (_ place: String) throws -> Void) throws {

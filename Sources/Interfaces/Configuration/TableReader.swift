@@ -1,3 +1,4 @@
+internal import Platform
 internal import JSONText
 
 /// Reads a table as people save it: fields separated by commas, semicolons or tabs, the names of

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 
 /// What the demo suggests at its end.

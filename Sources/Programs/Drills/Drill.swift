@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 internal import JSONText
@@ -66,7 +67,7 @@ struct DrillGround {
       directory = try Files.absolute(name)
       // What is removed at the end must be what was made here.
       guard mkdir(directory, 0o700) == 0 else {
-        throw FileError(operation: "make directory", path: directory, code: errno)
+        throw IOError("make directory", directory, code: errno)
       }
     } else {
       directory = try TemporaryDirectory.make("swarmoracle-drill")

@@ -57,22 +57,13 @@ struct FlipPlace {
 
   /// Changes the byte on the disk; its old and its new value.
   func flip(in directory: String) throws -> (old: UInt8, new: UInt8) {
-    let path = "\(directory)/\(file.name)"
-    let descriptor = open(path, O_RDWR | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      throw WorkFailure("\(path) cannot be opened: \(SystemError.text(errno))")
+    let disk = try DiskFile(updating: "\(directory)/\(file.name)")
+    guard let old = try disk.read(at: Int(offset), upTo: 1).first else {
+      throw WorkFailure("\(disk.path) ends before byte \(offset)")
     }
-    defer { close(descriptor) }
-    var byte: UInt8 = 0
-    guard pread(descriptor, &byte, 1, off_t(offset)) == 1 else {
-      throw WorkFailure("\(path) cannot be read at \(offset)")
-    }
-    let old = byte
-    byte ^= 0x10
-    guard pwrite(descriptor, &byte, 1, off_t(offset)) == 1, fsync(descriptor) == 0 else {
-      throw WorkFailure("\(path) cannot be written at \(offset)")
-    }
-    return (old, byte)
+    try disk.write([old ^ 0x10], at: Int(offset))
+    try disk.sync()
+    return (old, old ^ 0x10)
   }
 }
 

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 package import Glibc
 
@@ -15,16 +16,8 @@ package enum ProcessUsage {
   /// Seconds that the threads of a process have run, to the nanosecond, without those that ended.
   package static func runningThreadsSeconds(of process: pid_t) throws -> Double {
     let folder = "/proc/\(process)/task"
-    guard let stream = opendir(folder) else {
-      throw FileError(operation: "open", path: folder, code: errno)
-    }
-    defer { closedir(stream) }
     var sum: UInt64 = 0
-    while let entry = readdir(stream) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      guard UInt32(name) != nil else { continue }
+    for name in try Files.names(in: folder) {
       // A thread may end between the listing and the reading.
       guard let bytes = try? Files.read("\(folder)/\(name)/schedstat") else { continue }
       let text = String(decoding: bytes, as: UTF8.self)

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Assets
 internal import Configuration
 internal import ProgramKit

@@ -1,3 +1,4 @@
+internal import Platform
 import Glibc
 
 /// Has the C library keep more freed memory at hand for a node.
@@ -23,21 +24,8 @@ enum Allocator {
       setenv(variable, value, 1) == 0
     else { return }
     var words: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-    execv(program, &words)
+    execv(Files.executable, &words)
     for word in words { free(word) }
   }
 
-  /// The program's file; the kernel's link to it when it was replaced or removed.
-  private static var program: String {
-    let link = "/proc/self/exe"
-    var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
-    let count = buffer.withUnsafeMutableBytes { bytes in
-      bytes.withMemoryRebound(to: CChar.self) { text in
-        text.baseAddress.map { readlink(link, $0, text.count) } ?? -1
-      }
-    }
-    guard count > 0 else { return link }
-    let path = String(decoding: buffer[..<count], as: UTF8.self)
-    return access(path, X_OK) == 0 ? path : link
-  }
 }

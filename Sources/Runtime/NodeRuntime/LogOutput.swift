@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Glibc
 internal import Platform
 internal import QUICTransport
@@ -75,8 +76,9 @@ package final class LogOutput: Sendable {
 
   private static func write(_ lines: [[UInt8]], to descriptor: Int32, _ queue: Monitor<Queue>) {
     for line in lines {
-      // One call per line keeps lines of different processes whole.
-      let isWritten = write(line, to: descriptor)
+      // One call per line keeps lines of different processes whole. An output that is full, closed
+      // or gone must not stop a node.
+      let isWritten = (try? ByteStream(descriptor, name: "the log").write(line)) != nil
       queue.update { queue in
         queue.byteCount = max(0, queue.byteCount - line.count)
         if !isWritten { queue.droppedEver += 1 }
@@ -84,57 +86,15 @@ package final class LogOutput: Sendable {
     }
   }
 
-  /// Writes a whole line, however long that takes; false when the output is full, closed or gone,
-  /// which must not stop a node.
-  private static func write(_ line: [UInt8], to descriptor: Int32) -> Bool {
-    var written = 0
-    while written < line.count {
-      let count = line[written...].withUnsafeBytes {
-        Glibc.write(descriptor, $0.baseAddress, $0.count)
-      }
-      if count > 0 {
-        written += count
-      } else if count == 0 {
-        return false
-      } else if errno == EAGAIN {
-        // Whoever started the node has made its output non-blocking.
-        var watched = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-        poll(&watched, 1, -1)
-      } else if errno != EINTR {
-        return false
-      }
-    }
-    return true
-  }
-
   private static func text(
     _ level: LogLevel, _ message: StaticString, _ fields: [LogField]
   ) -> [UInt8] {
-    var text = timestamp()
+    var text = CalendarTime.text(milliseconds: SystemClock.wallMilliseconds)
     text += " \(name(level)) \(message)"
     for field in fields {
       text += " \(field.name)=\(quoted(field.value))"
     }
     return Array((text + "\n").utf8)
-  }
-
-  private static func timestamp() -> String {
-    let now = Int(SystemClock.wallMilliseconds)
-    var seconds = now / 1_000
-    var parts = tm()
-    gmtime_r(&seconds, &parts)
-    func padded(_ number: Int, _ width: Int) -> String {
-      let digits = String(number)
-      return String(repeating: "0", count: max(0, width - digits.count)) + digits
-    }
-    let date = [
-      padded(Int(parts.tm_year) + 1_900, 4), padded(Int(parts.tm_mon) + 1, 2),
-      padded(Int(parts.tm_mday), 2),
-    ].joined(separator: "-")
-    let clock = [
-      padded(Int(parts.tm_hour), 2), padded(Int(parts.tm_min), 2), padded(Int(parts.tm_sec), 2),
-    ].joined(separator: ":")
-    return "\(date)T\(clock).\(padded(now % 1_000, 3))Z"
   }
 
   private static func name(_ level: LogLevel) -> String {

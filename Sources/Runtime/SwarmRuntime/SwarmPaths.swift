@@ -86,10 +86,10 @@ enum Rubbish {
   /// Removes a directory with the files in it, `first` before the others.
   static func remove(_ directory: String, first: String? = nil) throws {
     guard Files.exists(directory) else { return }
-    if let first { try FileSystem.remove("\(directory)/\(first)") }
+    if let first { try Files.removeIfPresent("\(directory)/\(first)") }
     for name in try Directory(directory).names() where name != "." && name != ".." {
-      try FileSystem.remove("\(directory)/\(name)")
+      try Files.removeIfPresent("\(directory)/\(name)")
     }
-    try FileSystem.removeDirectory(directory)
+    try Files.removeDirectory(directory)
   }
 }

@@ -1,3 +1,4 @@
+import Platform
 import Configuration
 
 /// Files that only their owner may read.

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 internal import JSONText
@@ -53,7 +54,7 @@ struct ScaleBench: Benchmark {
     let sync = try DiskSync.measure(context.console)
     try Files.makeDirectory(directory)
     guard access(directory, W_OK) == 0 else {
-      throw FileError(operation: "write to", path: directory, code: errno)
+      throw IOError("write to", directory, code: errno)
     }
     var points: [ScalePoint] = []
     for (axis, counts) in axes {

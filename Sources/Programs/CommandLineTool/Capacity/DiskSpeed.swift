@@ -54,21 +54,9 @@ struct DiskSpeed: Sendable {
 
   /// Opens two files in a directory of their own, and removes all three names at once.
   private static func open(in directory: String) throws -> (log: DiskFile, votes: DiskFile) {
-    var template = Array(Files.resolve("swarmoracle-check-XXXXXX", in: directory).utf8CString)
-    guard mkdtemp(&template) != nil else {
-      throw FileError(operation: "write to", path: directory, code: errno)
-    }
-    let place = String(
-      decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    do {
-      let folder = Directory(place)
-      let files = (try folder.open("log", .cached), try folder.open("votes", .durable))
-      try Files.removeTree(place)
-      return files
-    } catch {
-      // The first failure says more.
-      try? Files.removeTree(place)
-      throw error
-    }
+    let folder = Directory(try Files.makeUniqueDirectory("swarmoracle-check", in: directory))
+    // An empty directory that stays behind does not invalidate the measurement.
+    defer { try? Files.removeTree(folder.path) }
+    return (try folder.open("log", .cached), try folder.open("votes", .durable))
   }
 }

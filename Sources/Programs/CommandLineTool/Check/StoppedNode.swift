@@ -211,8 +211,8 @@ struct StoppedNode {
     let name = path.split(separator: "/").last.map(String.init) ?? path
     let parent = String(path.dropLast(name.utf8.count + 1))
     let aside = SetAside(directory: parent, files: [name]).path(of: name)
-    try FileSystem.move(path, to: aside)
-    try FileSystem.syncDirectory(parent)
+    try Files.moveIfPresent(path, to: aside)
+    try Files.syncDirectory(parent)
     return ["set aside as \(aside)"]
   }
 }

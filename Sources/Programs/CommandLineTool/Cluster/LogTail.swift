@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 
@@ -18,7 +19,7 @@ package struct LogTail {
   package mutating func last(_ count: Int) throws -> [String] {
     var window = 1 << 16
     while true {
-      let start = max(0, Files.size(of: path) - window)
+      let start = max(0, Int(Files.byteCount(of: path)) - window)
       (offset, inode) = (start, 0)
       // The first line of a window may be incomplete.
       let lines = try next().dropFirst(start > 0 ? 1 : 0)
@@ -31,19 +32,13 @@ package struct LogTail {
 
   /// The lines that were completed since the last call.
   package mutating func next() throws -> [String] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    if descriptor < 0, errno == ENOENT { return [] }
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    defer { close(descriptor) }
-    var file = stat()
-    fstat(descriptor, &file)
-    if file.st_size < offset || inode != 0 && inode != file.st_ino { offset = 0 }
-    inode = file.st_ino
-    let wanted = min(file.st_size - offset, LogTail.bytesMax)
-    var bytes = [UInt8](repeating: 0, count: wanted)
-    let count = pread(descriptor, &bytes, wanted, offset)
-    guard count >= 0 else { throw FileError(operation: "read", path: path, code: errno) }
-    guard let end = bytes[..<count].lastIndex(of: UInt8(ascii: "\n")) else { return [] }
+    let file: DiskFile
+    do { file = try DiskFile(reading: path) } catch  where error.code == ENOENT { return [] }
+    let status = try file.status()
+    if status.byteCount < offset || inode != 0 && inode != status.inode { offset = 0 }
+    inode = status.inode
+    let bytes = try file.read(at: offset, upTo: min(status.byteCount - offset, LogTail.bytesMax))
+    guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
     offset += end + 1
     return bytes[..<end].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }

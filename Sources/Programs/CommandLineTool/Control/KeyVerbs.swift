@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import JSONText
 internal import Primitives
@@ -80,7 +81,7 @@ enum KeyVerbs {
     let text = arguments.positional.dropFirst().first ?? "-"
     var bytes = Array(text.utf8)
     if text == "-" {
-      bytes = try Files.read(descriptor: 0, named: "standard input", limit: valueBytesMax)
+      bytes = try Files.read(.standardInput, limit: valueBytesMax)
     }
     if let ttl {
       lease = try client.post("/v1/leases", ["ttlMilliseconds": .number(ttl)])["lease"]?.integer

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 
 /// Takes secrets out of texts that others are to read: those of a node's files wherever they stand,

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 internal import JSONText
@@ -5,11 +6,8 @@ internal import ProofFiles
 internal import Records
 
 /// Reads a text file line by line, however it was saved, without holding more of it than a line.
-struct LineReader: ~Copyable {
-  private static let chunkBytes = 1 << 16
-
-  private let descriptor: Int32
-  private let path: String
+struct LineReader {
+  private let stream: ByteStream
   private var decoder = TextDecoder()
   private var buffer: [UInt8] = []
   private var start = 0
@@ -19,12 +17,8 @@ struct LineReader: ~Copyable {
 
   /// Opens a file; `-` is the standard input.
   init(_ path: String) throws {
-    self.path = path
-    descriptor = path == "-" ? fcntl(0, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw Failure(path: path, code: errno) }
+    stream = path == "-" ? .standardInput : try DiskFile(reading: path).stream
   }
-
-  deinit { close(descriptor) }
 
   /// The next line without its end; `nil` at the end of the file. Empty lines are passed over.
   mutating func next() throws -> [UInt8]? {
@@ -49,24 +43,10 @@ struct LineReader: ~Copyable {
       guard buffer.count <= ProofFile.limits.bytesMax else {
         throw LedgerProofFault.format("a line is longer than \(ProofFile.limits.bytesMax) bytes")
       }
-      try fill()
+      let chunk = try stream.read()
+      isAtEnd = chunk == nil
+      buffer += decoder.decode(chunk ?? [], isLast: isAtEnd)
     }
   }
 
-  private mutating func fill() throws {
-    var chunk = [UInt8](repeating: 0, count: LineReader.chunkBytes)
-    var count = read(descriptor, &chunk, chunk.count)
-    while count < 0 && errno == EINTR { count = read(descriptor, &chunk, chunk.count) }
-    guard count >= 0 else { throw Failure(path: path, code: errno) }
-    isAtEnd = count == 0
-    buffer += decoder.decode(Array(chunk.prefix(count)), isLast: isAtEnd)
-  }
-
-  /// A file that cannot be read.
-  struct Failure: Error, CustomStringConvertible {
-    let path: String
-    let code: Int32
-
-    var description: String { "\(path): \(String(cString: strerror(code)))" }
-  }
 }

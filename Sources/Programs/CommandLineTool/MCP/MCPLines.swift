@@ -28,19 +28,4 @@ package struct MCPLines {
     }
   }
 
-  /// Waits for the next piece from a descriptor; empty at the end, and when it cannot be read.
-  static func read(from descriptor: Int32) -> [UInt8] {
-    var piece = [UInt8](repeating: 0, count: 1 << 16)
-    while true {
-      let count = Glibc.read(descriptor, &piece, piece.count)
-      if count >= 0 { return Array(piece.prefix(count)) }
-      if errno == EAGAIN {
-        // Somebody who shares the descriptor has made it so that it does not wait.
-        var entry = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-        poll(&entry, 1, -1)
-      } else if errno != EINTR {
-        return []
-      }
-    }
-  }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Glibc
 internal import ProgramKit
 
@@ -24,7 +25,8 @@ enum MCPVerb {
       endpoints, token: try APIOptions.token(arguments),
       authorityFile: try APIOptions.trustedAuthority(arguments), console)
     // Some clients connect the streams by sockets, which have no file to be opened.
-    var lines = MCPLines { MCPLines.read(from: STDIN_FILENO) }
+    // Input that cannot be read has ended.
+    var lines = MCPLines { (try? ByteStream.standardInput.read()) ?? [] }
     bridge.run { lines.next() }
     return ExitStatus.success
   }

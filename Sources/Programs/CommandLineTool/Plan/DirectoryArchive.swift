@@ -1,3 +1,5 @@
+internal import Platform
+internal import ProgramKit
 internal import Configuration
 internal import Glibc
 
@@ -7,32 +9,26 @@ internal import Glibc
 /// Equal directories give equal archives. `node.json` is the last file of a directory, so that one
 /// which was unpacked in part is not taken for a node's.
 struct DirectoryArchive {
-  private static let chunkByteCount = 1 << 20
   /// When all files were changed: in 2000, since tar complains of what is much older.
   private static let seconds: UInt64 = 946_684_800
 
-  private let descriptor: Int32
-  private let path: String
+  private let output: ByteStream
 
   /// Packs `directory` under its own name into a new file that only its owner may read.
   static func write(_ directory: String, to path: String) throws {
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw FileError(operation: "create", path: path, code: errno) }
-    defer { close(descriptor) }
-    let archive = DirectoryArchive(descriptor: descriptor, path: path)
+    let file = try DiskFile(creating: path)
+    let archive = DirectoryArchive(output: file.stream)
     let parent = Files.parent(of: directory)
     try archive.add(directory, as: String(directory.dropFirst(parent.count + 1)))
-    try archive.write(TarArchive.end[...])
-    guard fsync(descriptor) == 0 else {
-      throw FileError(operation: "fsync", path: path, code: errno)
-    }
+    try archive.output.write(TarArchive.end)
+    try file.sync()
   }
 
   private func add(_ path: String, as name: String) throws {
     guard Files.isDirectory(path) else { return try addFile(path, as: name) }
-    try write(
+    try output.write(
       TarArchive.header(
-        "\(name)/", byteCount: 0, isDirectory: true, seconds: DirectoryArchive.seconds)[...])
+        "\(name)/", byteCount: 0, isDirectory: true, seconds: DirectoryArchive.seconds))
     let names = try Files.names(in: path)
     let last = NodeSettings.fileName
     for entry in names.filter({ $0 != last }) + names.filter({ $0 == last }) {
@@ -41,25 +37,18 @@ struct DirectoryArchive {
   }
 
   private func addFile(_ path: String, as name: String) throws {
-    let source = open(path, O_RDONLY | O_CLOEXEC)
-    guard source >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    defer { close(source) }
-    let byteCount = UInt64(Files.size(of: path))
-    try write(TarArchive.header(name, byteCount: byteCount, seconds: DirectoryArchive.seconds)[...])
-    var chunk = [UInt8](repeating: 0, count: DirectoryArchive.chunkByteCount)
+    let source = try DiskFile(reading: path)
+    let byteCount = try source.byteCount()
+    try output.write(TarArchive.header(name, byteCount: UInt64(byteCount), seconds: Self.seconds))
     var left = byteCount
     while left > 0 {
-      let count = read(source, &chunk, min(chunk.count, Int(left)))
-      if count < 0 && errno == EINTR { continue }
-      // A file that became shorter meanwhile would shift all that follows it.
-      guard count > 0 else { throw FileError(operation: "read", path: path, code: errno) }
-      try write(chunk[..<count])
-      left -= UInt64(count)
+      guard let chunk = try source.stream.read()?.prefix(left) else {
+        throw WorkFailure("\(path) was truncated while it was archived")
+      }
+      try output.write(Array(chunk))
+      left -= chunk.count
     }
-    try write(TarArchive.padding(byteCount)[...])
+    try output.write(TarArchive.padding(UInt64(byteCount)))
   }
 
-  private func write(_ bytes: ArraySlice<UInt8>) throws {
-    try Files.write(bytes, to: descriptor, path)
-  }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 
 /// The translations of Debian's essential programs that this host has.

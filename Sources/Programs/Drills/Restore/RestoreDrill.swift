@@ -181,7 +181,7 @@ struct RestoreDrill: Drill {
   /// Bytes of the database with the lanes, its log included.
   private static func laneBytes(of node: ClusterFile.Node) -> Int {
     let database = Files.resolve("data/main/log.db", in: node.dir)
-    return Files.size(of: database) + Files.size(of: "\(database)-wal")
+    return Int(Files.byteCount(of: database)) + Int(Files.byteCount(of: "\(database)-wal"))
   }
 
   /// Answers to all questions, as a node lists them.

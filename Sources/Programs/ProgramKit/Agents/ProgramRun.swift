@@ -73,7 +73,7 @@ final class ProgramRun {
       for descriptor in [inputPair[0], outputPair[1]] where descriptor >= 0 { close(descriptor) }
     }
     guard pipe(&inputPair) == 0, pipe(&outputPair) == 0 else {
-      throw FileError(operation: "pipe", path: program[0], code: errno)
+      throw IOError("pipe", program[0], code: errno)
     }
     (input, output) = (inputPair[1], outputPair[0])
     for descriptor in inputPair + outputPair { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }

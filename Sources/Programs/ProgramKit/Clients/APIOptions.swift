@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 
 /// Where the API is and who asks, as the command line says.

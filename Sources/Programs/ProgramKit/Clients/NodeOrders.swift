@@ -1,3 +1,4 @@
+internal import Platform
 internal import AdminSocket
 package import Configuration
 package import JSONText

@@ -122,7 +122,7 @@ package struct Founders: Sendable {
     try Files.makeDirectory(work, mode: 0o700)
     let begun = try state(plan, work)
     let places = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
-    for place in places.dropLast() { try TreeCopy.make(of: begun.data, at: place) }
+    for place in places.dropLast() { try Files.copyTree(begun.data, to: place) }
     if let last = places.last { try Files.move(begun.data, to: last) }
     try begun.complete(zip(keys, places).map { ($0, $1) })
     try Files.removeTree(work)

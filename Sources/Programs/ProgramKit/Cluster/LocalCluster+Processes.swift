@@ -24,7 +24,7 @@ extension LocalCluster {
         try refused(error)
         continue
       }
-      logStarts[index] = Files.size(of: node.log)
+      logStarts[index] = Int(Files.byteCount(of: node.log))
       let identity = try launcher.start(node.dir)
       node.pid = identity.number
       node.startTicks = identity.startTicks

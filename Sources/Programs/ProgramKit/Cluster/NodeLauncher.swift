@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 
@@ -15,17 +16,7 @@ package struct NodeLauncher: Sendable {
 
   /// Starts nodes with this very program, also after its file was replaced or removed.
   package static func thisProgram() -> NodeLauncher {
-    let link = "/proc/self/exe"
-    var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
-    let count = buffer.withUnsafeMutableBytes { bytes in
-      bytes.withMemoryRebound(to: CChar.self) { text in
-        text.baseAddress.map { readlink(link, $0, text.count) } ?? -1
-      }
-    }
-    let path = count > 0 ? String(decoding: buffer[..<count], as: UTF8.self) : link
-    return NodeLauncher(program: Files.exists(path) ? path : link) {
-      ["node", "start", "--dir", $0]
-    }
+    NodeLauncher(program: Files.executable) { ["node", "start", "--dir", $0] }
   }
 
   /// Starts the node of `directory` in a session of its own, working and writing to `node.log`
@@ -37,7 +28,7 @@ package struct NodeLauncher: Sendable {
       errorOutput: .appending(log), relation: .session, directory: directory)
     let number = try launch.start()
     guard let identity = ProcessIdentity(current: number) else {
-      throw FileError(operation: "start", path: program, code: ESRCH)
+      throw IOError("start", program, code: ESRCH)
     }
     return identity
   }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import AdminSocket
 internal import Configuration
 internal import Glibc

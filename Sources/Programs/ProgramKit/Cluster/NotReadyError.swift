@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 
 /// A node that did not become ready, with the end of what it wrote.

@@ -67,23 +67,8 @@ package final class ResultStream: Sendable {
 
   /// Writes all of a text; the error number of the system when that fails.
   static func send(_ text: [UInt8], to descriptor: Int32) -> Int32 {
-    text.withUnsafeBytes { bytes in
-      var rest = bytes[...]
-      while !rest.isEmpty {
-        let count = Glibc.write(
-          descriptor, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
-        if count < 0 && errno == EAGAIN {
-          // Somebody who shares the descriptor has made it so that it does not wait.
-          var entry = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-          poll(&entry, 1, -1)
-          continue
-        }
-        if count < 0 && errno == EINTR { continue }
-        guard count > 0 else { return errno }
-        rest = rest.dropFirst(count)
-      }
-      return 0
-    }
+    do { try ByteStream(descriptor, name: "output").write(text) } catch { return error.code }
+    return 0
   }
 
   /// What would keep a short text from being written, as far as that can be told beforehand.

@@ -1,3 +1,4 @@
+internal import Platform
 package import Configuration
 internal import Glibc
 
@@ -90,8 +91,8 @@ package final class PortReservation {
     return UInt16(bigEndian: address.sin_port)
   }
 
-  private func failure(_ operation: String, _ kind: Kind, _ port: UInt16) -> FileError {
+  private func failure(_ operation: String, _ kind: Kind, _ port: UInt16) -> IOError {
     let name = kind == .tcp ? "TCP" : "UDP"
-    return FileError(operation: operation, path: "\(name) port 127.0.0.1:\(port)", code: errno)
+    return IOError(operation, "\(name) port 127.0.0.1:\(port)", code: errno)
   }
 }

@@ -1,3 +1,4 @@
+package import Platform
 internal import Configuration
 internal import Glibc
 
@@ -32,11 +33,9 @@ extension ProcessLaunch {
   /// Whether a script names its interpreter in a line that ends with CR LF, which the system reads
   /// as part of the name.
   private static func endsWithReturn(_ file: String) -> Bool {
-    guard let stream = fopen(file, "re") else { return false }
-    defer { fclose(stream) }
-    var start = [UInt8](repeating: 0, count: 256)
-    let count = fread(&start, 1, start.count, stream)
-    let line = start.prefix(count).prefix { $0 != UInt8(ascii: "\n") }
+    // A program need not be readable.
+    guard let start = try? DiskFile(reading: file).read(at: 0, upTo: 256) else { return false }
+    let line = start.prefix { $0 != UInt8(ascii: "\n") }
     return line.starts(with: "#!".utf8) && line.last == UInt8(ascii: "\r")
   }
 }

@@ -61,17 +61,10 @@ package struct SignalWait: Sendable {
   package func during<Value: Sendable>(
     _ work: @escaping @Sendable () throws -> Value, stop: () -> Void
   ) -> (result: Result<Value, any Error>, signal: Int32?) {
-    let outcome = Monitor<Result<Value, any Error>?>(nil)
-    let thread = WorkerThread {
-      let result = Result { try work() }
-      outcome.update { $0 = result }
-    }
+    let computation = Computation(work)
     var ending: Int32?
     while true {
-      if let result = outcome.value {
-        thread.join()
-        return (result, ending)
-      }
+      if computation.isDone { return (Result { try computation.value() }, ending) }
       guard let signal = wait(milliseconds: 50), signal != SIGCHLD, ending == nil else { continue }
       ending = signal
       stop()

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 
@@ -5,12 +6,7 @@ internal import Glibc
 package enum TemporaryDirectory {
   /// Makes a directory of our own below `$TMPDIR` or `/tmp`, for us alone.
   package static func make(_ name: String) throws -> String {
-    let above = Environment.value("TMPDIR") ?? "/tmp"
-    var template = Array(Files.resolve("\(name)-XXXXXX", in: above).utf8CString)
-    guard mkdtemp(&template) != nil else {
-      throw FileError(operation: "mkdtemp", path: above, code: errno)
-    }
-    return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    try Files.makeUniqueDirectory(name, in: Environment.value("TMPDIR") ?? "/tmp")
   }
 
   /// Removes a directory with everything in it; what cannot be removed stays for its owner to see.

@@ -21,7 +21,7 @@ enum KnownPeers {
   static func write(
     _ contents: [UInt8], _ configuration: NodeConfiguration
   ) throws(IOError) {
-    try FileSystem.replace(Files.resolve(fileName, in: configuration.directory), with: contents)
+    try Files.replacePrivate(Files.resolve(fileName, in: configuration.directory), with: contents)
   }
 
   /// Adds the member that admitted this node, which may be the only one that it knows.
@@ -59,8 +59,8 @@ enum KnownPeers {
   ) -> [(member: NodeID, address: String, name: String?)] {
     // Earlier releases have the file in the data directory.
     let bytes =
-      FileSystem.contents(of: Files.resolve(fileName, in: configuration.directory))
-      ?? FileSystem.contents(of: Files.resolve(fileName, in: configuration.dataDirectory)) ?? []
+      Files.contents(of: Files.resolve(fileName, in: configuration.directory))
+      ?? Files.contents(of: Files.resolve(fileName, in: configuration.dataDirectory)) ?? []
     return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).compactMap {
       let words = $0.split(separator: " ").map(String.init)
       guard (2...3).contains(words.count), let raw = Hexadecimal.bytes(words[0]),

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Archives
 internal import Configuration
 internal import Records

@@ -50,7 +50,10 @@ final class BackupProgram: Sendable {
   /// Runs the program to its end.
   private func run(with argument: String) throws {
     state.update { $0.hasEnded = false }
-    let process = try start(argument)
+    let process = try ProcessLaunch(
+      program: path, arguments: [argument], input: .nothing, output: .inherited,
+      errorOutput: .inherited, relation: .group
+    ).start()
     let watcher = WorkerThread { [state] in
       // It stays a zombie until it is reaped below, so that its number is nobody else's.
       var information = siginfo_t()
@@ -76,31 +79,4 @@ final class BackupProgram: Sendable {
     throw Failure(description: "\(path) exited with \(end) for \(argument)")
   }
 
-  private func start(_ argument: String) throws -> pid_t {
-    var actions = posix_spawn_file_actions_t()
-    var attributes = posix_spawnattr_t()
-    posix_spawn_file_actions_init(&actions)
-    posix_spawnattr_init(&attributes)
-    defer {
-      posix_spawn_file_actions_destroy(&actions)
-      posix_spawnattr_destroy(&attributes)
-    }
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    var signals = sigset_t()
-    sigemptyset(&signals)
-    posix_spawnattr_setsigmask(&attributes, &signals)
-    sigfillset(&signals)
-    posix_spawnattr_setsigdefault(&attributes, &signals)
-    posix_spawnattr_setflags(
-      &attributes,
-      Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-    var words = [strdup(path), strdup(argument), nil]
-    defer { for word in words { free(word) } }
-    var process = pid_t()
-    let code = posix_spawn(&process, path, &actions, &attributes, &words, environ)
-    guard code == 0 else {
-      throw Failure(description: "\(path) cannot be started: \(SystemError.text(code))")
-    }
-    return process
-  }
 }

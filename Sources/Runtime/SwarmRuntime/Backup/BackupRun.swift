@@ -1,3 +1,4 @@
+internal import Platform
 internal import Archives
 package import Configuration
 internal import ControlCore

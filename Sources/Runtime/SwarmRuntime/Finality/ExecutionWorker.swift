@@ -19,6 +19,8 @@ final class ExecutionWorker: Sendable {
     case look(@Sendable (borrowing ExecutionState) -> Void)
     /// A file of the tree over the rows was written.
     case takeUpTree
+
+    fileprivate var isRead: Bool { if case .look = self { true } else { false } }
   }
 
   /// What is handed to the loop.
@@ -43,13 +45,7 @@ final class ExecutionWorker: Sendable {
   /// Reads that may wait; more are dropped, since peers ask again.
   static let readsMax = 256
 
-  private struct Queue {
-    var jobs: [Job] = []
-    var reads = 0
-    var isStopped = false
-  }
-
-  private let queue = Monitor(Queue())
+  private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Mutex<ExecutionState>
 
   private let onDamage: @Sendable (StorageDamage) -> Void
@@ -62,42 +58,25 @@ final class ExecutionWorker: Sendable {
     self.onDamage = onDamage
   }
 
-  /// Hands over a job; false when it is a read and too many wait.
-  func submit(_ job: Job) -> Bool {
-    queue.update { queue in
-      switch job {
-      case .execute, .handover, .takeUpTree: break
-      case .look:
-        guard queue.reads < ExecutionWorker.readsMax else { return false }
-        queue.reads += 1
-      }
-      queue.jobs.append(job)
-      return true
-    }
-  }
+  /// Queues a job; false after `stop`, and for a read when too many wait.
+  func submit(_ job: Job) -> Bool { queue.submit(job, isEssential: !job.isRead) == .accepted }
 
-  /// Ends `run` once what waits is done, but for blocks: the next start executes them, and they may
-  /// take longer than whoever ends the node is ready to wait.
-  func stop() { queue.update { $0.isStopped = true } }
+  /// Waits until the queued jobs are done, but for blocks: the next start executes them, and they may
+  /// take longer than a shutdown may.
+  func stop() { queue.finish() }
 
-  /// Closes the database, after `run` has returned.
+  /// Closes the database, after `stop`.
   func close() throws {
     try state.withLock { try $0.close() }
   }
 
-  /// Works until `stop`; the body of the worker's thread.
-  func run(reporting report: @Sendable (Report) -> Void) {
+  func start(reporting report: @escaping @Sendable (Report) -> Void) {
     _ = submit(.takeUpTree)
-    while true {
-      let jobs: [Job] = queue.wait { queue in
-        guard !queue.jobs.isEmpty || queue.isStopped else { return nil }
-        defer {
-          queue.jobs = []
-          queue.reads = 0
-        }
-        return queue.jobs
-      }
-      if jobs.isEmpty { return }
+    queue.start { _ in self.run(report) }
+  }
+
+  private func run(_ report: @Sendable (Report) -> Void) {
+    while let jobs = queue.nextBatch() {
       do {
         try state.withLock { state in
           for job in jobs { try perform(job, &state, report) }
@@ -117,7 +96,7 @@ final class ExecutionWorker: Sendable {
     switch job {
     case .execute(let blocks):
       var start = 0
-      while start < blocks.count, !queue.read({ $0.isStopped }) {
+      while start < blocks.count, !queue.isClosed {
         let end = start + state.batch(blocks.count - start)
         guard state.contradiction == nil else { return }
         let executed = try state.execute(blocks[start..<end])

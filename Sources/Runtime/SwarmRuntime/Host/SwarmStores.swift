@@ -23,7 +23,7 @@ final class SwarmStores: Sendable {
   let join: SnapshotJoin
   /// The last executed height and its root at the opening.
   let executed: (height: UInt64, root: Digest)
-  private let threads = Mutex<[WorkerThread]>([])
+  private let scrubberThread = Mutex<WorkerThread?>(nil)
 
   init(
     _ storage: SwarmStorage, _ finality: FinalityStart.Opened, _ join: SnapshotJoin,
@@ -43,11 +43,9 @@ final class SwarmStores: Sendable {
     snapshots.onDamage { [inbox] in inbox.post(.execution(.damaged($0))) }
     verifier.start(reportingTo: inbox)
     gate.start(reportingTo: inbox)
-    threads.withLock { threads in
-      threads = [
-        WorkerThread { [worker, inbox] in worker.run { inbox.post(.execution($0)) } },
-        WorkerThread { [scrubber, inbox] in scrubber.run { inbox.post(.execution(.damaged($0))) } },
-      ]
+    worker.start { [inbox] in inbox.post(.execution($0)) }
+    scrubberThread.withLock { [scrubber, inbox] in
+      $0 = WorkerThread { scrubber.run { inbox.post(.execution(.damaged($0))) } }
     }
   }
 
@@ -56,9 +54,9 @@ final class SwarmStores: Sendable {
   func close() throws {
     verifier.stop()
     gate.stop()
-    worker.stop()
     scrubber.stop()
-    for thread in threads.withLock({ $0 }) { thread.join() }
+    worker.stop()
+    scrubberThread.withLock { $0 }?.join()
     let results = [
       Result { try journal.close() }, Result { try worker.close() }, Result { try storage.close() },
     ]

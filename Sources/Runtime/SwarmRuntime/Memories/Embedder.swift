@@ -1,3 +1,4 @@
+internal import Synchronization
 internal import Configuration
 internal import Platform
 
@@ -20,62 +21,47 @@ final class Embedder: Sendable {
     let completion: Completion
   }
 
-  private struct Queue {
-    var queries: [Work] = []
-    var batches: [Work] = []
-    var isStopping = false
-  }
-
-  private let queue: Monitor<Queue>
-  private let threads: [WorkerThread]
+  private let queries = Worker<Work>(jobsMax: queuedMax)
+  private let batches = Worker<Work>()
+  private let isStopping = Atomic(false)
 
   init(_ settings: EmbeddingSettings, key: String?) {
-    let queue = Monitor(Queue())
-    self.queue = queue
-    threads = (0...Embedder.queryThreads).map { number in
-      WorkerThread {
-        let client = EmbeddingClient(settings, key: key) { queue.read(\.isStopping) }
-        let isQuery = number > 0
-        let prefix = isQuery ? settings.queryPrefix : settings.documentPrefix
-        let timeout =
-          isQuery ? Embedder.queryTimeoutMilliseconds : Embedder.batchTimeoutMilliseconds
-        while let works = Embedder.next(queue, isQuery: isQuery) {
+    func serve(_ queue: Worker<Work>, limit: Int, prefix: String, timeout: Int) {
+      queue.start { [self] queue in
+        let client = EmbeddingClient(settings, key: key) {
+          self.isStopping.load(ordering: .relaxed)
+        }
+        while let works = queue.nextBatch(limit: limit) {
           Embedder.perform(works) { texts throws(EmbeddingFault) in
             try client.send(texts.map { prefix + $0 }, timeoutMilliseconds: timeout)
           }
         }
       }
     }
+    serve(
+      batches, limit: 1, prefix: settings.documentPrefix, timeout: Self.batchTimeoutMilliseconds)
+    for _ in 0..<Self.queryThreads {
+      serve(
+        queries, limit: Self.queriesAtOnce, prefix: settings.queryPrefix,
+        timeout: Self.queryTimeoutMilliseconds)
+    }
   }
 
   /// Embeds the query of a recall; false when too many wait.
   func embed(query: String, completion: @escaping Completion) -> Bool {
-    queue.update { queue in
-      guard queue.queries.count < Embedder.queuedMax else { return false }
-      queue.queries.append(Work(texts: [query], completion: completion))
-      return true
-    }
+    queries.submit(Work(texts: [query], completion: completion)) == .accepted
   }
 
   /// Embeds memories. The caller has one batch under way at a time.
   func embed(memories: [String], completion: @escaping Completion) {
-    queue.update { $0.batches.append(Work(texts: memories, completion: completion)) }
+    _ = batches.submit(Work(texts: memories, completion: completion))
   }
 
   /// Ends the threads; what waits is not completed.
   func stop() {
-    queue.update { $0.isStopping = true }
-    for thread in threads { thread.join() }
-  }
-
-  private static func next(_ queue: Monitor<Queue>, isQuery: Bool) -> [Work]? {
-    queue.wait { queue -> [Work]?? in
-      guard !queue.isStopping else { return .some(nil) }
-      let works = Array(isQuery ? queue.queries.prefix(queriesAtOnce) : queue.batches.prefix(1))
-      guard !works.isEmpty else { return nil }
-      if isQuery { queue.queries.removeFirst(works.count) } else { queue.batches.removeFirst() }
-      return works
-    }
+    isStopping.store(true, ordering: .relaxed)
+    queries.cancel()
+    batches.cancel()
   }
 
   private static func perform(_ works: [Work], by send: EmbeddingClient.Send) {

@@ -1,9 +1,10 @@
+internal import Synchronization
 internal import Memories
 internal import MemoryService
 internal import MemoryStorage
 internal import Platform
 
-/// The thread on which a library lives: what it is asked for waits in one bounded queue.
+/// The thread that owns a `MemoryEngine`, behind one bounded queue.
 ///
 /// One sync of the disk serves everything that waited together; only then is anybody answered who
 /// wrote, or read what was written. Between such groups the store is maintained and the library
@@ -27,14 +28,8 @@ final class LibraryThread: Sendable {
   /// The longest rest behind a slice.
   private static let restNanosecondsMax: UInt64 = 100_000_000
 
-  private struct Queue {
-    var works: [Work] = []
-    var isStopping = false
-    var isScrubWanted = false
-  }
-
-  private let queue: Monitor<Queue>
-  private let thread: WorkerThread
+  private let queue = Worker<Work>(jobsMax: queuedMax)
+  private let isScrubWanted = Atomic(false)
 
   /// Opens the library on the new thread. `onCataloged` is called there whenever the catalog has
   /// changed and is current again.
@@ -43,59 +38,46 @@ final class LibraryThread: Sendable {
     _ open: @escaping @Sendable () throws -> MemoryEngine,
     onCataloged: @escaping @Sendable () -> Void
   ) {
-    let queue = Monitor(Queue())
-    self.queue = queue
     let report = { @Sendable (report: MemoryStoreWatch.Report) in inbox.call { $0.handle(report) } }
-    thread = WorkerThread {
+    queue.start { [self] queue in
       WorkerThread.writeGently()
       do {
         let library = try open()
-        LibraryThread.serve(library, queue, scrubSeconds: seconds, report, onCataloged)
+        serve(library, scrubSeconds: seconds, report, onCataloged)
         // What is in the write-ahead logs is on the disk; the next start takes it from there.
         try? library.close()
       } catch {
         report(.notOpened(error))
         let closed = LibraryClosed(reason: "\(error)")
-        while let works = LibraryThread.next(queue, within: .max) {
-          _ = LibraryThread.perform(works, .failure(closed))
+        while let works = queue.nextBatch() {
+          _ = perform(works, .failure(closed))
         }
       }
     }
   }
 
-  func scrubNow() { queue.update { $0.isScrubWanted = true } }
+  func scrubNow() { isScrubWanted.store(true, ordering: .relaxed) }
 
   /// Has something done; false when too much waits.
-  func submit(_ work: @escaping Work) -> Bool {
-    queue.update { queue in
-      guard !queue.isStopping, queue.works.count < LibraryThread.queuedMax else { return false }
-      queue.works.append(work)
-      return true
-    }
-  }
+  func submit(_ work: @escaping Work) -> Bool { queue.submit(work) == .accepted }
 
   /// Ends the thread once it has done what it is at; what waits is given up.
   func stop() {
-    let works = queue.update { queue in
-      queue.isStopping = true
-      defer { queue.works = [] }
-      return queue.works
-    }
-    for work in works { work(.failure(LibraryClosed(reason: "the node is stopping")))?(nil) }
-    thread.join()
+    queue.cancel { work in work(.failure(LibraryClosed(reason: "the node is stopping")))?(nil) }
   }
 
-  private static func serve(
-    _ library: MemoryEngine, _ queue: Monitor<Queue>, scrubSeconds: Int,
+  private func serve(
+    _ library: MemoryEngine, scrubSeconds: Int,
     _ report: (MemoryStoreWatch.Report) -> Void, _ onCataloged: () -> Void
   ) {
-    let start = SuspendingClock.now
-    var now: UInt64 { UInt64(clamping: start.duration(to: .now).attoseconds / 1_000_000_000) }
+    let start = SystemClock.nanoseconds
+    var now: UInt64 { SystemClock.nanoseconds - start }
     var maintenance = MemoryMaintenance(library.store, scrubSeconds: scrubSeconds, at: 0)
     var (due, restEnd): (UInt64, UInt64) = (0, 0)
     var (waiting, reported): ([Work], UInt64?) = ([], nil)
     defer { _ = perform(waiting, .failure(LibraryClosed(reason: "the node is stopping"))) }
-    while let works = next(queue, within: due - min(now, due)) {
+    while let works = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
+    {
       library.beginRound()
       waiting = perform(waiting + works, .success(library))
       let begin = now
@@ -107,41 +89,25 @@ final class LibraryThread: Sendable {
         reported = library.evaluationCount
         onCataloged()
       }
-      if queue.read({ $0.isScrubWanted }) {
-        queue.update { $0.isScrubWanted = false }
-        maintenance.scrubNow()
-      }
+      if isScrubWanted.exchange(false, ordering: .relaxed) { maintenance.scrubNow() }
       let before = maintenance.statistics
       let events = maintenance.step(at: now)
       let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
-      restEnd = isUrgent ? 0 : end + min(2 * (end - begin), restNanosecondsMax)
+      restEnd = isUrgent ? 0 : end + min(2 * (end - begin), Self.restNanosecondsMax)
       due = isUrgent || progress.hasMore ? restEnd : max(restEnd, maintenance.nextStep)
       guard !events.isEmpty || maintenance.statistics != before else { continue }
       report(.maintained(events, maintenance.statistics))
     }
   }
 
-  /// The next group, which is empty when nothing came in time; `nil` at the end.
-  private static func next(_ queue: Monitor<Queue>, within nanoseconds: UInt64) -> [Work]? {
-    let group = queue.wait(nanoseconds: nanoseconds) { queue -> [Work]?? in
-      if !queue.works.isEmpty {
-        let group = Array(queue.works.prefix(groupMax))
-        queue.works.removeFirst(group.count)
-        return .some(group)
-      }
-      return queue.isStopping ? .some(nil) : nil
-    }
-    return group ?? []
-  }
-
   /// Does works and answers them; returns those that wait for the next round.
-  private static func perform(_ works: [Work], _ library: Result<MemoryEngine, any Error>) -> [Work]
-  {
+  private func perform(_ works: [Work], _ library: Result<MemoryEngine, any Error>) -> [Work] {
     var answers: [Answer] = []
     var waiting: [Work] = []
     for work in works {
       guard
-        let answer = waiting.count < waitingMax ? work(library) : work(.failure(MemoryFault.busy))
+        let answer = waiting.count < Self.waitingMax
+          ? work(library) : work(.failure(MemoryFault.busy))
       else {
         waiting.append(work)
         continue

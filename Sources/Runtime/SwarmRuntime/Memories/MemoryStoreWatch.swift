@@ -132,7 +132,7 @@ extension MemoryStoreWatch {
   ) throws {
     let data = setup.paths.root
     let prefix = setup.paths.lanesName + SetAside.infix
-    let names = FileSystem.names(in: data).filter { $0.hasPrefix(prefix) }
+    let names = Files.namesIfReadable(in: data).filter { $0.hasPrefix(prefix) }
     for name in names.sorted(by: >) {
       let other = "\(data)/\(name)/\(MemoryFile.directoryName)"
       guard Files.isDirectory(other) else { continue }

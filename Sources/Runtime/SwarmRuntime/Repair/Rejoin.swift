@@ -92,8 +92,8 @@ package enum Rejoin {
     setup.logger.log(
       .warning, "set aside the data to be replaced",
       [LogField("what", book.scope.rawValue), LogField("mark", mark)])
-    try FileSystem.syncDirectory(setup.paths.root)
-    try FileSystem.syncDirectory(paths.finality)
+    try Files.syncDirectory(setup.paths.root)
+    try Files.syncDirectory(paths.finality)
     return true
   }
 
@@ -162,7 +162,7 @@ package enum Rejoin {
       }
     let lines =
       ["\(stage) \(book.scope.rawValue)", book.reason] + book.times.map { "\($0)" }
-    try FileSystem.replace(
+    try Files.replacePrivate(
       setup.paths.rejoin, with: Array((lines.joined(separator: "\n") + "\n").utf8))
   }
 }

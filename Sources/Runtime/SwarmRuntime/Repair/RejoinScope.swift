@@ -20,7 +20,7 @@ enum RejoinScope: String {
       let aside = SetAside(directory: paths.swarm.own, mark: mark)
       let file = DatabaseFile.state.name
       // A write-ahead log that a crash has left behind must not meet the next database.
-      if !FileSystem.exists(aside.path(of: file)) || !FileSystem.exists(paths.rows) {
+      if !Files.exists(aside.path(of: file)) || !Files.exists(paths.rows) {
         try aside.move(file)
       }
     }
@@ -29,7 +29,7 @@ enum RejoinScope: String {
     if self == .ledger || self == .all { directories.append(paths.ledger.own) }
     for directory in directories {
       let aside = "\(directory)\(SetAside.infix)\(mark)"
-      if !FileSystem.exists(aside) { try FileSystem.move(directory, to: aside) }
+      if !Files.exists(aside) { try Files.moveIfPresent(directory, to: aside) }
     }
   }
 }

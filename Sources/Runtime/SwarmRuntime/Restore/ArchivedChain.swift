@@ -1,3 +1,4 @@
+internal import Platform
 internal import BFTCore
 internal import Configuration
 internal import Crypto

@@ -1,3 +1,4 @@
+internal import Platform
 package import Archives
 package import Configuration
 internal import Crypto

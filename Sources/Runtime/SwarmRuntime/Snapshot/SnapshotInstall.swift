@@ -94,11 +94,11 @@ enum SnapshotInstall {
     )
     for (made, own) in [paths.ledger, paths.swarm, rows]
     where Files.exists(made) && !Files.exists(own) {
-      try FileSystem.move(made, to: own)
+      try Files.moveIfPresent(made, to: own)
     }
-    if Files.exists(paths.swarm.own) { try FileSystem.syncDirectory(paths.swarm.own) }
-    try FileSystem.syncDirectory(paths.finality)
-    try FileSystem.syncDirectory(paths.root)
+    if Files.exists(paths.swarm.own) { try Files.syncDirectory(paths.swarm.own) }
+    try Files.syncDirectory(paths.finality)
+    try Files.syncDirectory(paths.root)
     try serveIncoming(paths)
     try discard(paths)
     try SnapshotExport.remove(paths.incoming)

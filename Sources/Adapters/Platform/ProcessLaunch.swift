@@ -1,7 +1,5 @@
-internal import Configuration
+internal import CPlatform
 package import Glibc
-internal import Platform
-internal import Reactor
 
 /// What a new process runs and what it is connected to.
 ///
@@ -76,7 +74,10 @@ package struct ProcessLaunch: Sendable {
     connect(input, to: STDIN_FILENO, &actions)
     connect(output, to: STDOUT_FILENO, &actions)
     connect(errorOutput, to: STDERR_FILENO, &actions)
-    if let directory { SpawnDirectory.set(directory, in: &actions) }
+    if let directory {
+      let status = cplatform_spawn_in(&actions, directory)
+      precondition(status == 0, "no room to spawn a process: \(status)")
+    }
     if relation == .session {
       let open = try Directory("/proc/self/fd").names().compactMap { Int32($0) }
       for other in open where other > STDERR_FILENO {
@@ -101,7 +102,7 @@ package struct ProcessLaunch: Sendable {
     defer { for word in words + variables { free(word) } }
     var process = pid_t()
     let code = posix_spawnp(&process, program, &actions, &attributes, &words, &variables)
-    guard code == 0 else { throw FileError(operation: "start", path: program, code: code) }
+    guard code == 0 else { throw IOError("start", program, code: code) }
     return process
   }
 

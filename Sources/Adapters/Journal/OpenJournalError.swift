@@ -1,0 +1,46 @@
+package import Platform
+
+/// A failure to open a journal's directory; nothing durable was changed in it.
+package struct OpenJournalError: Error, Hashable, Sendable, CustomStringConvertible {
+  /// The kinds of failure.
+  package enum Reason: Error, Hashable, Sendable {
+    /// Another process holds the directory; `nil` when it did not say which.
+    case locked(processIdentifier: Int32?)
+    /// Something that was durable is gone or changed.
+    case damaged([JournalDamage])
+    /// The journal was written for another owner.
+    case foreign(owner: String)
+    /// The operating system refused an operation.
+    case system(IOError)
+  }
+
+  /// The cause.
+  package let reason: Reason
+  private let directory: String
+  private let recovery: String
+
+  /// Classifies an error of opening. `recovery` says what a node does without the directory.
+  package init(_ error: any Error, directory: String, recovery: String) {
+    self.directory = directory
+    self.recovery = recovery
+    reason =
+      switch error {
+      case let reason as Reason: reason
+      case let failure as IOError: .system(failure)
+      case let damage as JournalDamage: .damaged([damage])
+      case let held as DirectoryLock.Held: .locked(processIdentifier: held.processIdentifier)
+      default: preconditionFailure("opening a journal threw \(error)")
+      }
+  }
+
+  package var description: String {
+    switch reason {
+    case .locked(let holder): DirectoryLock.advice(directory, holder: holder)
+    case .damaged(let damages):
+      "\(directory) is corrupt (\(damages.map(\.description).joined(separator: "; "))); "
+        + "move the directory away and start the node again: \(recovery)"
+    case .foreign(let owner): "\(directory) belongs to \(owner); use a separate directory"
+    case .system(let failure): "\(directory): \(failure)"
+    }
+  }
+}

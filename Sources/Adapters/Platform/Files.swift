@@ -1,0 +1,104 @@
+internal import Glibc
+
+/// File operations by path.
+package enum Files {
+  /// Whether something has this path.
+  package static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
+
+  /// The metadata of a file, behind any links.
+  package static func status(of path: String) throws(IOError) -> FileStatus {
+    var status = stat()
+    guard unsafe stat(path, &status) == 0 else { throw failure("stat", path) }
+    return FileStatus(raw: status)
+  }
+
+  /// Whether `path` is a directory; false when that cannot be found out.
+  package static func isDirectory(_ path: String) -> Bool {
+    (try? status(of: path))?.isDirectory ?? false
+  }
+
+  /// The size of a file; zero when that cannot be found out.
+  package static func byteCount(of path: String) -> UInt64 {
+    UInt64((try? status(of: path))?.byteCount ?? 0)
+  }
+
+  /// Whether two paths lead to one file or directory, whatever they are called.
+  package static func areSame(_ path: String, _ other: String) -> Bool {
+    var (first, second) = (stat(), stat())
+    guard stat(path, &first) == 0, stat(other, &second) == 0 else { return false }
+    return first.st_dev == second.st_dev && first.st_ino == second.st_ino
+  }
+
+  /// Throws when a directory exists in which this process cannot write.
+  package static func checkWritable(_ path: String) throws {
+    guard access(path, W_OK) != 0, errno != ENOENT else { return }
+    throw failure("write to", path)
+  }
+
+  /// The names in a directory, sorted.
+  package static func names(in directory: String) throws(IOError) -> [String] {
+    try Directory(directory).names()
+  }
+
+  /// The names in a directory, sorted; none when it cannot be read.
+  package static func namesIfReadable(in directory: String) -> [String] {
+    (try? names(in: directory)) ?? []
+  }
+
+  /// A small file's bytes, at most 1 MiB; `nil` when it cannot be read.
+  package static func contents(of path: String) -> [UInt8]? {
+    guard let file = try? DiskFile(reading: path) else { return nil }
+    return try? file.read(at: 0, upTo: min(file.byteCount(), 1 << 20))
+  }
+
+  /// Reads the end of a file: `limit` bytes at most, and none before `start`.
+  package static func readEnd(_ path: String, limit: Int, from start: Int = 0) throws -> [UInt8] {
+    let file = try DiskFile(reading: path)
+    let size = try file.byteCount()
+    // A file that is shorter than `start` was truncated or replaced.
+    return try file.read(at: max(start <= size ? start : 0, size - limit), upTo: limit)
+  }
+
+  /// `path` seen from `directory`: unchanged when it is absolute.
+  package static func resolve(_ path: String, in directory: String) -> String {
+    if path.hasPrefix("/") { return path }
+    return directory.hasSuffix("/") ? directory + path : "\(directory)/\(path)"
+  }
+
+  /// The directory that a path is in.
+  package static func parent(of path: String) -> String {
+    var trimmed = path[...]
+    while trimmed.count > 1 && trimmed.hasSuffix("/") { trimmed = trimmed.dropLast() }
+    guard let slash = trimmed.lastIndex(of: "/") else { return "." }
+    return slash == trimmed.startIndex ? "/" : String(trimmed[..<slash])
+  }
+
+  /// The running program's file, or the kernel's link to it once it was replaced or removed.
+  package static var executable: String {
+    let link = "/proc/self/exe"
+    guard let path = realpath(link, nil) else { return link }
+    defer { free(path) }
+    return access(path, X_OK) == 0 ? String(validatingCString: path) ?? link : link
+  }
+
+  static func failure(_ verb: String, _ path: String) -> IOError {
+    IOError(verb, path, code: errno)
+  }
+}
+
+/// The metadata of a file.
+package struct FileStatus: Sendable {
+  let raw: stat
+
+  /// The size.
+  package var byteCount: Int { raw.st_size }
+  /// The permission bits.
+  package var mode: UInt32 { raw.st_mode & 0o7777 }
+  /// The user and the group that own the file.
+  package var owner: (user: UInt32, group: UInt32) { (raw.st_uid, raw.st_gid) }
+  /// The file's number in its file system.
+  package var inode: UInt { raw.st_ino }
+  /// Whether it is neither a directory nor a pipe, socket or device.
+  package var isRegular: Bool { raw.st_mode & S_IFMT == S_IFREG }
+  var isDirectory: Bool { raw.st_mode & S_IFMT == S_IFDIR }
+}

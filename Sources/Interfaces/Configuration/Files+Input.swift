@@ -1,0 +1,56 @@
+internal import Glibc
+package import Platform
+
+/// Files and paths that users supply.
+extension Files {
+  /// Bytes of the largest configuration file that is read.
+  package static let bytesMax = 1 << 20
+
+  /// Reads a whole file of at most `limit` bytes.
+  package static func read(_ path: String, limit: Int = bytesMax) throws -> [UInt8] {
+    try read(DiskFile(reading: path).stream, limit: limit)
+  }
+
+  /// Reads the rest of a stream, which must be at most `limit` bytes.
+  package static func read(_ stream: ByteStream, limit: Int) throws -> [UInt8] {
+    var result: [UInt8] = []
+    while let chunk = try stream.read() {
+      result += chunk
+      guard result.count <= limit else {
+        throw ConfigurationError(
+          source: stream.name, reason: "the file is longer than \(limit) bytes")
+      }
+    }
+    return result
+  }
+
+  /// Reads a whole text file of at most `limit` bytes, as UTF-8 with line feeds, however it was
+  /// saved. Whatever a person may have written or saved is read with this.
+  package static func readText(_ path: String, limit: Int = bytesMax) throws -> [UInt8] {
+    TextDecoder.text(try read(path, limit: limit))
+  }
+
+  /// Reads the rest of the standard input as `readText` reads a file.
+  package static func readInputText(limit: Int = bytesMax) throws -> [UInt8] {
+    TextDecoder.text(try read(.standardInput, limit: limit))
+  }
+
+  /// `path` from the root, seen from the working directory, without slashes at its end; it need not
+  /// exist.
+  package static func absolute(_ path: String) throws -> String {
+    var path = path
+    while path.utf8.count > 1 && path.hasSuffix("/") { path.removeLast() }
+    if path.hasPrefix("/") { return path }
+    guard let current = getcwd(nil, 0) else { throw IOError("resolve", path, code: errno) }
+    defer { free(current) }
+    var rest = path[...]
+    while rest.hasPrefix("./") { rest = rest.dropFirst(2) }
+    // A name that had to be repaired would be that of another directory.
+    guard let start = String(validatingCString: current) else {
+      throw ConfigurationError(
+        source: String(cString: current), reason: "the directory name is not valid UTF-8; rename it"
+      )
+    }
+    return rest.isEmpty || rest == "." ? start : resolve(String(rest), in: start)
+  }
+}
