@@ -12,7 +12,7 @@ extension TextbookEngine {
     finalize(&effects)
     guard !records.isEmpty else { return }
     sequence += 1
-    effects.journal = JournalStep(sequence: sequence, records: records, isCheckpoint: false)
+    effects.journal = VoteStep(sequence: sequence, records: records, isCheckpoint: false)
     waiting.append((sequence, held))
     records = []
     held = []

@@ -38,7 +38,7 @@ struct HTTPClientTests {
       ("DELETE", "", "DELETE", 404), ("GET", "", "GET", 200),
     ] {
       let response = try connection.send(
-        method: method, url: url, headers: [HTTPClientField("X-Sent", method)],
+        method: method, url: url, headers: [HTTPField("X-Sent", method)],
         body: Array(body.utf8))
       #expect(response.status == status)
       #expect(response.body == Array(text.utf8))

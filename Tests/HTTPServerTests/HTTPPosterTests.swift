@@ -41,7 +41,7 @@ struct HTTPPosterTests {
   ) -> HTTPPost {
     HTTPPost(
       number: number, url: "http://\(host):\(port)\(path)", host: host, line: line,
-      headers: [HTTPClientField("webhook-id", "e\(number)")], body: Array("{}".utf8))
+      headers: [HTTPField("webhook-id", "e\(number)")], body: Array("{}".utf8))
   }
 
   @Test func `a post arrives as it was made, and whatever is answered is told`() throws {

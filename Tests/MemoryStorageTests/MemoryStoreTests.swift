@@ -33,7 +33,7 @@ struct MemoryStoreTests {
   @Test func `what is missing is missed until it comes`() throws {
     let directory = try StoreDirectory()
     let store = try directory.open()
-    let place = MemoryStore.Place(row: 5, mark: [1])
+    let place = ScanCheckpoint(row: 5, mark: [1])
     try store.note(place, missing: [(text(1).memory, Self.space), (text(2).memory, Self.space)])
     #expect(try store.place() == place)
     #expect(

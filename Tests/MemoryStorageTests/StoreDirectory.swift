@@ -30,7 +30,7 @@ final class StoreDirectory {
     let store = try open()
     try store.keep(texts)
     try store.keep(Set(texts.map(\.space)).sorted().map { (Sample.secret(of: $0), $0) })
-    try store.note(MemoryStore.Place(row: 7, mark: [1]), missing: [])
+    try store.note(ScanCheckpoint(row: 7, mark: [1]), missing: [])
     try store.sync()
     if isCheckpointed { try store.emptyLogs() }
   }

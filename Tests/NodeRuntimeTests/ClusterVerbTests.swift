@@ -27,9 +27,9 @@ struct ClusterVerbTests {
     return try HTTPConnection().send(
       method: method, url: url,
       headers: [
-        HTTPClientField(
+        HTTPField(
           "Authorization", "Bearer \(token.trimmingCharacters(in: .whitespacesAndNewlines))"),
-        HTTPClientField("Content-Type", "application/json"),
+        HTTPField("Content-Type", "application/json"),
       ], body: method == "POST" ? Array(#"{"role":"voter"}"#.utf8) : [],
       timeoutMilliseconds: 30_000
     ).status

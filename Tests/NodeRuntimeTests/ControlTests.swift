@@ -209,8 +209,8 @@ private struct Watch {
   ) {
     let query = query.map { "&\($0.key)=\($0.value)" }.joined()
     let url = swarm.api(number) + "/v1/watch?prefix=w/" + query
-    var headers = [HTTPClientField("Authorization", "Bearer \(swarm.token.text)")]
-    if let lastEvent { headers.append(HTTPClientField("Last-Event-ID", lastEvent)) }
+    var headers = [HTTPField("Authorization", "Bearer \(swarm.token.text)")]
+    if let lastEvent { headers.append(HTTPField("Last-Event-ID", lastEvent)) }
     let fields = headers
     work = InBackground {
       var seen = Seen()

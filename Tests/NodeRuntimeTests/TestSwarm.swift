@@ -109,10 +109,10 @@ final class TestSwarm {
     _ method: String, _ path: String, at api: String, token: String? = nil, key: String? = nil,
     _ body: String = "", over connection: HTTPConnection? = nil
   ) throws -> HTTPClientResponse {
-    var headers: [HTTPClientField] = []
-    if !body.isEmpty { headers.append(HTTPClientField("Content-Type", "application/json")) }
-    if let token { headers.append(HTTPClientField("Authorization", "Bearer \(token)")) }
-    if let key { headers.append(HTTPClientField("Idempotency-Key", key)) }
+    var headers: [HTTPField] = []
+    if !body.isEmpty { headers.append(HTTPField("Content-Type", "application/json")) }
+    if let token { headers.append(HTTPField("Authorization", "Bearer \(token)")) }
+    if let key { headers.append(HTTPField("Idempotency-Key", key)) }
     return try (connection ?? self.connection).send(
       method: method, url: api + path, headers: headers, body: Array(body.utf8))
   }

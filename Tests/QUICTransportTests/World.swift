@@ -1,3 +1,4 @@
+import Telemetry
 import QUICTransport
 import Reactor
 import Testing
@@ -65,7 +66,7 @@ final class World {
 /// A transport with an owner that writes down what it hears.
 final class TestNode: QUICTransportDelegate {
   struct Log: CustomStringConvertible {
-    var level: QUICLogLevel
+    var level: LogLevel
     var event: String
     var fields: [String: String]
     var description: String { "\(level) \(event) \(fields)" }

@@ -70,7 +70,7 @@ extension FinalityWorld {
     most > .zero ? TimeSpan(nanoseconds: random.next(below: most.nanoseconds)) : .zero
   }
 
-  private mutating func write(_ step: JournalStep, at host: Int) {
+  private mutating func write(_ step: VoteStep, at host: Int) {
     hosts[host].steps += 1
     hosts[host].stepRecords.append(step.isCheckpoint ? 0 : step.records.count)
     hosts[host].disk.write(step)

@@ -14,7 +14,7 @@ package enum CrashPoint: String, CaseIterable, Sendable {
 /// A disk that keeps steps in order, and of those that are not durable may lose any tail.
 package struct JournalDisk: Sendable {
   private(set) var durable: [[UInt8]] = []
-  private var pending: [JournalStep] = []
+  private var pending: [VoteStep] = []
   /// Whether the key has ever signed: known apart from the journal, so that it survives a wipe.
   private var hasSigned = false
   /// Whether votes were lost, and no durable step has ended that amnesia.
@@ -26,7 +26,7 @@ package struct JournalDisk: Sendable {
   package var records: [[UInt8]] { durable }
 
   /// Takes a step; it is durable only after `sync`.
-  package mutating func write(_ step: JournalStep) {
+  package mutating func write(_ step: VoteStep) {
     hasSigned = true
     pending.append(step)
   }
@@ -71,7 +71,7 @@ package struct JournalDisk: Sendable {
     isAmnesiac = hasSigned
   }
 
-  private mutating func keep(_ step: JournalStep) {
+  private mutating func keep(_ step: VoteStep) {
     if step.isCheckpoint { durable.removeAll() }
     if step.endsAmnesia { isAmnesiac = false }
     durable += step.records

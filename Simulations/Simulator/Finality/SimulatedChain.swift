@@ -29,8 +29,8 @@ struct SimulatedChain {
   private(set) var snapshots: [SimulatedChain] = []
 
   // Lost in a crash.
-  private var queuedSteps: [JournalStep] = []
-  private var stepsInFlight: [JournalStep] = []
+  private var queuedSteps: [VoteStep] = []
+  private var stepsInFlight: [VoteStep] = []
   private var unexecuted: [FinalizedBlock] = []
   private(set) var isExecuting = false
 
@@ -51,8 +51,8 @@ struct SimulatedChain {
     keep(changes)
     stored.rules = ledger.rules
     stored.epochs = [
-      StoredChain.Epoch(
-        number: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
+      LedgerEpoch(
+        epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
         validators: founders)
     ]
   }
@@ -135,7 +135,7 @@ struct SimulatedChain {
   // MARK: Votes
 
   /// Takes a step; true when the disk was idle and a group is to be started.
-  mutating func submit(_ step: JournalStep) -> Bool {
+  mutating func submit(_ step: VoteStep) -> Bool {
     hasSigned = true
     queuedSteps.append(step)
     return stepsInFlight.isEmpty
@@ -156,7 +156,7 @@ struct SimulatedChain {
     return last.sequence
   }
 
-  private mutating func store(_ step: JournalStep) {
+  private mutating func store(_ step: VoteStep) {
     if step.isCheckpoint {
       records.removeAll()
       if step.endsAmnesia { isAmnesiac = false }
@@ -214,8 +214,8 @@ struct SimulatedChain {
     storeLedger()
     if let next = outcome.nextValidators {
       stored.epochs.append(
-        StoredChain.Epoch(
-          number: header.epoch + 1, parent: final.block.nextEpochParent, validators: next,
+        LedgerEpoch(
+          epoch: header.epoch + 1, parent: final.block.nextEpochParent, validators: next,
           handover: endings[header.epoch]))
     }
     return ExecutionReport(

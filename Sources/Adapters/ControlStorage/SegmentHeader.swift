@@ -48,8 +48,7 @@ enum FileName {
   static let unfinished = ".tmp"
 
   static func numbered(_ prefix: String, _ number: UInt64) -> String {
-    let text = String(number)
-    return prefix + String(repeating: "0", count: digits - text.count) + text
+    prefix + String(number).zeroPadded(to: digits)
   }
 
   static func number(in name: String, after prefix: String) -> UInt64? {

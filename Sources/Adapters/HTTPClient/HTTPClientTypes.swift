@@ -1,22 +1,9 @@
-/// One header field that a client sends or receives.
-package struct HTTPClientField: Equatable, Sendable {
-  /// The field name.
-  package let name: String
-  /// The field value.
-  package let value: String
-
-  package init(_ name: String, _ value: String) {
-    self.name = name
-    self.value = value
-  }
-}
-
 /// What a server answered.
 package struct HTTPClientResponse: Sendable {
   /// The status code.
   package let status: Int
   /// The header fields of the final answer in their order.
-  package let headers: [HTTPClientField]
+  package let headers: [HTTPField]
   /// The body; empty when it was streamed.
   package let body: [UInt8]
 

@@ -65,7 +65,7 @@ package final class HTTPConnection {
   ///
   /// `timeoutMilliseconds` covers everything from connecting to the last byte of the body.
   package func send(
-    method: String, url: String, headers: [HTTPClientField] = [], body: [UInt8] = [],
+    method: String, url: String, headers: [HTTPField] = [], body: [UInt8] = [],
     timeoutMilliseconds: Int = 30_000
   ) throws(HTTPClientError) -> HTTPClientResponse {
     let transfer = Transfer(bytesMax: responseBytesMax, isCancelled: isCancelled, onChunk: nil)
@@ -81,7 +81,7 @@ package final class HTTPConnection {
   ///
   /// Without `timeoutMilliseconds` the body may take forever; connecting may not.
   package func stream(
-    method: String = "GET", url: String, headers: [HTTPClientField] = [], body: [UInt8] = [],
+    method: String = "GET", url: String, headers: [HTTPField] = [], body: [UInt8] = [],
     timeoutMilliseconds: Int? = nil,
     onChunk: @escaping (UnsafeRawBufferPointer) -> Bool
   ) throws(HTTPClientError) -> HTTPClientResponse {
@@ -95,7 +95,7 @@ package final class HTTPConnection {
   private var status: Int { ccurl_get_long(handle, CURLINFO_RESPONSE_CODE) }
 
   private func perform(
-    _ transfer: Transfer, method: String, url: String, headers: [HTTPClientField], body: [UInt8],
+    _ transfer: Transfer, method: String, url: String, headers: [HTTPField], body: [UInt8],
     timeoutMilliseconds: Int
   ) throws(HTTPClientError) {
     var list = Self.append("Expect:", to: nil)
@@ -190,7 +190,7 @@ extension HTTPClientError.Reason {
 
 /// What has arrived of one answer.
 private final class Transfer {
-  private(set) var headers: [HTTPClientField] = []
+  private(set) var headers: [HTTPField] = []
   private(set) var body: [UInt8] = []
   private(set) var isTooLarge = false
   private(set) var isStopped = false
@@ -228,7 +228,7 @@ private final class Transfer {
     let value = bytes[(colon + 1)...].drop(while: isSpace)
     let end = value.lastIndex { !isSpace($0) }.map { $0 + 1 } ?? value.startIndex
     headers.append(
-      HTTPClientField(
+      HTTPField(
         String(decoding: bytes[..<colon], as: UTF8.self),
         String(decoding: value[..<end], as: UTF8.self)))
   }

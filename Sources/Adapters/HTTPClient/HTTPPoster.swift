@@ -12,12 +12,12 @@ package struct HTTPPost: Sendable {
   /// Of posts with the same line few go at a time.
   package let line: String
   /// The header fields.
-  package let headers: [HTTPClientField]
+  package let headers: [HTTPField]
   /// What is posted.
   package let body: [UInt8]
 
   package init(
-    number: UInt64, url: String, host: String, line: String, headers: [HTTPClientField],
+    number: UInt64, url: String, host: String, line: String, headers: [HTTPField],
     body: [UInt8]
   ) {
     self.number = number

@@ -1,18 +1,5 @@
 import JSONText
 
-/// A response header field.
-package struct HTTPField: Equatable, Sendable {
-  /// The field name, a token.
-  package let name: String
-  /// The value, not empty and without line breaks.
-  package let value: String
-
-  package init(_ name: String, _ value: String) {
-    self.name = name
-    self.value = value
-  }
-}
-
 /// An answer as a value. The server adds `Date`, `Content-Length` and `Connection`.
 package struct HTTPResponse: Sendable {
   /// The status code, 200 to 599.

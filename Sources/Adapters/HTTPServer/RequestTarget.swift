@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// The parts of a request target in origin form or absolute form (RFC 9112 section 3.2).
 struct RequestTarget: Equatable {
   /// The path between its slashes, percent-decoded.
@@ -67,8 +69,8 @@ struct RequestTarget: Equatable {
       let byte = text[index]
       index += 1
       if byte == UInt8(ascii: "%") {
-        guard index + 1 < text.endIndex, let high = hexadecimalValue(text[index]),
-          let low = hexadecimalValue(text[index + 1]), high | low != 0
+        guard index + 1 < text.endIndex, let high = Hexadecimal.value(of: text[index]),
+          let low = Hexadecimal.value(of: text[index + 1]), high | low != 0
         else { return nil }
         bytes.append(high << 4 | low)
         index += 2
@@ -79,12 +81,4 @@ struct RequestTarget: Equatable {
     return String(validating: bytes, as: UTF8.self)
   }
 
-  private static func hexadecimalValue(_ byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-    default: nil
-    }
-  }
 }

@@ -2,30 +2,6 @@ package import Merkle
 package import Primitives
 package import Records
 
-/// A final block, with the certificate that finalized it by itself, if there is one.
-package struct FinalBlock: Hashable, Sendable {
-  /// The block.
-  package let block: Block
-  /// A quorum's `finalize` for exactly this block; `nil` when it is final through a descendant.
-  package let certificate: Certificate?
-
-  /// Joins a block and its certificate.
-  package init(block: Block, certificate: Certificate?) {
-    if let statement = certificate?.statement {
-      precondition(
-        statement.kind == .finalize && statement.hash == block.hash
-          && statement.chain == block.header.chain && statement.epoch == block.header.epoch
-          && statement.view == block.header.view,
-        "block \(block.header.height) has the certificate of another")
-    }
-    self.block = block
-    self.certificate = certificate
-  }
-
-  /// The block's height.
-  package var height: UInt64 { block.header.height }
-}
-
 /// What executing the blocks up to a height led to.
 package struct ExecutedState: Hashable, Sendable {
   /// The height.
@@ -62,28 +38,6 @@ package struct BundleOutcome: Hashable, Sendable {
     self.number = number
     self.height = height
     self.codes = codes
-  }
-}
-
-/// The validators of one epoch.
-package struct LedgerEpoch: Hashable, Sendable {
-  /// The epoch.
-  package let epoch: UInt64
-  /// The block that the epoch follows: the boundary block before, or height 0 and the chain's name.
-  package let parent: BlockReference
-  /// Its validators.
-  package let validators: ValidatorSet
-  /// The certificate by which the validators before handed over; `nil` for the first epoch, and
-  /// until a quorum has signed.
-  package let handover: Certificate?
-
-  package init(
-    epoch: UInt64, parent: BlockReference, validators: ValidatorSet, handover: Certificate?
-  ) {
-    self.epoch = epoch
-    self.parent = parent
-    self.validators = validators
-    self.handover = handover
   }
 }
 

@@ -26,7 +26,7 @@ package final class CatalogWriter {
   // MARK: Marks
 
   /// Records the last fact that the catalog includes.
-  package func note(_ place: MemoryStore.Place) throws(SQLiteError) {
+  package func note(_ place: ScanCheckpoint) throws(SQLiteError) {
     try run(
       "INSERT OR REPLACE INTO catalog_place VALUES (1, ?, ?)",
       [.integer(place.row), .bytes(place.mark)])

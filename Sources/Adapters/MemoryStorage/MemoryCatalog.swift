@@ -107,9 +107,9 @@ package struct MemoryCatalog {
   // MARK: Facts
 
   /// The last fact that is cataloged; `nil` in a new, repaired or migrated database.
-  package func place() throws(SQLiteError) -> MemoryStore.Place? {
+  package func place() throws(SQLiteError) -> ScanCheckpoint? {
     try store.texts.rows("SELECT row, mark FROM catalog_place").first.map {
-      MemoryStore.Place(row: $0[0].number, mark: $0[1].blob)
+      ScanCheckpoint(row: $0[0].number, mark: $0[1].blob)
     }
   }
 

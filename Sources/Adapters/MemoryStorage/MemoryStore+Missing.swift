@@ -5,32 +5,19 @@ package import Records
 /// The bookkeeping of replication, which follows from the cards: missing texts, expiry times, and
 /// the position of the scan.
 extension MemoryStore {
-  /// How far the facts about memories were scanned: the row, and what tells it from another one in
-  /// its place.
-  package struct Place: Hashable, Sendable {
-    /// The row's number in storage.
-    package let row: Int64
-    /// Bytes of the row.
-    package let mark: [UInt8]
-
-    package init(row: Int64, mark: [UInt8]) {
-      self.row = row
-      self.mark = mark
-    }
-  }
 
   /// The last place that was noted; `nil` in a new, repaired or migrated database.
-  package func place() throws(SQLiteError) -> Place? {
+  package func place() throws(SQLiteError) -> ScanCheckpoint? {
     guard let row = try texts.rows("SELECT row, mark FROM place WHERE id = 1").first,
       case .integer(let number) = row[0]
     else { return nil }
-    return Place(row: number, mark: row[1].blob)
+    return ScanCheckpoint(row: number, mark: row[1].blob)
   }
 
   /// Notes whose texts were found to be missing, which memories end when, in milliseconds since
   /// 1970, and up to where facts were scanned, if that has changed.
   package func note(
-    _ place: Place?, missing: [(memory: MemoryID, space: SpaceID)],
+    _ place: ScanCheckpoint?, missing: [(memory: MemoryID, space: SpaceID)],
     ending: [(memory: MemoryID, milliseconds: UInt64)] = []
   ) throws(SQLiteError) {
     // To scan everything again is decided once; how far a scan has come is found out again.

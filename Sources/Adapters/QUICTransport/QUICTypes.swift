@@ -1,3 +1,4 @@
+package import Telemetry
 package import Reactor
 
 /// One connection during its life; never used twice.
@@ -145,16 +146,8 @@ package enum ApplicationError: UInt64, Sendable {
   case keyInUse = 9
 }
 
-/// How loud a log line is.
-package enum QUICLogLevel: Hashable, Sendable {
-  case debug
-  case info
-  case warning
-  case error
-}
-
 /// Receives a transport's log lines: level, event, fields.
-package typealias QUICLogger = (QUICLogLevel, String, [(String, String)]) -> Void
+package typealias QUICLogger = (LogLevel, String, [(String, String)]) -> Void
 
 /// A connection as operators see it.
 package struct ConnectionStatistics: Sendable {

@@ -97,10 +97,10 @@ package final class APIClient {
   // MARK: Requests
 
   /// The token and the position, which go with every request.
-  var commonHeaders: [HTTPClientField] {
+  var commonHeaders: [HTTPField] {
     [
-      token.map { HTTPClientField("Authorization", "Bearer \($0)") },
-      position.map { HTTPClientField("X-Position", $0) },
+      token.map { HTTPField("Authorization", "Bearer \($0)") },
+      position.map { HTTPField("X-Position", $0) },
     ].compactMap(\.self)
   }
 
@@ -128,8 +128,8 @@ package final class APIClient {
     _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
     persistence: RetryPolicy? = nil
   ) throws -> JSONValue {
-    var headers = body.map { _ in [HTTPClientField("Content-Type", "application/json")] } ?? []
-    if let key { headers.append(HTTPClientField("Idempotency-Key", key)) }
+    var headers = body.map { _ in [HTTPField("Content-Type", "application/json")] } ?? []
+    if let key { headers.append(HTTPField("Idempotency-Key", key)) }
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
@@ -180,7 +180,7 @@ package final class APIClient {
 
   /// The body of the first answer that is a success.
   private func exchange(
-    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPClientField],
+    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPField],
     _ persistence: RetryPolicy
   ) throws -> [UInt8] {
     var patience = persistence.patience

@@ -71,8 +71,8 @@ final class EventFollower {
     let connection = APIClient.connection(trusting: client.authorityFile) { [isCancelled] in
       watchdog.hasExpired || isCancelled()
     }
-    var headers = client.commonHeaders + [HTTPClientField("Accept", "text/event-stream")]
-    if let cursor { headers.append(HTTPClientField("Last-Event-ID", cursor)) }
+    var headers = client.commonHeaders + [HTTPField("Accept", "text/event-stream")]
+    if let cursor { headers.append(HTTPField("Last-Event-ID", cursor)) }
     let node = client.endpoints[client.preferred]
     var frames = EventFrames()
     var held: [EventFrames.Frame] = []

@@ -124,7 +124,7 @@ extension BFT {
       recordsSinceCheckpoint = 0
       isCheckpoint = true
     }
-    effects.journal = JournalStep(
+    effects.journal = VoteStep(
       sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
     stepsInFlight.append((nextStep, held))
     nextStep += 1

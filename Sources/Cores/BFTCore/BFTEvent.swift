@@ -73,27 +73,6 @@ package struct FinalizedBlock: Hashable, Sendable {
   }
 }
 
-/// A step of the vote journal.
-package struct JournalStep: Hashable, Sendable {
-  /// The place in the order of steps, counting from 1 for each run.
-  package let sequence: UInt64
-  /// The records in order.
-  package let records: [[UInt8]]
-  /// Whether the records replace everything before them.
-  package let isCheckpoint: Bool
-  /// Whether this checkpoint completes the recovery from a lost journal: later starts are not
-  /// amnesiac.
-  package let endsAmnesia: Bool
-
-  package init(sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool, endsAmnesia: Bool = false)
-  {
-    self.sequence = sequence
-    self.records = records
-    self.isCheckpoint = isCheckpoint
-    self.endsAmnesia = endsAmnesia
-  }
-}
-
 /// A body that the engine wants, to propose a block.
 package struct BodyWanted: Hashable, Sendable {
   /// The view.
@@ -171,7 +150,7 @@ package struct BFTEffects: Sendable {
   /// Messages, in order per peer.
   package var sends: [(peer: PeerIndex, message: FinalityMessage)] = []
   /// A step to make durable, after all earlier ones.
-  package var journal: JournalStep?
+  package var journal: VoteStep?
   /// Bodies wanted.
   package var bodyWanted: [BodyWanted] = []
   /// Blocks to be judged.

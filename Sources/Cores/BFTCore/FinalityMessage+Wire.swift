@@ -133,8 +133,8 @@ extension FinalityMessage: WireCodable {
       }
     case 12:
       return .consent(
-        try Vote(from: span, at: &cursor), added: try nodes(from: span, at: &cursor),
-        removed: try nodes(from: span, at: &cursor))
+        try Vote(from: span, at: &cursor), added: try Reconfiguration.readNodes(span, at: &cursor),
+        removed: try Reconfiguration.readNodes(span, at: &cursor))
     case 13: return .handover(try Vote(from: span, at: &cursor))
     case 14: return .ending(try Certificate(from: span, at: &cursor))
     case 15: return .rulesConsent(try Vote(from: span, at: &cursor))
@@ -142,16 +142,4 @@ extension FinalityMessage: WireCodable {
     }
   }
 
-  private static func nodes(
-    from span: borrowing RawSpan, at cursor: inout WireCursor
-  ) throws(WireError) -> [NodeID] {
-    let count = try cursor.readCount(span, limit: Reconfiguration.nodesMax, bytesEach: 32)
-    var nodes: [NodeID] = []
-    for _ in 0..<count {
-      let node = NodeID(key: try cursor.readDigest(span))
-      if let last = nodes.last, node <= last { throw .notCanonical }
-      nodes.append(node)
-    }
-    return nodes
-  }
 }

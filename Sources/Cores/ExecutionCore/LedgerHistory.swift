@@ -65,12 +65,7 @@ package struct LedgerHistory: Sendable {
 
     /// What the block did to the row in a place of the tree, if it wrote it.
     func change(of key: Digest) -> RowChange? {
-      var (low, high) = (0, rows.count)
-      while low < high {
-        let middle = (low + high) / 2
-        if rows[middle].key < key { low = middle + 1 } else { high = middle }
-      }
-      return low < rows.count && rows[low].key == key ? rows[low] : nil
+      rows.binarySearch(for: key) { $0.key }.map { rows[$0] }
     }
   }
 

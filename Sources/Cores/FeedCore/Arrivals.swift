@@ -63,12 +63,8 @@ package struct Arrivals<Content> {
     func place(after number: UInt64) -> UInt64? {
       guard number < last else { return nil }
       precondition(number >= gone, "F2: \(number) lacks what is gone, through \(gone)")
-      var (low, high) = (first, marks.count - 1)
-      while low < high {
-        let middle = (low + high) / 2
-        if marks[middle].number > number { high = middle } else { low = middle + 1 }
-      }
-      return marks[low].place
+      let next = (first..<marks.count - 1).partitionPoint { marks[$0].number <= number }
+      return marks[next].place
     }
   }
 

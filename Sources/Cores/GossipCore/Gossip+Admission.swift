@@ -74,17 +74,7 @@ extension Gossip {
   }
 
   func isMember(_ node: NodeID) -> Bool {
-    var low = 0
-    var high = members.count
-    while low < high {
-      let middle = (low + high) / 2
-      if members[middle] < node {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    return low < members.count && members[low] == node
+    members.binarySearch(for: node) { $0 } != nil
   }
 
   /// The index of a member's lane, which is listed now if it was not.

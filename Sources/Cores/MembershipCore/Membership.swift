@@ -211,17 +211,7 @@ package struct Membership: ProtocolCore {
 
   /// The first place whose node is not less than `node`.
   func position(of node: NodeID) -> Int {
-    var low = 0
-    var high = entries.count
-    while low < high {
-      let middle = (low + high) / 2
-      if entries[middle].node < node {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    return low
+    entries.indices.partitionPoint { entries[$0].node < node }
   }
 
   /// Changes what is believed of a member, and all that follows from it at once.

@@ -54,17 +54,7 @@ extension Raft {
 
   /// Where the progress of a member is.
   func place(of peer: RaftID) -> Int? {
-    var low = 0
-    var high = progress.count
-    while low < high {
-      let middle = (low + high) / 2
-      if progress[middle].id < peer {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    return low < progress.count && progress[low].id == peer ? low : nil
+    progress.indices.binarySearch(for: peer) { progress[$0].id }
   }
 
   /// The largest value that a quorum has or exceeds; in a joint configuration, one of each half.

@@ -64,8 +64,10 @@ struct RaftDisk: Sendable {
   }
 
   /// The next write, if there is something to write.
-  mutating func nextWrite(term: UInt64, vote: RaftID?, commit: UInt64, log: RaftLog) -> RaftWrite? {
-    var write = RaftWrite(sequence: sequence)
+  mutating func nextWrite(term: UInt64, vote: RaftID?, commit: UInt64, log: RaftLog)
+    -> ControlWrite?
+  {
+    var write = ControlWrite(sequence: sequence)
     let isPromise = term != handedTerm || vote != handedVote
     write.installedSnapshot = installed
     if handedIndex < log.lastIndex {

@@ -12,37 +12,6 @@ package enum RaftRole: UInt8, Hashable, Sendable {
   case leader = 3
 }
 
-/// A step to make durable, after all earlier ones; the parts are those of `ControlWrite`.
-package struct RaftWrite: Sendable {
-  /// Numbers the core's writes from 1 without gaps; `RaftEvent.persisted` names it.
-  package let sequence: UInt64
-  /// Term, vote and commit.
-  package var hardState: RaftHardState?
-  /// A snapshot received from a leader.
-  package var installedSnapshot: RaftSnapshot?
-  /// Entries to append.
-  package var entries: [RaftEntry] = []
-  /// A snapshot that this node made.
-  package var takenSnapshot: RaftSnapshot?
-  /// Entries that are not needed any more.
-  package var compactedThrough: UInt64?
-
-  /// Puts the parts into the node's step.
-  package func fill(_ write: inout ControlWrite) {
-    write.hardState = hardState
-    write.installedSnapshot = installedSnapshot
-    write.entries = entries
-    write.takenSnapshot = takenSnapshot
-    write.compactedThrough = compactedThrough
-  }
-
-  /// Whether there is nothing to do.
-  var isEmpty: Bool {
-    hardState == nil && installedSnapshot == nil && entries.isEmpty && takenSnapshot == nil
-      && compactedThrough == nil
-  }
-}
-
 /// What became of something that was asked with a ticket.
 package enum RaftOutcome: Hashable, Sendable {
   /// The command or configuration stands at this place of the leader's log. It is committed when
@@ -140,7 +109,7 @@ package struct RaftEffects: Sendable {
   /// Messages, in order per receiver.
   package var sends: [RaftMessage] = []
   /// A step to make durable; at most one per turn.
-  package var write: RaftWrite?
+  package var write: ControlWrite?
   /// The whole control state is to be replaced by this.
   package var restored: RaftSnapshot?
   /// Entries to apply, in order, each once in a life of the process or after `restored`.

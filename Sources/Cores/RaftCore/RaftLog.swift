@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Records
 
 /// The entries that are in memory: contiguous, their terms never falling.
@@ -96,17 +97,8 @@ struct RaftLog: Sendable {
   func lastIndex(through index: UInt64, termAtMost term: UInt64) -> UInt64 {
     let end = min(index, lastIndex)
     guard end > baseIndex else { return end }
-    var low = 0
-    var high = Int(end - baseIndex)
-    while low < high {
-      let middle = (low + high) / 2
-      if entries[middle].term <= term {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    return baseIndex + UInt64(low)
+    let count = (0..<Int(end - baseIndex)).partitionPoint { entries[$0].term <= term }
+    return baseIndex + UInt64(count)
   }
 
   private func place(of index: UInt64) -> Int { Int(index) - Int(baseIndex) - 1 }

@@ -78,7 +78,7 @@ package struct JSONDecimal: Equatable, Sendable {
   }
 
   /// Reads the digits behind `e`, held within ±1,000,000, far beyond what 64 bits can scale.
-  private static func exponent(in digits: ArraySlice<UInt8>) -> Int {
+  package static func exponent(in digits: ArraySlice<UInt8>) -> Int {
     var value = 0
     var isNegative = false
     for byte in digits {

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Words for what is wrong with a text, for whoever wrote it.
 ///
 /// Looks at the text around the place only when it has been refused, so that reading costs nothing
@@ -77,8 +79,7 @@ enum JSONFinding {
       return "JSON requires plain quotes, not typographic quotes"
     }
     let code = String(scalar.value, radix: 16, uppercase: true)
-    let zeros = String(repeating: "0", count: max(0, 4 - code.utf8.count))
-    return "unexpected character U+\(zeros)\(code) outside a string"
+    return "unexpected character U+\(code.zeroPadded(to: 4)) outside a string"
   }
 
   /// Words for a word or number that does not belong where it is.
@@ -175,12 +176,6 @@ enum JSONFinding {
   }
 
   private static func isWord(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "_"), UInt8(ascii: "."),
-      UInt8(ascii: "+"), UInt8(ascii: "-"):
-      true
-    default: false
-    }
+    byte.isPortableNameByte || byte == UInt8(ascii: "+")
   }
 }

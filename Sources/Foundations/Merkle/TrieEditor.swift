@@ -113,12 +113,7 @@ extension TriePart.Leaf {
 extension ArraySlice where Element: TrieEntry {
   /// The place of the first entry whose key has a 1 at `depth`; they share all bits before.
   func split(at depth: Int) -> Int {
-    var (low, high) = (startIndex, endIndex)
-    while low < high {
-      let middle = (low + high) / 2
-      if self[middle].key.bit(depth) { high = middle } else { low = middle + 1 }
-    }
-    return low
+    partitionPoint { !$0.key.bit(depth) }
   }
 }
 

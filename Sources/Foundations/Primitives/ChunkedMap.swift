@@ -95,27 +95,8 @@ extension ChunkedMap {
   @inlinable public func search(_ key: Key) -> Position {
     if chunks.isEmpty { return Position(chunk: 0, offset: 0, isFound: false) }
     // The last chunk whose floor is not beyond the key; the first chunk has no floor.
-    var low = 1
-    var high = floors.count
-    while low < high {
-      let middle = (low + high) / 2
-      if key < floors[middle] {
-        high = middle
-      } else {
-        low = middle + 1
-      }
-    }
-    let chunk = low - 1
-    var from = 0
-    var to = chunks[chunk].count
-    while from < to {
-      let middle = (from + to) / 2
-      if chunks[chunk][middle].key < key {
-        from = middle + 1
-      } else {
-        to = middle
-      }
-    }
+    let chunk = (1..<floors.count).partitionPoint { !(key < floors[$0]) } - 1
+    let from = chunks[chunk].indices.partitionPoint { chunks[chunk][$0].key < key }
     let isFound = from < chunks[chunk].count && chunks[chunk][from].key == key
     return Position(chunk: chunk, offset: from, isFound: isFound)
   }

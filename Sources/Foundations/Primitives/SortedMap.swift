@@ -57,17 +57,7 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
 
   /// The first index whose key is not less than `key`.
   @inlinable public func position(of key: Key) -> Int {
-    var low = 0
-    var high = storage.count
-    while low < high {
-      let middle = (low + high) / 2
-      if storage[middle].key < key {
-        low = middle + 1
-      } else {
-        high = middle
-      }
-    }
-    return low
+    storage.indices.partitionPoint { storage[$0].key < key }
   }
 
   /// Removes every entry.

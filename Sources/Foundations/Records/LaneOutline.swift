@@ -89,23 +89,13 @@ package struct LaneOutline: Sendable {
     let end = min(end, last)
     if end >= firstRecent, let first = recent.first, first.time <= time {
       return firstRecent - 1
-        + UInt64(leading(Int(end - firstRecent) + 1) { recent[$0].time <= time })
+        + UInt64((0..<Int(end - firstRecent) + 1).partitionPoint { recent[$0].time <= time })
     }
     let step = UInt64(LaneOutline.step)
     let before = base / step
     let known = min(times.count, Int(end / step - min(before, end / step)))
-    let count = leading(known) { times[$0] <= time }
+    let count = (0..<known).partitionPoint { times[$0] <= time }
     return count == 0 ? base : (before + UInt64(count)) * step
-  }
-
-  /// How many of the first `count` places have what all that do come before all that do not.
-  private func leading(_ count: Int, where isBefore: (Int) -> Bool) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if isBefore(middle) { low = middle + 1 } else { high = middle }
-    }
-    return low
   }
 
   /// Lets go of everything up to a bundle.

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Which characters are letters or digits, and their folded form: small, without accents.
 ///
 /// Latin, Greek and Cyrillic letters are folded as Unicode 14 decomposes them, and đ to d, as it is
@@ -52,12 +54,7 @@ enum LetterTable {
 
   /// Whether one of the sorted ranges holds a scalar. O(log n).
   private static func holds(_ ranges: [ClosedRange<UInt32>], _ scalar: UInt32) -> Bool {
-    var low = 0
-    var high = ranges.count
-    while low < high {
-      let middle = (low + high) / 2
-      if ranges[middle].upperBound < scalar { low = middle + 1 } else { high = middle }
-    }
+    let low = ranges.partitionPoint { $0.upperBound < scalar }
     return low < ranges.count && ranges[low].contains(scalar)
   }
 

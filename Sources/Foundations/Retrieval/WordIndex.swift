@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Texts by their terms, in memory, ranked by BM25 in integers with k1 = 1.2 and b = 0.75
 /// (Robertson and Zaragoza, "The Probabilistic Relevance Framework: BM25 and Beyond", 2009).
 ///
@@ -126,13 +128,7 @@ package struct WordIndex: Sendable {
 
   /// Where a term stands among those of a text that has it. O(log n).
   private func place(of number: Int, in occurrences: [UInt64]) -> Int {
-    var low = 0
-    var high = occurrences.count
-    while low < high {
-      let middle = (low + high) / 2
-      if occurrences[middle] >> 32 < UInt64(number) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    occurrences.partitionPoint { $0 >> 32 < UInt64(number) }
   }
 
   /// Scores all texts that have one of the terms, which differ. With `whole` they are scored as a

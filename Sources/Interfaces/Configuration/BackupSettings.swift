@@ -70,17 +70,9 @@ extension JSONFields {
   fileprivate mutating func optionalRecipients(
     _ key: String, countMax: Int
   ) throws -> [String]? {
-    guard let value = optionalValue(key) else { return nil }
-    guard let elements = value.array, elements.count <= countMax else {
-      throw refusal(key, value, "expected a list of up to \(countMax) public keys")
-    }
-    return try elements.enumerated().map { index, element in
-      guard let text = element.string, text.hasPrefix("sor1_") else {
-        throw refusal(
-          "\(key)[\(index)]", element,
-          "expected a public key that begins with sor1_, as printed by 'swarmoracle backup key'")
-      }
-      return text
-    }
+    try optionalList(
+      key, count: 0...countMax, of: "public keys",
+      "expected a public key that begins with sor1_, as printed by 'swarmoracle backup key'"
+    ) { $0.hasPrefix("sor1_") ? $0 : nil }
   }
 }

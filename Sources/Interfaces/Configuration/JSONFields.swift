@@ -84,49 +84,47 @@ package struct JSONFields {
     try address(try text(key), key)
   }
 
-  /// Takes a list of addresses.
-  mutating func addresses(_ key: String, countMax: Int) throws -> [NetworkAddress] {
-    guard let value = take(key) else { throw missing(key) }
-    guard let elements = value.array, (1...countMax).contains(elements.count) else {
-      throw refusal(key, value, "expected a list of 1 to \(countMax) addresses")
+  /// Parses a list of strings; `nil` when the key is absent. `expectation` describes an element.
+  mutating func optionalList<Element>(
+    _ key: String, count: ClosedRange<Int>, of plural: String, _ expectation: String,
+    parse: (String) -> Element?
+  ) throws -> [Element]? {
+    guard let value = take(key) else { return nil }
+    guard let elements = value.array, count.contains(elements.count) else {
+      let least = count.lowerBound == 0 ? "up" : "\(count.lowerBound)"
+      throw refusal(key, value, "expected a list of \(least) to \(count.upperBound) \(plural)")
     }
     return try elements.enumerated().map { index, element in
-      guard let text = element.string else {
-        throw refusal("\(key)[\(index)]", element, NetworkAddress.expectation)
+      guard let parsed = element.string.flatMap(parse) else {
+        throw refusal("\(key)[\(index)]", element, expectation)
       }
-      return try address(text, "\(key)[\(index)]")
+      return parsed
     }
+  }
+
+  /// Takes a list of addresses.
+  mutating func addresses(_ key: String, countMax: Int) throws -> [NetworkAddress] {
+    let list = try optionalList(
+      key, count: 1...countMax, of: "addresses", NetworkAddress.expectation,
+      parse: NetworkAddress.init)
+    guard let list else { throw missing(key) }
+    return list
   }
 
   /// Takes a list of hosts with ports, which may be empty; `nil` when the key is absent.
   mutating func optionalSeeds(_ key: String) throws -> [SeedAddress]? {
-    guard let value = take(key) else { return nil }
-    guard let elements = value.array, elements.count <= SeedAddress.countMax else {
-      throw refusal(key, value, "expected a list of up to \(SeedAddress.countMax) hosts with ports")
-    }
-    return try elements.enumerated().map { index, element in
-      guard let seed = element.string.flatMap({ SeedAddress($0) }) else {
-        throw refusal("\(key)[\(index)]", element, SeedAddress.expectation)
-      }
-      return seed
-    }
+    try optionalList(
+      key, count: 0...SeedAddress.countMax, of: "hosts with ports", SeedAddress.expectation,
+      parse: SeedAddress.init)
   }
 
   /// Takes a list of hosts and networks, which may be empty; `nil` when the key is absent.
   mutating func optionalHosts(_ key: String) throws -> [String]? {
-    guard let value = take(key) else { return nil }
-    guard let elements = value.array, elements.count <= HostRules.countMax else {
-      throw refusal(key, value, "expected a list of up to \(HostRules.countMax) hosts and networks")
-    }
-    return try elements.enumerated().map { index, element in
-      guard let text = element.string, HostRules(allowing: [text]) != nil else {
-        throw refusal(
-          "\(key)[\(index)]", element,
-          "expected a lowercase host name, an address or a network, such as hooks.internal, "
-            + "192.0.2.7 or 10.0.0.0/8")
-      }
-      return text
-    }
+    try optionalList(
+      key, count: 0...HostRules.countMax, of: "hosts and networks",
+      "expected a lowercase host name, an address or a network, such as hooks.internal, "
+        + "192.0.2.7 or 10.0.0.0/8"
+    ) { HostRules(allowing: [$0]) == nil ? nil : $0 }
   }
 
   /// Takes a list of words; `nil` when the key is absent.
@@ -134,12 +132,8 @@ package struct JSONFields {
     guard let value = take(key) else { return nil }
     let labels = (value.array ?? []).compactMap(\.string)
     guard labels.count == value.array?.count, labels.count <= 8,
-      labels.allSatisfy({ label in
-        (1...31).contains(label.utf8.count)
-          && label.utf8.allSatisfy { byte in
-            (0x61...0x7A).contains(byte | 0x20) || (0x30...0x39).contains(byte)
-              || [0x2D, 0x2E, 0x5F].contains(byte)
-          }
+      labels.allSatisfy({
+        (1...31).contains($0.utf8.count) && $0.utf8.allSatisfy(\.isPortableNameByte)
       })
     else {
       throw refusal(

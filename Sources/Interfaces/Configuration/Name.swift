@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// The names that people give to clusters and nodes.
 package enum Name {
   /// Bytes of the longest name.
@@ -5,16 +7,7 @@ package enum Name {
 
   /// Whether a name is neither empty nor long, and made of letters, digits, `-`, `_` and `.`.
   package static func isValid(_ name: String) -> Bool {
-    let isPlain = name.utf8.allSatisfy { byte in
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-        UInt8(ascii: "."):
-        true
-      default: false
-      }
-    }
-    return isPlain && (1...bytesMax).contains(name.utf8.count)
+    name.utf8.allSatisfy(\.isPortableNameByte) && (1...bytesMax).contains(name.utf8.count)
   }
 
   /// Refuses a name that is not valid.

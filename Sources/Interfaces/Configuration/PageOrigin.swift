@@ -33,15 +33,8 @@ enum PageOrigin {
 extension JSONFields {
   /// Takes a list of origins, which may be empty; `nil` when the key is absent.
   mutating func optionalOrigins(_ key: String) throws -> [String]? {
-    guard let value = optionalValue(key) else { return nil }
-    guard let elements = value.array, elements.count <= PageOrigin.countMax else {
-      throw refusal(key, value, "expected a list of up to \(PageOrigin.countMax) origins")
-    }
-    return try elements.enumerated().map { index, element in
-      guard let text = element.string, PageOrigin.isOne(text) else {
-        throw refusal("\(key)[\(index)]", element, PageOrigin.expectation)
-      }
-      return text
+    try optionalList(key, count: 0...PageOrigin.countMax, of: "origins", PageOrigin.expectation) {
+      PageOrigin.isOne($0) ? $0 : nil
     }
   }
 }

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Where a member may be found when none is in reach: a host by name or number, and a port.
 ///
 /// Names are looked up each time, so that members are found again after their addresses changed.
@@ -26,18 +28,10 @@ package struct SeedAddress: Hashable, Sendable, CustomStringConvertible {
     }
     guard let colon = text.lastIndex(of: ":") else { return nil }
     let (name, digits) = (text[..<colon], text[text.index(after: colon)...])
-    let isName = name.utf8.allSatisfy { byte in
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-        UInt8(ascii: "."):
-        true
-      default: false
-      }
-    }
+    let isName = name.utf8.allSatisfy(\.isPortableNameByte)
     // What has no letter was meant as a number, and is none.
     guard isName, name.contains(where: \.isLetter), name.utf8.count <= SeedAddress.nameBytesMax,
-      digits.utf8.allSatisfy({ (48...57).contains($0) }), let port = UInt16(digits), port > 0
+      digits.utf8.allSatisfy(\.isASCIIDigit), let port = UInt16(digits), port > 0
     else { return nil }
     host = String(name)
     self.port = port

@@ -129,7 +129,7 @@ extension MemoryEngine {
       let operations = found.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
-      try record(operations, through: MemoryStore.Place(row: last.row, mark: mark(of: last.fact)))
+      try record(operations, through: ScanCheckpoint(row: last.row, mark: mark(of: last.fact)))
       for (_, fact, operation) in operations { updateCache(operation, fact) }
       indexing.row = last.row
       indexing.spend(found.count, .fact, for: nil)
@@ -137,7 +137,7 @@ extension MemoryEngine {
   }
 
   private func record(
-    _ operations: [(Int64, StoredFact, MemoryOperation)], through place: MemoryStore.Place
+    _ operations: [(Int64, StoredFact, MemoryOperation)], through place: ScanCheckpoint
   ) throws {
     var stale = SortedMap<SpaceID, [MemoryID]>()
     for (_, fact, operation) in operations {

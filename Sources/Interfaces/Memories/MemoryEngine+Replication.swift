@@ -92,7 +92,7 @@ struct StoredReplicas: ReplicaStore {
   func erase(_ space: SpaceID) throws { _ = try store.erase(space) }
 
   func checkpoint() throws -> ScanCheckpoint? {
-    try store.place().map { ScanCheckpoint(row: $0.row, mark: $0.mark) }
+    try store.place()
   }
 
   func record(
@@ -100,7 +100,7 @@ struct StoredReplicas: ReplicaStore {
     expiring: [(memory: MemoryID, milliseconds: UInt64)]
   ) throws {
     try store.note(
-      checkpoint.map { MemoryStore.Place(row: $0.row, mark: $0.mark) },
+      checkpoint,
       missing: missing.map { ($0.memory, $0.space) }, ending: expiring)
   }
 

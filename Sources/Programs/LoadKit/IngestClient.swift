@@ -40,7 +40,7 @@ package struct IngestClient: Sendable {
   private let endpoint: String
   private let workload: IngestWorkload
   private var agent = ""
-  private var headers: [HTTPClientField] = []
+  private var headers: [HTTPField] = []
   /// The first question that the agent has not answered.
   private var next: Int
 
@@ -125,8 +125,8 @@ package struct IngestClient: Sendable {
     let new = AgentRegistration("bench ingest", "Answers to be measured")
     agent = try APIClient(endpoints: [endpoint], persistence: .patient).register(new)
     headers = [
-      HTTPClientField("Content-Type", "application/json"),
-      HTTPClientField("Authorization", "Bearer \(new.token)"),
+      HTTPField("Content-Type", "application/json"),
+      HTTPField("Authorization", "Bearer \(new.token)"),
     ]
     next = 0
   }

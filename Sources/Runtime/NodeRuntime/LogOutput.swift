@@ -127,16 +127,7 @@ enum TransportLog {
   /// A sink for the transport.
   static func sink(_ logger: Logger) -> QUICLogger {
     { level, event, fields in
-      let mapped: LogLevel =
-        switch level {
-        case .debug: .debug
-        case .info: .info
-        case .warning: .warning
-        case .error: .error
-        }
-      var all = [LogField("event", event)]
-      for (name, value) in fields { all.append(LogField(name, value)) }
-      logger.log(mapped, "transport", all)
+      logger.log(level, "transport", [LogField("event", event)] + fields.map(LogField.init))
     }
   }
 }

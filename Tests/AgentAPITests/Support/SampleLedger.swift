@@ -28,7 +28,7 @@ final class SampleLedger: LedgerBackend {
   /// Rows of the final state.
   var rows: [Row] = []
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
-  private(set) var blocks: [LedgerBlock] = []
+  private(set) var blocks: [FinalBlock] = []
 
   init(_ node: TestNode) {
     self.node = node
@@ -42,7 +42,7 @@ final class SampleLedger: LedgerBackend {
     return set
   }
 
-  private func block(_ height: UInt64) -> LedgerBlock {
+  private func block(_ height: UInt64) -> FinalBlock {
     let body = BlockBody(advances: [
       CutAdvance(lane: node.lane, number: height, digest: Digest(words: height, 0, 0, 0))
     ])
@@ -55,7 +55,7 @@ final class SampleLedger: LedgerBackend {
     let block = Block(header: header, body: body)
     let statement = Statement(
       kind: .finalize, chain: chain, epoch: 1, view: height, hash: block.hash)
-    return LedgerBlock(
+    return FinalBlock(
       block: block, certificate: height.isMultiple(of: 2) ? certificate(statement) : nil)
   }
 
@@ -84,7 +84,7 @@ final class SampleLedger: LedgerBackend {
 
   func ledgerBlocks(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[LedgerBlock], ReadFault>) -> Void
+    completion: @escaping (Result<[FinalBlock], ReadFault>) -> Void
   ) {
     let found = blocks.filter { $0.block.header.height >= first }.prefix(count)
     complete(Array(found), completion)
@@ -92,14 +92,14 @@ final class SampleLedger: LedgerBackend {
 
   func ledgerEpochs(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[EpochDescription], ReadFault>) -> Void
+    completion: @escaping (Result<[LedgerEpoch], ReadFault>) -> Void
   ) {
     let second = BlockReference(epoch: 1, view: 0, height: 4, hash: blocks[3].block.hash)
     let epochs = [
-      EpochDescription(
+      LedgerEpoch(
         epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
         validators: validators, handover: nil),
-      EpochDescription(
+      LedgerEpoch(
         epoch: 2, parent: second, validators: validators,
         handover: certificate(
           Handover.statement(chain: chain, boundary: second, next: validators))),

@@ -31,8 +31,8 @@ struct PlaneRig {
     let chain = ChainID(cluster: LaneAuthor.cluster, swarm: LaneAuthor.swarm)
     var stored = StoredChain()
     stored.epochs = [
-      StoredChain.Epoch(
-        number: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
+      LedgerEpoch(
+        epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
         validators: founders)
     ]
     stored.cut = cut

@@ -36,8 +36,8 @@ struct StoredChainTests {
   private static func stored(_ height: UInt64, in epoch: UInt64 = 1) throws -> StoredChain {
     var stored = StoredChain()
     stored.epochs = [
-      StoredChain.Epoch(
-        number: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
+      LedgerEpoch(
+        epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
         validators: try set(1))
     ]
     stored.recent = blocks(height, in: epoch)
@@ -77,7 +77,7 @@ struct StoredChainTests {
     var stored = try Self.stored(10)
     let parent = BlockReference(epoch: 2, view: 0, height: 10, hash: Self.root(99))
     stored.epochs.append(
-      StoredChain.Epoch(number: 2, parent: parent, validators: try Self.set(2)))
+      LedgerEpoch(epoch: 2, parent: parent, validators: try Self.set(2)))
     let recovery = stored.recovery(votes: [], isAmnesiac: false)
     #expect(recovery.engine.epoch == 2 && recovery.engine.genesis == parent)
     #expect(recovery.engine.validators == (try Self.set(2)))
@@ -92,7 +92,7 @@ struct StoredChainTests {
       let parent = BlockReference(
         epoch: epoch, view: 0, height: epoch * 2, hash: Self.root(epoch))
       stored.epochs.append(
-        StoredChain.Epoch(number: epoch, parent: parent, validators: try Self.set(epoch)))
+        LedgerEpoch(epoch: epoch, parent: parent, validators: try Self.set(epoch)))
     }
     #expect(stored.unconfirmed?.epoch == 1)
     let end = try #require(stored.unconfirmed)
@@ -115,15 +115,15 @@ struct StoredChainTests {
     #expect(stored.recovery(votes: [], isAmnesiac: false).engine.changeHeight == 5)
     let parent = BlockReference(epoch: 2, view: 0, height: 9, hash: Self.root(99))
     stored.epochs.append(
-      StoredChain.Epoch(number: 2, parent: parent, validators: try Self.set(2)))
+      LedgerEpoch(epoch: 2, parent: parent, validators: try Self.set(2)))
     #expect(stored.recovery(votes: [], isAmnesiac: false).engine.changeHeight == nil)
   }
 
   @Test func `an epoch that no executed block has begun is not entered`() throws {
     var stored = try Self.stored(9)
     stored.epochs.append(
-      StoredChain.Epoch(
-        number: 2, parent: BlockReference(epoch: 2, view: 0, height: 10, hash: .zero),
+      LedgerEpoch(
+        epoch: 2, parent: BlockReference(epoch: 2, view: 0, height: 10, hash: .zero),
         validators: try Self.set(2)))
     let recovery = stored.recovery(votes: [], isAmnesiac: false)
     #expect(recovery.engine.epoch == 1 && recovery.engine.tip?.header.height == 9)
@@ -133,8 +133,8 @@ struct StoredChainTests {
     var stored = try Self.stored(60, in: 6)
     for number in 2...6 {
       stored.epochs.append(
-        StoredChain.Epoch(
-          number: UInt64(number),
+        LedgerEpoch(
+          epoch: UInt64(number),
           parent: BlockReference(
             epoch: UInt64(number), view: 0, height: UInt64(number - 1) * 10, hash: .zero),
           validators: try Self.set(UInt64(number))))

@@ -6,7 +6,7 @@ struct Disk {
   /// What survives a crash for sure.
   private(set) var recovery: ControlRecovery
   /// Writes under way, oldest first.
-  private var pending: [RaftWrite] = []
+  private var pending: [ControlWrite] = []
 
   init(life: UInt64 = 0) {
     recovery = ControlRecovery(life: life)
@@ -17,7 +17,7 @@ struct Disk {
     self.recovery = recovery
   }
 
-  mutating func begin(_ write: RaftWrite) {
+  mutating func begin(_ write: ControlWrite) {
     pending.append(write)
   }
 
@@ -50,7 +50,7 @@ struct Disk {
     return recovery.entries[Int(index - first.index)].term == term
   }
 
-  private static func carryOut(_ write: RaftWrite, on recovery: inout ControlRecovery) {
+  private static func carryOut(_ write: ControlWrite, on recovery: inout ControlRecovery) {
     var step = ControlWrite(sequence: write.sequence)
     write.fill(&step)
     if let hardState = step.hardState { recovery.hardState = hardState }

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Unicode normalization (UAX #15) and case folding by the tables of `UnicodeData`: the same on
 /// every node, whatever its standard library knows.
 package enum Normalization {
@@ -133,13 +135,7 @@ private struct Compositions {
   subscript(first: UInt32, second: UInt32) -> UInt32? {
     guard second >= 0x300 else { return nil }
     let pair = UInt64(first) << 32 | UInt64(second)
-    var low = 0
-    var high = pairs.count
-    while low < high {
-      let middle = (low + high) / 2
-      if pairs[middle] < pair { low = middle + 1 } else { high = middle }
-    }
-    return low < pairs.count && pairs[low] == pair ? wholes[low] : nil
+    return pairs.binarySearch(for: pair) { $0 }.map { wholes[$0] }
   }
 }
 

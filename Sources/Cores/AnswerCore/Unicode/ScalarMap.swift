@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// A map from Unicode scalars to short lists of numbers, unpacked once from text.
 ///
 /// The text is a list of numbers, five bits a character from `0` on, the lowest first; 32 is added
@@ -53,14 +55,7 @@ struct ScalarMap {
   /// The place of a scalar's list, if it has one. O(log 256).
   func place(of scalar: UInt32) -> Int? {
     let page = Int(scalar >> 8)
-    var low = Int(pages[page])
-    var high = Int(pages[page + 1])
-    while low < high {
-      let middle = (low + high) / 2
-      if scalars[middle] == scalar { return middle }
-      if scalars[middle] < scalar { low = middle + 1 } else { high = middle }
-    }
-    return nil
+    return (Int(pages[page])..<Int(pages[page + 1])).binarySearch(for: scalar) { scalars[$0] }
   }
 
   /// The list at a place.

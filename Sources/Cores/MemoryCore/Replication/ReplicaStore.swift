@@ -32,19 +32,6 @@ package struct MemoryFact: Sendable {
   }
 }
 
-/// A checkpoint of the scan that compares cards with stored texts.
-package struct ScanCheckpoint: Hashable, Sendable {
-  /// The last fact that was scanned.
-  package let row: Int64
-  /// A fingerprint of that fact and of the spaces that the node replicated.
-  package let mark: [UInt8]
-
-  package init(row: Int64, mark: [UInt8]) {
-    self.row = row
-    self.mark = mark
-  }
-}
-
 /// The local state that `MemoryReplication` reads and changes: facts, encrypted texts and keys.
 ///
 /// A change is visible at once and durable when the driver has synced the store. A crash may lose

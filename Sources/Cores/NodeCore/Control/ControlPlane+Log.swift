@@ -166,10 +166,10 @@ extension ControlPlane {
   // MARK: Steps
 
   /// Adds a write of the log to the turn's step.
-  private mutating func addStep(_ write: RaftWrite, into effects: inout ControlPlaneEffects) {
+  private mutating func addStep(_ write: ControlWrite, into effects: inout ControlPlaneEffects) {
     precondition(effects.write == nil, "C4: a step is made before the last one was taken")
-    var step = ControlWrite(sequence: nextStep)
-    write.fill(&step)
+    var step = write
+    step.sequence = nextStep
     step.incarnation = incarnationWanted
     hand(step, raft: write.sequence, into: &effects)
   }

@@ -139,7 +139,7 @@ package struct FinalityPlaneEffects: Sendable {
   /// Messages, in order per peer.
   package var sends: [(peer: PeerIndex, message: FinalityMessage)] = []
   /// A step of the vote journal to make durable, after all earlier ones.
-  package var journal: JournalStep?
+  package var journal: VoteStep?
   /// Blocks to execute after all earlier ones, whose bundles are on this node's disk; the last one
   /// has a certificate.
   package var execute: [FinalizedBlock] = []

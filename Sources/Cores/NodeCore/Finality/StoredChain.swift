@@ -11,30 +11,8 @@ package struct StoredChain: Sendable {
   /// Heights whose roots are remembered.
   package static let rootsMax: UInt64 = 17
 
-  /// An epoch and what it follows.
-  package struct Epoch: Sendable {
-    /// The number.
-    package let number: UInt64
-    /// The block before, with the epoch's own number and view 0.
-    package let parent: BlockReference
-    /// The validators.
-    package let validators: ValidatorSet
-    /// A quorum's word on the end of the epoch before, once it is here.
-    package var handover: Certificate?
-
-    package init(
-      number: UInt64, parent: BlockReference, validators: ValidatorSet,
-      handover: Certificate? = nil
-    ) {
-      self.number = number
-      self.parent = parent
-      self.validators = validators
-      self.handover = handover
-    }
-  }
-
   /// All epochs, ascending; the first has the founders, and the chain's name for its parent.
-  package var epochs: [Epoch] = []
+  package var epochs: [LedgerEpoch] = []
   /// The latest executed blocks, ascending, at most `recentMax`.
   package var recent: [FinalizedBlock] = []
   /// The latest execution roots, ascending, at most `rootsMax`; the last one is the last block's,

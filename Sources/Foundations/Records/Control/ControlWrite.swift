@@ -3,8 +3,9 @@
 /// The parts of one step are carried out in the order in which they are declared here. A step is
 /// durable when all of it is, and only after all earlier steps.
 package struct ControlWrite: Sendable {
-  /// Numbers steps from 1 without gaps in one run of a node.
-  package let sequence: UInt64
+  /// Numbers steps from 1 without gaps in one run. Raft counts its own, and the control plane
+  /// renumbers them among all steps of the node.
+  package var sequence: UInt64
   /// The incarnation that membership may announce once this is durable.
   package var incarnation: UInt64?
   /// Term, vote and commit; before any entry of that term.

@@ -90,7 +90,8 @@ package struct Reconfiguration: Hashable, Sendable {
     guard !(added.isEmpty && removed.isEmpty) else { throw .invalid("a change of nothing") }
   }
 
-  private static func readNodes(
+  /// Decodes a strictly ascending list of nodes.
+  package static func readNodes(
     _ span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> [NodeID] {
     let count = try cursor.readCount(span, limit: nodesMax, bytesEach: 32)

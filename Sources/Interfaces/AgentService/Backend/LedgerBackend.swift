@@ -16,11 +16,11 @@ package protocol LedgerBackend: ReceiptBackend {
   /// fewer, or none, where the chain ends.
   func ledgerBlocks(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[LedgerBlock], ReadFault>) -> Void)
+    completion: @escaping (Result<[FinalBlock], ReadFault>) -> Void)
   /// Gives epochs from a number on, ascending and gapless, at most `count` of them (1 to 64).
   func ledgerEpochs(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[EpochDescription], ReadFault>) -> Void)
+    completion: @escaping (Result<[LedgerEpoch], ReadFault>) -> Void)
 
   /// Gives what the blocks above a height led to, in order: whole blocks, about `limit` events, and
   /// at least one block where there is one. All events up to the height `through` are told then.
@@ -104,42 +104,6 @@ package struct LedgerHead: Hashable, Sendable {
     self.executedHeight = executedHeight
     self.executedRoot = executedRoot
     self.provenHeight = provenHeight
-  }
-}
-
-/// A final block, with the certificate that finalized it by itself, if there is one.
-package struct LedgerBlock: Hashable, Sendable {
-  /// The block.
-  package var block: Block
-  /// A quorum's `finalize` for exactly this block; `nil` when it is final through a descendant.
-  package var certificate: Certificate?
-
-  package init(block: Block, certificate: Certificate?) {
-    self.block = block
-    self.certificate = certificate
-  }
-}
-
-/// The validators of an epoch, and who vouches for them.
-package struct EpochDescription: Hashable, Sendable {
-  /// The epoch.
-  package var epoch: UInt64
-  /// The height and the hash of the block that ended the epoch before; 0 and the chain's name for
-  /// the first.
-  package var parent: BlockReference
-  /// Its validators.
-  package var validators: ValidatorSet
-  /// The certificate by which those before handed over; `nil` for the first epoch, and until a
-  /// quorum has signed.
-  package var handover: Certificate?
-
-  package init(
-    epoch: UInt64, parent: BlockReference, validators: ValidatorSet, handover: Certificate?
-  ) {
-    self.epoch = epoch
-    self.parent = parent
-    self.validators = validators
-    self.handover = handover
   }
 }
 

@@ -122,7 +122,7 @@ extension LedgerHandler {
     }
   }
 
-  fileprivate func getBlock() throws(APIProblem) -> Deferred<LedgerBlock> {
+  fileprivate func getBlock() throws(APIProblem) -> Deferred<FinalBlock> {
     let height = try context.height()
     let ledger = try service.finalLedger()
     return try found { ledger.ledgerBlocks(from: height, count: 1, completion: $0) }.map {

@@ -39,11 +39,11 @@ extension LedgerHead: DescribedObject {
   ]
 }
 
-extension LedgerBlock: DescribedObject {
+extension FinalBlock: DescribedObject {
   private var header: BlockHeader { block.header }
 
   package static var title: String? { "LedgerBlock" }
-  package static let properties: [Property<LedgerBlock>] = [
+  package static let properties: [Property<FinalBlock>] = [
     Property("height") { $0.header.height }, Property("hash") { $0.block.hash },
     Property("epoch") { $0.header.epoch },
     Property("view", note: "The BFT view in which the block was proposed.") { $0.header.view },
@@ -117,9 +117,9 @@ private struct TransactionView: DescribedObject {
   ]
 }
 
-extension EpochDescription: DescribedObject {
+extension LedgerEpoch: DescribedObject {
   package static var title: String? { "LedgerEpoch" }
-  package static let properties: [Property<EpochDescription>] = [
+  package static let properties: [Property<LedgerEpoch>] = [
     Property("epoch") { $0.epoch },
     Property("parentHeight", note: "The previous epoch's last height; 0 for the first epoch.") {
       $0.parent.height
@@ -137,7 +137,7 @@ extension EpochDescription: DescribedObject {
 
 /// Final blocks in their order.
 struct BlockList: DescribedObject {
-  let blocks: [LedgerBlock]
+  let blocks: [FinalBlock]
   let next: UInt64?
 
   static var title: String? { "LedgerBlockList" }
@@ -151,7 +151,7 @@ struct BlockList: DescribedObject {
 
 /// Epochs in their order.
 struct EpochList: DescribedObject {
-  let epochs: [EpochDescription]
+  let epochs: [LedgerEpoch]
   let next: UInt64?
 
   static var title: String? { "LedgerEpochList" }

@@ -50,7 +50,7 @@ struct DecimalNumber: Equatable {
       case UInt8(ascii: "-"): isNegative = true
       case UInt8(ascii: "."): isFraction = true
       case UInt8(ascii: "e"), UInt8(ascii: "E"):
-        exponent = DecimalNumber.exponent(text[(index + 1)...])
+        exponent = JSONDecimal.exponent(in: text[(index + 1)...])
         break scan
       default:
         if isFraction { pointDigits += 1 }
@@ -60,11 +60,7 @@ struct DecimalNumber: Equatable {
     // The number is digits * 10^(exponent - pointDigits); its millionths keep this many digits.
     let kept = digits.count + exponent - pointDigits + 6
     var magnitude: UInt64 = 0
-    var isCut = false
-    for (index, digit) in digits.enumerated() where index >= kept && digit != 0 {
-      isCut = true
-      break
-    }
+    let isCut = digits.dropFirst(max(kept, 0)).contains { $0 != 0 }
     if !digits.isEmpty && kept > 20 {
       self.init(millionths: .max, isCut: true, isNegative: isNegative)
       return
@@ -82,17 +78,4 @@ struct DecimalNumber: Equatable {
     self.init(millionths: magnitude, isCut: isCut, isNegative: isNegative)
   }
 
-  /// Reads an exponent, held within ±1,000,000, far beyond what can matter.
-  private static func exponent(_ digits: ArraySlice<UInt8>) -> Int {
-    var value = 0
-    var isNegative = false
-    for byte in digits {
-      switch byte {
-      case UInt8(ascii: "-"): isNegative = true
-      case UInt8(ascii: "+"): continue
-      default: value = min(value * 10 + Int(byte - UInt8(ascii: "0")), 1_000_000)
-      }
-    }
-    return isNegative ? -value : value
-  }
 }

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import JSONText
 internal import ProgramKit
 
@@ -76,16 +77,7 @@ struct SizeEstimate: Sendable {
     _ load: Workload, last: Int, _ condition: (SizeEstimate) -> Bool
   ) -> Int? {
     guard condition(SizeEstimate(load, days: Double(last))) else { return nil }
-    var (before, after) = (-1, last)
-    while after - before > 1 {
-      let middle = (before + after) / 2
-      if condition(SizeEstimate(load, days: Double(middle))) {
-        after = middle
-      } else {
-        before = middle
-      }
-    }
-    return after
+    return (0..<last).partitionPoint { !condition(SizeEstimate(load, days: Double($0))) }
   }
 }
 

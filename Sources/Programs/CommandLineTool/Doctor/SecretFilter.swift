@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Platform
 internal import Configuration
 
@@ -45,13 +46,5 @@ struct SecretFilter {
   }
 
   /// Whether a byte may be part of a token.
-  private static func isPart(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "z"),
-      UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "_"), UInt8(ascii: "-"),
-      UInt8(ascii: "."):
-      true
-    default: false
-    }
-  }
+  private static func isPart(_ byte: UInt8) -> Bool { byte.isPortableNameByte }
 }

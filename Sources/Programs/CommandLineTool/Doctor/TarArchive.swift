@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Files in one, as `tar` reads them (POSIX.1-1988, ustar).
 struct TarArchive: Sendable {
   private static let blockByteCount = 512
@@ -24,8 +26,7 @@ struct TarArchive: Sendable {
       for (index, byte) in text.utf8.enumerated() { header[place + index] = byte }
     }
     func octal(_ number: UInt64, _ digits: Int) -> String {
-      let text = String(number, radix: 8)
-      return String(repeating: "0", count: max(0, digits - text.count)) + text
+      String(number, radix: 8).zeroPadded(to: digits)
     }
     write(name, at: 0)
     write(octal(isDirectory ? 0o700 : 0o600, 7), at: 100)

@@ -132,7 +132,7 @@ package final class MCPBridge: Sendable {
     var reason = ""
     for (index, place) in places.enumerated() {
       let shown = index < endpoints.count ? position : nil
-      let seen = shown.map { [HTTPClientField("X-Position", $0)] } ?? []
+      let seen = shown.map { [HTTPField("X-Position", $0)] } ?? []
       request.hear()
       let end = ask(endpoints[place], request, fields + seen, line)
       if request.isCancelled { return }
@@ -176,7 +176,7 @@ package final class MCPBridge: Sendable {
 
   /// Asks one node. Whatever comes before the answer is handed on at once.
   private func ask(
-    _ endpoint: String, _ request: MCPRequest, _ headers: [HTTPClientField], _ line: [UInt8]
+    _ endpoint: String, _ request: MCPRequest, _ headers: [HTTPField], _ line: [UInt8]
   ) -> End {
     var body = MCPAnswer()
     var answer: (JSONValue, [UInt8])?
@@ -225,23 +225,23 @@ package final class MCPBridge: Sendable {
   /// The header fields of a request, which say what its body says.
   private func headers(
     of message: JSONValue, _ method: String, _ version: String?
-  ) -> [HTTPClientField] {
+  ) -> [HTTPField] {
     let parameters = message["params"]
     var fields = [
-      HTTPClientField("Content-Type", "application/json"),
-      HTTPClientField("Accept", "application/json, text/event-stream"),
-      HTTPClientField("Idempotency-Key", APIClient.freshKey()),
+      HTTPField("Content-Type", "application/json"),
+      HTTPField("Accept", "application/json, text/event-stream"),
+      HTTPField("Idempotency-Key", APIClient.freshKey()),
     ]
-    if let token { fields.append(HTTPClientField("Authorization", "Bearer \(token)")) }
+    if let token { fields.append(HTTPField("Authorization", "Bearer \(token)")) }
     let stated = parameters?["_meta"]?["io.modelcontextprotocol/protocolVersion"]?.string
     if let version = stated ?? (method == "initialize" ? nil : version) {
-      fields.append(HTTPClientField("MCP-Protocol-Version", MCPBridge.encoded(version)))
+      fields.append(HTTPField("MCP-Protocol-Version", MCPBridge.encoded(version)))
     }
     guard stated != nil else { return fields }
-    fields.append(HTTPClientField("Mcp-Method", MCPBridge.encoded(method)))
+    fields.append(HTTPField("Mcp-Method", MCPBridge.encoded(method)))
     let name = method == "resources/read" ? parameters?["uri"] : parameters?["name"]
     if let name = name?.string {
-      fields.append(HTTPClientField("Mcp-Name", MCPBridge.encoded(name)))
+      fields.append(HTTPField("Mcp-Name", MCPBridge.encoded(name)))
     }
     return fields
   }

@@ -86,12 +86,12 @@ package struct ChatModel: Sendable {
     return .object(members + options)
   }
 
-  private var headers: [HTTPClientField] {
+  private var headers: [HTTPField] {
     let common = [
-      HTTPClientField("Content-Type", "application/json"),
-      HTTPClientField("User-Agent", "\(ThisProgram.name)/\(ThisProgram.version)"),
+      HTTPField("Content-Type", "application/json"),
+      HTTPField("User-Agent", "\(ThisProgram.name)/\(ThisProgram.version)"),
     ]
-    return common + (source.key.map { [HTTPClientField("Authorization", "Bearer \($0)")] } ?? [])
+    return common + (source.key.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
   }
 
   private func fault(_ response: HTTPClientResponse, now: Int) -> ModelFault {

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Platform
 
 /// What a node's metrics say of the blocks it holds, and of its loop.
@@ -70,10 +71,7 @@ package struct FinalityView: Hashable, Sendable {
   }
 
   /// The root's digits.
-  package var rootText: String {
-    let digits = String(executedRoot, radix: 16)
-    return String(repeating: "0", count: max(0, 12 - digits.count)) + digits
-  }
+  package var rootText: String { String(executedRoot, radix: 16).zeroPadded(to: 12) }
 }
 
 /// What all nodes have come to when nothing is left to be made final.

@@ -102,7 +102,7 @@ final class WebhookSender: WebhookBackend {
     begunPoster().post(
       HTTPPost(
         number: postCount, url: message.url, host: message.host, line: message.line,
-        headers: message.headers.map { HTTPClientField($0.name, $0.value) }, body: message.body))
+        headers: message.headers.map { HTTPField($0.name, $0.value) }, body: message.body))
   }
 
   private func begunPoster() -> HTTPPoster {

@@ -177,10 +177,7 @@ enum FinalityStart {
     let reads = state.database.reads
     let height = state.ledger.height
     var chain = StoredChain()
-    chain.epochs = try reads.epochs().map {
-      StoredChain.Epoch(
-        number: $0.epoch, parent: $0.parent, validators: $0.validators, handover: $0.handover)
-    }
+    chain.epochs = try reads.epochs()
     // Height 0 has one where the chain began with a state.
     for earlier in (height - min(height, StoredChain.rootsMax - 1))...height {
       if let executed = try reads.executed(at: earlier) {

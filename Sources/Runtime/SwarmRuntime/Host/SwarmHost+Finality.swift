@@ -40,10 +40,7 @@ extension SwarmHost {
 
   func carryOut(_ effects: FinalityPlaneEffects) {
     if let step = effects.journal {
-      finality.stepsHeld.append(
-        VoteStep(
-          sequence: step.sequence, records: step.records, isCheckpoint: step.isCheckpoint,
-          endsAmnesia: step.endsAmnesia))
+      finality.stepsHeld.append(step)
       handVotes()
     }
     guard isRunning else { return }

@@ -69,7 +69,7 @@ extension SwarmHost: LedgerBackend {
 
   package func ledgerBlocks(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[LedgerBlock], ReadFault>) -> Void
+    completion: @escaping (Result<[FinalBlock], ReadFault>) -> Void
   ) {
     readLedger(completion) { (reads) throws(LedgerError) in
       let found = try reads.blocks(from: first, count: UInt64(clamping: count))
@@ -78,22 +78,19 @@ extension SwarmHost: LedgerBackend {
         defer { byteCount += Int(final.block.header.bodyByteCount) }
         return byteCount <= SwarmHost.pageBytesMax
       }
-      return page.map { LedgerBlock(block: $0.block, certificate: $0.certificate) }
+      return Array(page)
     }
   }
 
   package func ledgerEpochs(
     from first: UInt64, count: Int,
-    completion: @escaping (Result<[EpochDescription], ReadFault>) -> Void
+    completion: @escaping (Result<[LedgerEpoch], ReadFault>) -> Void
   ) {
     readLedger(completion) { (reads) throws(LedgerError) in
-      var epochs: [EpochDescription] = []
+      var epochs: [LedgerEpoch] = []
       var number = max(first, LedgerTrust.firstEpoch)
       while epochs.count < count, let epoch = try reads.epoch(number) {
-        epochs.append(
-          EpochDescription(
-            epoch: epoch.epoch, parent: epoch.parent, validators: epoch.validators,
-            handover: epoch.handover))
+        epochs.append(epoch)
         number += 1
       }
       return epochs

@@ -27,7 +27,7 @@ package final class EmbeddingClient {
 
   private let settings: EmbeddingSettings
   private let connection: HTTPConnection
-  private var headers = [HTTPClientField("Content-Type", "application/json")]
+  private var headers = [HTTPField("Content-Type", "application/json")]
   private var endpoints: [String]
 
   init(_ settings: EmbeddingSettings, key: String?, isCancelled: @escaping @Sendable () -> Bool) {
@@ -35,7 +35,7 @@ package final class EmbeddingClient {
     connection = HTTPConnection(
       responseBytesMax: 16 << 20, proxies: HTTPProxies { getenv($0).map { String(cString: $0) } },
       isCancelled: isCancelled)
-    if let key { headers.append(HTTPClientField("Authorization", "Bearer \(key)")) }
+    if let key { headers.append(HTTPField("Authorization", "Bearer \(key)")) }
   }
 
   /// Embeds texts so that no bad one affects another. If their request fails, a probe tells a

@@ -1,5 +1,3 @@
-internal import Records
-
 /// Records of the vote journal that are written as one and reported as one.
 package struct VoteStep: Hashable, Sendable {
   /// Bytes of the largest record.
@@ -34,5 +32,5 @@ package struct VoteStep: Hashable, Sendable {
   }
 
   /// What the step takes of the queue, in bytes.
-  var byteCount: Int { records.reduce(64) { $0 + $1.count + 8 } }
+  package var byteCount: Int { records.reduce(64) { $0 + $1.count + 8 } }
 }

@@ -1,0 +1,19 @@
+extension UInt8 {
+  /// Whether the byte is an ASCII digit.
+  @inlinable public var isASCIIDigit: Bool { (0x30...0x39).contains(self) }
+
+  /// Whether the byte is an ASCII letter or digit.
+  @inlinable public var isASCIIAlphanumeric: Bool {
+    isASCIIDigit || (0x61...0x7a).contains(self | 0x20)
+  }
+
+  /// Whether the byte is in POSIX's portable filename set: a letter, a digit, `-`, `.` or `_`.
+  package var isPortableNameByte: Bool { isASCIIAlphanumeric || "-._".utf8.contains(self) }
+}
+
+extension String {
+  /// The text with leading zeros, at least `width` bytes long.
+  package func zeroPadded(to width: Int) -> String {
+    String(repeating: "0", count: Swift.max(0, width - utf8.count)) + self
+  }
+}
