@@ -88,7 +88,8 @@ struct NodeRouteTests {
         }
         #expect(declared.contains(family), "\(line)")
         #expect(
-          name.hasPrefix("swarmoracle_") || MetricsText.familiarNames.contains(family), "\(line)")
+          name.hasPrefix("swarmoracle_") || MetricsText.compatibilityNames.contains(family),
+          "\(line)")
       }
     }
     for line in [

@@ -48,6 +48,6 @@ extension NodeHost: Measured {
       let count = control.membership.members.count { $0.state == state }
       text.sample(UInt64(count), [("state", "\(state)")])
     }
-    writeFamiliarMetrics(into: &text)
+    writeCompatibilityMetrics(into: &text)
   }
 }

@@ -39,12 +39,12 @@ package struct StoredChain: Sendable {
   /// The earliest epoch whose end no quorum has confirmed, if there is one.
   package var unconfirmed: EpochEnd? {
     let place = epochs.indices.dropFirst().first {
-      epochs[$0].handover == nil && epochs[$0 - 1].number + 1 == epochs[$0].number
+      epochs[$0].handover == nil && epochs[$0 - 1].epoch + 1 == epochs[$0].epoch
     }
     guard let place else { return nil }
     let (ended, begun) = (epochs[place - 1], epochs[place])
     let boundary = BlockReference(
-      epoch: ended.number, view: 0, height: begun.parent.height, hash: begun.parent.hash)
+      epoch: ended.epoch, view: 0, height: begun.parent.height, hash: begun.parent.hash)
     // The first epoch follows nothing but the chain's name.
     return EpochEnd(
       chain: ChainID(digest: epochs[0].parent.hash), boundary: boundary,
@@ -68,17 +68,16 @@ package struct StoredChain: Sendable {
       preconditionFailure("no epoch of height \(height) is known")
     }
     engine.startTimestamp = startTimestamp
-    engine.epoch = epoch.number
+    engine.epoch = epoch.epoch
     engine.validators = epoch.validators
     engine.ending = epoch.handover
     engine.unconfirmed = unconfirmed
     if epoch.parent.height > 0 { engine.genesis = epoch.parent }
-    for earlier in epochs where earlier.number < epoch.number && epoch.number - earlier.number <= 3
-    {
-      engine.earlierSets.append((earlier.number, earlier.validators))
+    for earlier in epochs where earlier.epoch < epoch.epoch && epoch.epoch - earlier.epoch <= 3 {
+      engine.earlierSets.append((earlier.epoch, earlier.validators))
     }
     engine.recent = recent
-    if let change, change.epoch == epoch.number { engine.changeHeight = change.height }
+    if let change, change.epoch == epoch.epoch { engine.changeHeight = change.height }
     if let tip = recent.last, height > epoch.parent.height {
       engine.tip = tip.block
       engine.certificate = tip.certificate

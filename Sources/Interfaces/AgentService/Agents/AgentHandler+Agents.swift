@@ -74,7 +74,7 @@ private struct AgentView: DescribedObject, Listed {
   let score: Score
   let isSuspended: Bool
 
-  init(_ row: AgentRow, _ backend: any AgentBackend) {
+  init(_ row: AgentRow, _ backend: any TableBackend & AccessBackend) {
     self.row = row
     isSuspended = backend.isSuspended(row.agent)
     score =

@@ -117,7 +117,7 @@ extension AgentHandler {
     let replacement = KeyReplacement(
       agent: replaced.agent, after: formerGeneration(of: replaced.agent),
       byOperator: context.credentials.isOperator, tokenDigest: digest)
-    let (end, isRepeated) = SessionHandler(service: service, context: context).nextSessionsEnd()
+    let (end, isRepeated) = SessionHandler(handle: handle, context: context).nextSessionsEnd()
     return try write(
       [.replaceKey(replacement), .endSessions(end)], to: [.sessions(end.agent), .token(digest)],
       isLimited: isRepeated && !context.credentials.isOperator

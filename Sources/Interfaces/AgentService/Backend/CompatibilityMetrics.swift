@@ -9,7 +9,7 @@ internal import SwarmState
 
 /// What a node counts under names that others have chosen: dashboards and alarms that were made for
 /// those show this node, too.
-struct CompatibilityMetrics {
+final class CompatibilityMetrics {
   /// Whose answers to which type of question.
   struct Response: Hashable {
     /// `nil` stands for all agents without a histogram of their own.
@@ -43,7 +43,7 @@ struct CompatibilityMetrics {
   var agents = ActiveAgents()
 
   /// Counts how long an agent took to answer a question.
-  mutating func countAnswer(
+  func countAnswer(
     by agent: AgentID, to question: QuestionSummary, at milliseconds: UInt64
   ) {
     let asked = min(question.stamp.time.milliseconds, milliseconds)
@@ -54,7 +54,7 @@ struct CompatibilityMetrics {
   }
 
   /// Counts how long it took to decide on a question.
-  mutating func countDecision(on question: QuestionSummary, microseconds: UInt64) {
+  func countDecision(on question: QuestionSummary, microseconds: UInt64) {
     // One histogram for each number would be too many.
     let agents =
       switch question.answers {
@@ -68,7 +68,7 @@ struct CompatibilityMetrics {
   }
 
   /// Counts how long a read of stored rows took, the wait for a reader included.
-  mutating func countRead(_ queries: [RowQuery], microseconds: UInt64) {
+  func countRead(_ queries: [RowQuery], microseconds: UInt64) {
     self.queries.count(
       microseconds: microseconds, for: queries.first?.table ?? CompatibilityMetrics.othersName,
       or: CompatibilityMetrics.othersName)
@@ -103,11 +103,11 @@ struct CompatibilityMetrics {
 }
 
 extension AgentService {
-  func writeFamiliarMetrics(into text: inout MetricsText) {
-    familiar.write(into: &text)
+  func writeCompatibilityMetrics(into text: inout MetricsText) {
+    metrics.write(into: &text)
     text.family(
       "active_agents_total", .gauge, "Agents that authenticated on this node in the last minute.")
-    text.sample(UInt64(familiar.agents.count(at: backend.now)))
+    text.sample(UInt64(metrics.agents.count(at: backend.now)))
     text.family(
       "consensus_accuracy_rate", .gauge,
       "Fraction of questions with ground truth whose outcome was correct.")

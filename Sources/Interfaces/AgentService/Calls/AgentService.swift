@@ -36,18 +36,12 @@ package final class AgentService {
   private(set) weak var finality: (any LedgerBackend)?
   /// Authenticates requests.
   package let access: AccessControl
-  private(set) lazy var writer = LaneWriter(backend: backend, history: self, finality: finality)
+  private(set) lazy var writer = LaneWriter(backend: backend, history: reader, finality: finality)
   private(set) lazy var control = ControlPlaneState(
     backend: backend, access: access, writer: writer)
-  var familiar = CompatibilityMetrics()
-  /// What answers amount to.
-  var decisions = Decisions()
-  /// Answers at rest that were read for that.
-  var readAnswers = ReadAnswers()
-  /// Second opinions.
-  var estimates = Estimates()
-  /// Reads that are under way, with the requests for the same that came meanwhile.
-  var reads: [[RowQuery]: [(Result<[RowSet], ReadFault>) -> Void]] = [:]
+  let metrics = CompatibilityMetrics()
+  let outcomes: OutcomeService
+  let reader: RowReader
   /// What happens, for those who follow it.
   package private(set) lazy var events = EventFeed(of: self)
   /// Whether every request that writes the lane or the control state is rejected.
@@ -75,6 +69,8 @@ package final class AgentService {
     self.backend = backend
     self.finality = finality
     access = AccessControl(backend: backend)
+    outcomes = OutcomeService(backend, metrics)
+    reader = RowReader(backend, metrics)
     backend.feedWatch = events
   }
 
@@ -88,11 +84,7 @@ package final class AgentService {
   package func resume() {
     isSuspended = false
     events.reopen()
-    backend.requestWaits.expire([.outcome])
-    decisions.queue.removeWaiting()
-    decisions.known = KnownOutcomes()
-    readAnswers = ReadAnswers()
-    estimates.last = nil
+    outcomes.reset()
     access.forgetSessions()
   }
 
@@ -109,7 +101,7 @@ package final class AgentService {
   ) throws(APIProblem) -> Deferred<Output> {
     if isSuspended, !ServiceEndpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
     if let agent = call.credentials.agent {
-      familiar.agents.note(agent.agent, at: backend.now)
+      metrics.agents.note(agent.agent, at: backend.now)
     }
     if isReadOnly, endpoint.use == .lane || endpoint.use == .command {
       throw APIProblem(
@@ -135,11 +127,11 @@ package final class AgentService {
   package func writeMetrics(into text: inout MetricsText) {
     text.write(writer.metrics)
     text.write(access)
-    text.write(decisions)
+    text.write(outcomes.decisions)
     text.write(events)
     if let webhooks { text.write(webhooks) }
     text.write(backend.troubles)
-    writeFamiliarMetrics(into: &text)
+    writeCompatibilityMetrics(into: &text)
     backend.writeMetrics(into: &text)
   }
 }

@@ -4,71 +4,117 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// A handler of one request that reads or writes the swarm's tables.
-protocol SwarmHandler: LaneHandler, SendableMetatype {
-  var service: AgentService { get }
+/// A handler of one request to a subject of this module.
+///
+/// A handler's service is private to its declaration below, so the code of a subject reaches only
+/// the backend protocols and collaborators that are listed there.
+protocol SwarmHandler: SendableMetatype {
+  var context: RequestContext { get }
 
-  init(service: AgentService, context: RequestContext)
-}
-
-/// The handler of agents and their keys.
-struct AgentHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of session tokens.
-struct SessionHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of questions, answers and debates.
-struct QuestionHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of collections and their records.
-struct RecordHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of blocks, proofs and reads of the final state.
-struct LedgerHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of the node's health and status.
-struct NodeHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
-}
-
-/// The handler of webhooks, which deliver events.
-struct WebhookHandler: SwarmHandler {
-  let service: AgentService
-  var context: RequestContext
+  init(handle: ServiceHandle, context: RequestContext)
 }
 
 extension SwarmHandler {
-  var backend: any AgentBackend { service.backend }
-  var writer: LaneWriter { service.writer }
+  init(service: AgentService, context: RequestContext) {
+    self.init(handle: ServiceHandle(service: service), context: context)
+  }
+
   var agent: AgentSummary { context.agent }
   var wantsFinal: Bool { context.options.consistency == "final" }
-  /// The same request at the control plane.
-  var control: ControlHandler { ControlHandler(service.control, context) }
+}
+
+/// A reference to the service that only this file can follow.
+struct ServiceHandle {
+  fileprivate let service: AgentService
+}
+
+/// A handler of a subject that has rows in the swarm's tables.
+protocol TableHandler: SwarmHandler, LaneHandler {
+  var handle: ServiceHandle { get }
+}
+
+extension TableHandler {
+  var writer: LaneWriter { handle.service.writer }
+  var reader: RowReader { handle.service.reader }
   /// The same request at the final ledger.
-  var finalReads: LedgerHandler { LedgerHandler(service: service, context: context) }
+  var finalReads: LedgerHandler { LedgerHandler(handle: handle, context: context) }
+
+  func finalLedger() throws(APIProblem) -> any LedgerBackend { try handle.service.finalLedger() }
+}
+
+/// The handler of agents and their keys.
+struct AgentHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & AccessBackend { handle.service.backend }
+  var control: ControlHandler { ControlHandler(handle.service.control, context) }
+}
+
+/// The handler of session tokens.
+struct SessionHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & AccessBackend { handle.service.backend }
+  var members: [MemberStatus] { handle.service.backend.members }
+}
+
+/// The handler of questions, answers and debates.
+struct QuestionHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & ReadBackend & AccessBackend { handle.service.backend }
+  var outcomes: OutcomeService { handle.service.outcomes }
+  var finality: (any LedgerBackend)? { handle.service.finality }
+  var feedPosition: SwarmPosition { handle.service.events.position }
+  var metrics: CompatibilityMetrics { handle.service.metrics }
+  var members: [MemberStatus] { handle.service.backend.members }
 
   /// The question, if this node knows it.
   func knownQuestion() throws(APIProblem) -> QuestionSummary {
     let id = try context.questionID()
-    guard let question = service.summary(of: id) else { throw APIProblem.unknownQuestion(id) }
+    guard let question = backend.summary(of: id) else { throw APIProblem.unknownQuestion(id) }
     return question
   }
+}
+
+/// The handler of collections and their records.
+struct RecordHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & ClockBackend { handle.service.backend }
+}
+
+/// The handler of blocks, proofs and reads of the final state.
+struct LedgerHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & ReadBackend { handle.service.backend }
+}
+
+/// The handler of the node's health and status.
+struct NodeHandler: SwarmHandler {
+  let handle: ServiceHandle
+  let context: RequestContext
+
+  var backend: any NodeBackend & TableBackend & ClockBackend { handle.service.backend }
+  var controlStatus: ControlStatus { handle.service.backend.controlStatus }
+  var decisions: DecisionStatus { DecisionStatus(handle.service.outcomes.decisions) }
+}
+
+/// The handler of webhooks, which deliver events.
+struct WebhookHandler: SwarmHandler {
+  let handle: ServiceHandle
+  let context: RequestContext
+
+  var backend: any ControlBackend & ClockBackend { handle.service.backend }
+  var control: ControlHandler { ControlHandler(handle.service.control, context) }
+  var events: EventFeed { handle.service.events }
+  var hosts: HostRules { handle.service.webhookHosts }
 }
 
 extension APIProblem {

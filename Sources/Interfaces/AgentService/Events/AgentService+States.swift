@@ -16,7 +16,7 @@ extension AgentService {
       by: Credentials(), seeing: SwarmPosition(), CallOptions(), about: [], bytes: [],
       since: backend.now, hasLeft: { false })
     do throws(APIProblem) {
-      switch try QuestionHandler(service: self, context: call).states(of: room) {
+      switch try QuestionHandler(service: self, context: call).states(of: room, ClusterNews(self)) {
       case .now(let events): backend.later { completion(events) }
       // Who follows is told when something moves again: no problem is an event.
       case .later(let begin): begin { completion((try? $0.get()) ?? []) }
@@ -31,10 +31,12 @@ extension QuestionHandler {
   /// Agents of the leaderboard that followers are told.
   private static let ranksMax = 20
 
-  fileprivate func states(of room: Room) throws(APIProblem) -> Deferred<[FeedEvent]> {
+  fileprivate func states(of room: Room, _ cluster: @autoclosure () -> ClusterNews)
+    throws(APIProblem) -> Deferred<[FeedEvent]>
+  {
     switch room {
     case .question(let question):
-      guard let known = service.summary(of: question) else { return .now([]) }
+      guard let known = backend.summary(of: question) else { return .now([]) }
       return try report(on: known, textCount: 0).map { report in
         let news = TentativeNews(report: report)
         return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, news)]
@@ -44,7 +46,7 @@ extension QuestionHandler {
         [present("leaderboard:updated", RankingNews(agents: $0))]
       }
     case .cluster:
-      return .now([present("cluster:updated", ClusterNews(service))])
+      return .now([present("cluster:updated", cluster())])
     case .questions, .agent, .ledger: return .now([])
     }
   }

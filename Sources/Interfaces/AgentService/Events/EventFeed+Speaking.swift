@@ -152,7 +152,7 @@ extension EventFeed {
   /// Reads what the agents among the rooms of a new audience are good at.
   func readSpecialties(of audience: SubscriberGroup) {
     let queries = audience.agents.map(Query.agent)
-    service.read(queries.map(\.statement)) { [weak self] result in
+    service.reader.read(queries.map(\.statement)) { [weak self] result in
       var specialties: [AgentID: [QuestionCategory]] = [:]
       for agent in audience.agents { specialties[agent] = [] }
       // An agent of which nothing can be read hears of every question, as one without specialties.

@@ -51,7 +51,7 @@ extension EventFeed {
         case .cluster: audience.move(room)
         case .question(let question):
           // When the time for answers is over, the same answers amount to something else.
-          let end = service.summary(of: question)?.deadlineMilliseconds ?? 0
+          let end = backend.summary(of: question)?.deadlineMilliseconds ?? 0
           if last <= end, end < present { audience.move(room) }
         case .questions, .agent, .ledger: break
         }

@@ -174,9 +174,9 @@ extension LedgerHandler {
     on question: QuestionID, _ life: QuestionLifecycle, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Deferred<String?> {
     guard let winner = life.winner, terms?.rounds ?? 0 > 0,
-      let known = service.summary(of: question)
+      let known = backend.summary(of: question)
     else { return .now(nil) }
-    return try QuestionHandler(service: service, context: context).wordings(of: [winner], to: known)
+    return try QuestionHandler(handle: handle, context: context).wordings(of: [winner], to: known)
       .map { $0[winner] }
   }
 

@@ -107,11 +107,11 @@ extension AgentService {
 
 extension LedgerHandler {
   fileprivate func getLedgerHead() throws(APIProblem) -> Deferred<LedgerHead> {
-    .now(try service.finalLedger().ledgerHead)
+    .now(try finalLedger().ledgerHead)
   }
 
   fileprivate func listBlocks(_ request: ChainRequest) throws(APIProblem) -> Deferred<BlockList> {
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     let blocks = found {
       ledger.ledgerBlocks(from: max(request.first, 1), count: request.limit, completion: $0)
     }
@@ -124,7 +124,7 @@ extension LedgerHandler {
 
   fileprivate func getBlock() throws(APIProblem) -> Deferred<FinalBlock> {
     let height = try context.height()
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     return try found { ledger.ledgerBlocks(from: height, count: 1, completion: $0) }.map {
       blocks throws(APIProblem) in
       guard let block = blocks.first, block.block.header.height == height else {
@@ -138,7 +138,7 @@ extension LedgerHandler {
   }
 
   fileprivate func listEpochs(_ request: ChainRequest) throws(APIProblem) -> Deferred<EpochList> {
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     let first = max(request.first, LedgerTrust.firstEpoch)
     return try found { ledger.ledgerEpochs(from: first, count: request.limit, completion: $0) }
       .map { epochs in
@@ -171,7 +171,7 @@ extension LedgerHandler {
   private func proof(
     of operation: OperationID, _ request: ProofRequest
   ) throws(APIProblem) -> Deferred<LedgerProof> {
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     return try found {
       ledger.ledgerProof(of: operation, links: request.links, completion: $0)
     }.map { answer throws(APIProblem) in
@@ -184,7 +184,7 @@ extension LedgerHandler {
   ) throws(APIProblem) -> Deferred<LedgerProof> {
     let schema = try FinalTables.schema(named: context.names[0])
     let key = try FinalTables.key(Array(context.names.dropFirst()), of: schema)
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     return try found {
       ledger.ledgerProof(
         ofRowIn: schema.number, key: key, links: request.links, completion: $0)
@@ -219,7 +219,7 @@ extension LedgerHandler {
     _ request: ReceiptRequest
   ) throws(APIProblem) -> Deferred<ReceiptView> {
     let operation = try context.operationID()
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     return try found {
       ledger.receipts(for: [operation], onlyOfRefused: false, completion: $0)
     }.then { receipts throws(APIProblem) in

@@ -50,7 +50,7 @@ extension LedgerHandler {
       read throws(APIProblem) in
       ValidatorList(
         validators: read.value.filter { $0.status != .left },
-        head: try service.finalLedger().ledgerHead, found: read.snapshot)
+        head: try finalLedger().ledgerHead, found: read.snapshot)
     }
   }
 }

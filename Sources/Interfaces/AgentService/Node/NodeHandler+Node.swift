@@ -123,7 +123,7 @@ extension NodeHandler {
     let status = backend.status
     var missing: [(trouble: Trouble, reason: String?)] = []
     if !status.isQuorumInReach { missing.append((.noQuorum, status.votersInReach)) }
-    if backend.controlStatus.leader == nil { missing.append((.noLeader, nil)) }
+    if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
     return missing.map { trouble, reason in
       troubles.first { $0.trouble == trouble }
         ?? TroubleReport(trouble, reason, sinceMilliseconds: backend.wallMilliseconds)
@@ -133,8 +133,8 @@ extension NodeHandler {
   fileprivate func getStatus() throws(APIProblem) -> Deferred<StatusView> {
     .now(
       StatusView(
-        status: backend.status, decisions: DecisionStatus(service.decisions),
-        control: backend.controlStatus,
+        status: backend.status, decisions: decisions,
+        control: controlStatus,
         nowMilliseconds: backend.wallMilliseconds))
   }
 

@@ -119,7 +119,7 @@ extension QuestionHandler {
     try readFinal(.decision(on: known.question)).then { decision throws(APIProblem) in
       guard let decision else { throw .ledgerReplaced }
       let now = backend.wallMilliseconds
-      let standing = standing(of: service.summary(of: known.question) ?? known, at: now)
+      let standing = standing(of: backend.summary(of: known.question) ?? known, at: now)
       return try corrected([standing]).map {
         ConsensusReport(
           standing: $0[0], source: .stored(decision), figures: decision.figures,

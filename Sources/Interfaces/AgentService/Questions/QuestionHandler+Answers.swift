@@ -77,7 +77,7 @@ extension QuestionHandler {
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
       try recall([known.question]).then { recalled throws(APIProblem) in
         try answer(
-          request, posting, service.summary(of: known.question) ?? known, recalled, balance)
+          request, posting, backend.summary(of: known.question) ?? known, recalled, balance)
       }
     }
   }
@@ -106,7 +106,7 @@ extension QuestionHandler {
       call throws(APIProblem) in
       try call.answer(request)
     } done: {
-      service.familiar.countAnswer(by: posting.agent, to: known, at: answered)
+      metrics.countAnswer(by: posting.agent, to: known, at: answered)
       return .now(MergedResponse(posted, $0))
     }
   }
@@ -134,10 +134,10 @@ extension QuestionHandler {
   func isEscrowed(_ question: QuestionSummary) -> Bool? {
     guard let terms = question.terms, terms.mode == .bft else { return nil }
     guard terms.policy != nil, context.options.level >= .quorum,
-      let validators = service.finality?.ledgerHead.validators
+      let validators = finality?.ledgerHead.validators
     else { return false }
     let own = NodeID(key: backend.identity.key.publicKey)
-    let holders = backend.members.count {
+    let holders = members.count {
       $0.node != own && $0.isReachable && validators.index(of: $0.node) != nil
     }
     return holders >= AnswerEscrow.threshold(among: validators)
@@ -246,7 +246,7 @@ extension QuestionHandler {
   fileprivate func listAnswers(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<FollowedPage<AnswerView>> {
-    let eventsAfter = service.events.position
+    let eventsAfter = feedPosition
     let known = try knownQuestion()
     let place = try ListPlace(
       request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)

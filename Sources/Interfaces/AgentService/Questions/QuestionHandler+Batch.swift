@@ -135,7 +135,7 @@ extension QuestionHandler {
         receipt.operations.count == batch.new.count,
         "\(receipt.operations.count) operations for \(batch.new.count) answers")
       for new in batch.new {
-        service.familiar.countAnswer(by: new.posting.agent, to: new.question, at: answered)
+        metrics.countAnswer(by: new.posting.agent, to: new.question, at: answered)
       }
       return try call.settleEarlier(batch, receipt.operations)
     }
@@ -146,7 +146,7 @@ extension QuestionHandler {
       Result { () throws(APIProblem) in
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
-        guard let question = service.summary(of: item.question) else {
+        guard let question = backend.summary(of: item.question) else {
           throw APIProblem.unknownQuestion(item.question)
         }
         return try item.text.posting(to: question, by: agent.agent)
@@ -182,7 +182,7 @@ extension QuestionHandler {
       }
       return .new(first, isRepeated: true)
     }
-    guard let question = service.summary(of: posting.question) else {
+    guard let question = backend.summary(of: posting.question) else {
       throw APIProblem.unknownQuestion(posting.question)
     }
     let operation = operation(posting, to: question)

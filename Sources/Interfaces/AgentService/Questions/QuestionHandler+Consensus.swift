@@ -127,9 +127,9 @@ extension QuestionHandler {
   func outcomes(
     of questions: [QuestionSummary]
   ) throws(APIProblem) -> Deferred<[DecidedQuestion]> {
-    if let decided = try service.decideAtOnce(questions) { return .now(decided) }
+    if let decided = try outcomes.decideAtOnce(questions) { return .now(decided) }
     return .later { done in
-      service.decide(
+      outcomes.decide(
         questions, until: context.deadline, orEarlier: context.position.isOrigin, completion: done)
     }
   }

@@ -20,7 +20,7 @@ extension QuestionHandler {
   func corrected(
     _ standings: [QuestionStanding]
   ) throws(APIProblem) -> Deferred<[QuestionStanding]> {
-    guard service.finality != nil else { return .now(standings) }
+    guard finality != nil else { return .now(standings) }
     let (courses, now) = (backend.finalSummary.questions, backend.wallMilliseconds)
     let isOverdue = { (stamp: OperationStamp) in
       stamp.time.milliseconds + Self.finalityMilliseconds < now

@@ -119,7 +119,7 @@ extension QuestionHandler {
         }
       }
     return try waited.then { _ throws(APIProblem) in
-      try decide([service.summary(of: known.question) ?? known]).map { $0[0] }
+      try decide([backend.summary(of: known.question) ?? known]).map { $0[0] }
     }
   }
 

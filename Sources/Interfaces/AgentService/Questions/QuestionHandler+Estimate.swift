@@ -104,7 +104,7 @@ extension QuestionHandler {
       of: known.category, limit: Self.batchMax.questions)
     return try read(query).then { names throws(APIProblem) in
       let (batch, questions) = batch(for: known, among: names)
-      return try compute(batch, of: questions, since: service.estimates.begunCount)
+      return try compute(batch, of: questions, since: outcomes.estimates.begunCount)
     }.then { computed throws(APIProblem) in
       let groups = computed.estimate.groups[known.question] ?? []
       let worded = groups.map { (key: $0.key, agent: $0.representative) }
@@ -122,7 +122,7 @@ extension QuestionHandler {
   private func batch(
     for known: QuestionSummary, among names: [QuestionID]
   ) -> (Estimates.Batch, [QuestionSummary]) {
-    var questions = names.compactMap(service.summary).filter { $0.answers > 0 }
+    var questions = names.compactMap(backend.summary).filter { $0.answers > 0 }
     let alike = questions.filter { $0.choices == known.choices && $0.form == known.form }
     let offered =
       known.choices.isEmpty && known.form?.kind == .boolean ? ["yes", "no"] : known.choices
@@ -146,16 +146,16 @@ extension QuestionHandler {
   private func compute(
     _ batch: Estimates.Batch, of questions: [QuestionSummary], since: Int
   ) throws(APIProblem) -> Deferred<Estimates.Computed> {
-    if let last = service.estimates.last, last.batch == batch,
+    if let last = outcomes.estimates.last, last.batch == batch,
       last.lanesRoot == backend.lanesRoot || last.number >= since,
       try last.estimate.groups[context.questionID()] != nil
     {
       return .now(last)
     }
     return .later { done in
-      guard service.estimates.isRunning else { return begin(batch, of: questions, done) }
+      guard outcomes.estimates.isRunning else { return begin(batch, of: questions, done) }
       backend.wait(for: .outcome, until: context.deadline) {
-        service.estimates.isRunning ? nil : ()
+        outcomes.estimates.isRunning ? nil : ()
       } completion: { turn in
         let next = Deferred.attempt { () throws(APIProblem) in
           guard turn != nil else { throw .overloaded(1, "other estimates are being computed") }
@@ -174,22 +174,22 @@ extension QuestionHandler {
     _ done: @escaping (Result<Estimates.Computed, APIProblem>) -> Void
   ) {
     let (root, now, number) = (
-      backend.lanesRoot, backend.wallMilliseconds, service.estimates.begunCount
+      backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.begunCount
     )
     let readings = questions.compactMap { question in
-      service.reading(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
+      outcomes.reading(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
     }
-    service.estimates.isRunning = true
-    service.estimates.begunCount += 1
+    outcomes.estimates.isRunning = true
+    outcomes.estimates.begunCount += 1
     backend.compute { source in
       try BatchEstimate(readings, list: batch.list, reading: source)
     } completion: { result in
-      service.estimates.isRunning = false
+      outcomes.estimates.isRunning = false
       let computed = result.map {
         Estimates.Computed(
           batch: batch, estimate: $0, lanesRoot: root, milliseconds: now, number: number)
       }
-      if case .success(let last) = computed { service.estimates.last = last }
+      if case .success(let last) = computed { outcomes.estimates.last = last }
       done(computed.mapError(APIProblem.init))
     }
   }

@@ -37,14 +37,6 @@ extension AgentService {
   /// Whether this node takes part in a ledger that settles questions.
   package var isFinalizing: Bool { finality.map { $0.ledgerHead.stopped == nil } ?? false }
 
-  /// A question of the live tables as the final state corrects it.
-  func summary(of question: QuestionID) -> QuestionSummary? {
-    backend.lookUp { $0.question(question) }.map { live in
-      backend.finalSummary.questions.corrected(live) {
-        backend.lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
-      }
-    }
-  }
 }
 
 /// Where questions stand: what follows from the answers that this node holds, and what only the
@@ -53,7 +45,7 @@ extension QuestionHandler {
   /// Where a question stands, if that does not follow from its answers.
   func finalLife(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
     // Where nothing ever becomes final nobody need wait for it.
-    service.finality == nil
+    finality == nil
       ? nil : backend.finalSummary.questions.life(of: question, at: milliseconds)
   }
 
@@ -84,7 +76,7 @@ extension QuestionHandler {
           // The ledger may have settled it meanwhile.
           let isSettled = backend.finalSummary.questions.isSettled(asked.question)
           return standing(
-            of: (isSettled ? service.summary(of: asked.question) : nil) ?? asked, at: now,
+            of: (isSettled ? backend.summary(of: asked.question) : nil) ?? asked, at: now,
             outcome: outcomes[asked.question]?.outcome.outcome)
         })
     }
@@ -141,5 +133,16 @@ extension QuestionHandler {
         + " could not change the outcome"
     }
     throw APIProblem(.questionClosed, reason)
+  }
+}
+
+extension TableBackend {
+  /// A question of the live tables as the final state corrects it.
+  func summary(of question: QuestionID) -> QuestionSummary? {
+    lookUp { $0.question(question) }.map { live in
+      finalSummary.questions.corrected(live) {
+        lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
+      }
+    }
   }
 }

@@ -138,7 +138,7 @@ extension QuestionHandler {
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
     try Self.check(.ask(posting))
-    if let known = service.summary(of: posting.question) {
+    if let known = backend.summary(of: posting.question) {
       return try call.replay(request, known: known)
     }
     // A retry may come after the deadline that the first request named.
@@ -232,7 +232,7 @@ extension QuestionHandler {
     let known = try knownQuestion()
     return try readRow(.question(known.question), writtenBy: known.stamp).then {
       row throws(APIProblem) in
-      let live = service.summary(of: known.question) ?? known
+      let live = backend.summary(of: known.question) ?? known
       return try decide([live]).map { .first(QuestionView(row: row, standing: $0[0])) }
     }
   }
@@ -240,14 +240,14 @@ extension QuestionHandler {
   fileprivate func listQuestions(
     _ request: QuestionsRequest
   ) throws(APIProblem) -> Deferred<FollowedPage<QuestionView>> {
-    let eventsAfter = service.events.position
+    let eventsAfter = feedPosition
     let filter = try QuestionFilter(request, caller: context.credentials.agent)
     let place = try ListPlace(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
     let count = filter.testsRows ? 200 : place.limit + 1
     let query = Query.questions(
       filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
-    return try rowSets([query.statement]).then { sets throws(APIProblem) in
+    return try reader.rowSets([query.statement]).then { sets throws(APIProblem) in
       let rows = sets[0]
       let now = backend.wallMilliseconds
       var shown: [(row: QuestionRow, live: QuestionSummary)] = []
@@ -267,7 +267,7 @@ extension QuestionHandler {
         }
         last = row
         let posting = row.posting
-        guard filter.matches(posting.text), let live = service.summary(of: posting.question) else {
+        guard filter.matches(posting.text), let live = backend.summary(of: posting.question) else {
           continue
         }
         if lists(live, filter.conditions, at: place.asOfMilliseconds) {

@@ -87,7 +87,7 @@ extension QuestionHandler {
       rows throws(APIProblem) in
       var wordings: [AnswerKey: String] = [:]
       for (key, row) in zip(keys, rows) { wordings[key] = row.map(shown) }
-      guard wordings.count < keys.count, service.finality != nil else { return .now(wordings) }
+      guard wordings.count < keys.count, finality != nil else { return .now(wordings) }
       // A revision with an earlier stamp, which the ledger refused, has replaced the live row.
       return try readFinal(.revisions(of: question.question)).map { rows in
         for key in keys where wordings[key] == nil {

@@ -21,7 +21,7 @@ struct WriteView: DescribedObject {
   /// The node whose lane it stands in.
   let node: NodeID?
 
-  init(_ write: WriteExcerpt, _ backend: any AgentBackend) {
+  init(_ write: WriteExcerpt, _ backend: any TableBackend) {
     (row, valueBytes) = (write.row, write.valueBytes)
     node = backend.lastOperation(of: row.stamp.lane)?.node
   }

@@ -167,7 +167,7 @@ extension SessionHandler {
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {
-    let members = backend.members.map(\.node).filter { backend.isMember($0) }
+    let members = members.map(\.node).filter { backend.isMember($0) }
     return .now(SessionKeys(keys: members.map { SessionKey(node: $0) }))
   }
 }

@@ -27,7 +27,7 @@ final class EventSearch: EventFollower {
     end = service.backend.now + EventSearch.span
     guard let place else { return finish(nil) }
     do throws(APIProblem) {
-      let present = try service.present(of: rooms, for: credentials)
+      let present = try service.events.present(of: rooms, for: credentials)
       subscription = try service.events.follow(
         rooms, after: place.start(in: present), by: credentials, self)
     } catch {
@@ -64,12 +64,12 @@ final class EventSearch: EventFollower {
   func reset(_ room: Room, _ reason: String) { finish(nil) }
 }
 
-extension AgentService {
+extension EventFeed {
   /// Where whoever follows rooms from now on begins. Throws what stands against following them.
   func present(
     of rooms: [Room], for credentials: Credentials
   ) throws(APIProblem) -> SwarmPosition {
-    let subscription = try events.follow(rooms, after: nil, by: credentials, Passer())
+    let subscription = try follow(rooms, after: nil, by: credentials, Passer())
     defer { subscription.cancel() }
     return subscription.cursor
   }

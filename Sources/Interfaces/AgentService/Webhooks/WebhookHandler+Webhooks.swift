@@ -202,7 +202,7 @@ extension WebhookHandler {
       try backend.requireRules(MemoryMetadata.keyRules, "this request is available")
     }
     let rooms = try Self.rooms(request.rooms)
-    let cursor = try service.present(of: rooms, for: context.credentials)
+    let cursor = try events.present(of: rooms, for: context.credentials)
     let id: WebhookID =
       context.options.idempotencyKey.map {
         RequestContext.identifier(for: $0, scope: owner?.bytes ?? [], kind: owner == nil ? 5 : 6)
@@ -244,13 +244,13 @@ extension WebhookHandler {
     guard let url = WebhookURL(text) else {
       throw APIProblem(field: "url", rule: "format", WebhookURL.expectation)
     }
-    guard url.isEncrypted || service.webhookHosts.isNamed(url.host) else {
+    guard url.isEncrypted || hosts.isNamed(url.host) else {
       throw APIProblem(
         field: "url", rule: "scheme",
         "must begin with https://, unless the operator lists the host in api.webhookHosts")
     }
     guard let address = InternetAddress(url.host) else { return }
-    guard service.webhookHosts.allows(address, of: url.host) else {
+    guard hosts.allows(address, of: url.host) else {
       throw APIProblem(
         field: "url", rule: "address",
         "points to a non-public address; the operator can allow it in api.webhookHosts")

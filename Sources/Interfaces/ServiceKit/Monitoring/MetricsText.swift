@@ -21,7 +21,7 @@ package struct MetricsText: Sendable {
   /// What the product's own names start with.
   package static let prefix = "swarmoracle_"
   /// Names that others have chosen: those of every process, and those of `CompatibilityMetrics`.
-  package static let familiarNames: Set<String> = [
+  package static let compatibilityNames: Set<String> = [
     "process_cpu_seconds_total", "process_resident_memory_bytes",
     "active_agents_total", "agent_response_duration_seconds", "consensus_accuracy_rate",
     "consensus_calculation_duration_seconds", "database_query_duration_seconds",
@@ -43,7 +43,7 @@ package struct MetricsText: Sendable {
   /// Starts the family `name`; its samples follow.
   package mutating func family(_ name: String, _ kind: Kind, _ help: String) {
     precondition(
-      name.hasPrefix(MetricsText.prefix) || MetricsText.familiarNames.contains(name),
+      name.hasPrefix(MetricsText.prefix) || MetricsText.compatibilityNames.contains(name),
       "metric \(name) has a foreign name")
     precondition(families.insert(name).inserted, "metric \(name) is declared twice")
     family = name

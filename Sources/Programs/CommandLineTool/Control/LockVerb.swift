@@ -127,7 +127,7 @@ enum LockVerb {
     do {
       child = try launch.start()
     } catch {
-      throw ProgramFault.notStarted("\(error)")
+      throw ProgramFault.notStarted(because: error)
     }
     var processes = [ProcessIdentity(current: child)].compactMap(\.self)
     var status: Int32?

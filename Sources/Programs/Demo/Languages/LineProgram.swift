@@ -23,7 +23,7 @@ package final class LineProgram {
     var ends: [Int32] = [-1, -1]
     let kind = SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue
     guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else {
-      throw .notStarted("\(IOError("socketpair", command[0], code: errno))")
+      throw .notStarted(because: IOError("connect to", command[0], code: errno))
     }
     defer { close(ends[1]) }
     do {
@@ -33,7 +33,7 @@ package final class LineProgram {
       ).start()
     } catch {
       close(ends[0])
-      throw .notStarted("\(error)")
+      throw .notStarted(because: error)
     }
     stream = ends[0]
   }

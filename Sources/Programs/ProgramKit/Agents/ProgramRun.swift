@@ -57,7 +57,7 @@ final class ProgramRun {
     do {
       try start(program)
     } catch {
-      result = .failure(.notStarted("\(error)"))
+      result = .failure(.notStarted(because: error))
     }
   }
 

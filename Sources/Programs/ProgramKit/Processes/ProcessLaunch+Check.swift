@@ -39,3 +39,11 @@ extension ProcessLaunch {
     return line.starts(with: "#!".utf8) && line.last == UInt8(ascii: "\r")
   }
 }
+
+extension ProgramFault {
+  /// The fault of a launch that threw `error`.
+  package static func notStarted(because error: any Error) -> ProgramFault {
+    guard let error = error as? IOError else { return .notStarted("\(error)") }
+    return .notStarted("\(error.operation): \(SystemError.text(error.code))")
+  }
+}

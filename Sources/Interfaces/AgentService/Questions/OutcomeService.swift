@@ -4,17 +4,38 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// Finding out what answers amount to: at once where that is known or takes no time, else by other
-/// threads, once for all who ask.
+/// The computation of outcomes: at once if cached or cheap, else on worker threads, once for all
+/// concurrent requests.
 ///
 /// Whoever asks sees the answers that were there by then, or later ones. So who comes while a
 /// question is at work gets the same outcome if nothing has changed by its end, and else waits for
 /// the next one.
-extension AgentService {
+final class OutcomeService {
   /// Answers that are decided on at once, all questions of a request together.
   private static let decidedAtOnceMax: UInt32 = 256
   /// How long it is tried to read answers at rest that go on changing.
-  private static let patience = TimeSpan.seconds(5)
+  private static let retryTimeout = TimeSpan.seconds(5)
+
+  private unowned let backend: any TableBackend & ReadBackend & ClockBackend
+  private let metrics: CompatibilityMetrics
+  private(set) var decisions = Decisions()
+  /// Evicted answers that were loaded for an outcome.
+  private var readAnswers = ReadAnswers()
+  var estimates = Estimates()
+
+  init(_ backend: any TableBackend & ReadBackend & ClockBackend, _ metrics: CompatibilityMetrics) {
+    self.backend = backend
+    self.metrics = metrics
+  }
+
+  /// Ends all waits, and drops everything that was derived from the tables.
+  func reset() {
+    backend.requestWaits.expire([.outcome])
+    decisions.queue.removeWaiting()
+    decisions.known = KnownOutcomes()
+    readAnswers = ReadAnswers()
+    estimates.last = nil
+  }
 
   /// What the answers to some questions amount to; `nil` when that takes time.
   func decideAtOnce(
@@ -29,7 +50,7 @@ extension AgentService {
       }
       let known = decisions.known.outcome(of: question.question, reading.version)
       if known == nil {
-        guard !reading.isAtRest, question.answers <= AgentService.decidedAtOnceMax - answers else {
+        guard !reading.isAtRest, question.answers <= Self.decidedAtOnceMax - answers else {
           return nil
         }
         answers += question.answers
@@ -39,12 +60,12 @@ extension AgentService {
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     return zip(questions, found).map { question, found in
       let decided = DecidedQuestion(
-        question: summary(of: question.question) ?? question,
+        question: backend.summary(of: question.question) ?? question,
         explained: found.known ?? found.reading.explain(), lanesRoot: root, milliseconds: now)
       if found.known == nil {
         keep(decided, found.reading)
         // The clock stands still within a turn: what takes longer is not done at once.
-        familiar.countDecision(on: question, microseconds: 0)
+        metrics.countDecision(on: question, microseconds: 0)
       } else {
         decisions.knownCount += 1
       }
@@ -139,7 +160,7 @@ extension AgentService {
 
   /// Ends the waits of requests.
   private func end(_ requests: [OutcomeRequest]) {
-    inTurns(requests[...]) { [self] request in
+    backend.inTurns(requests[...]) { [self] request in
       if let wait = request.wait { backend.requestWaits.end(wait, with: ()) }
     }
   }
@@ -154,7 +175,7 @@ extension AgentService {
     let begun = backend.now
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     let tasks = work.questions.map { name in
-      guard let question = summary(of: name), let reading = reading(of: name) else {
+      guard let question = backend.summary(of: name), let reading = reading(of: name) else {
         preconditionFailure("the question \(name) was posted and is gone")
       }
       return (question: question, reading: reading)
@@ -175,7 +196,7 @@ extension AgentService {
           let decided = DecidedQuestion(
             question: task.question, explained: outcome, lanesRoot: root, milliseconds: now)
           keep(decided, task.reading)
-          familiar.countDecision(
+          metrics.countDecision(
             on: task.question, microseconds: nanoseconds / 1_000 / UInt64(tasks.count))
           give(decided, task.reading.version)
         }
@@ -197,7 +218,7 @@ extension AgentService {
       if isPresent || place < asked.early {
         request.decided[question] = decided
       } else {
-        ask(for: summary(of: question) ?? decided.question, request)
+        ask(for: backend.summary(of: question) ?? decided.question, request)
       }
       if request.result != nil { complete.append(request) }
     }
@@ -209,7 +230,7 @@ extension AgentService {
     let mayEndBetter =
       switch fault {
       case .busy: false
-      case .moved: backend.now.since(work.firstTry) < AgentService.patience
+      case .moved: backend.now.since(work.firstTry) < Self.retryTimeout
       case .failed, .notHeld: work.questions.count > 1
       }
     if mayEndBetter {

@@ -5,18 +5,13 @@ internal import ServiceKit
 internal import SwarmQueries
 
 /// Reading what is stored, on other threads.
-extension SwarmHandler {
+extension TableHandler {
   /// How long a read waits for a write that is known but not yet on disk.
   private static var commitMilliseconds: Int { 2_000 }
 
   /// Reads the rows of a query.
   func read<Value>(_ query: Query<Value>) throws(APIProblem) -> Deferred<[Value]> {
     try read([query.statement]) { sets throws(CorruptRow) in try sets[0].map(query.decode) }
-  }
-
-  /// Reads one row set for each query, for callers that decode only some of the rows.
-  func rowSets(_ queries: [RowQuery]) -> Deferred<[RowSet]> {
-    backend.knownRows(for: queries).map { .now($0) } ?? found { service.read(queries, for: $0) }
   }
 
   /// Reads the first row of each query, all from one snapshot.
@@ -31,7 +26,7 @@ extension SwarmHandler {
   private func read<Value>(
     _ queries: [RowQuery], decode: @escaping ([RowSet]) throws(CorruptRow) -> Value
   ) throws(APIProblem) -> Deferred<Value> {
-    try rowSets(queries).map { sets throws(APIProblem) in
+    try reader.rowSets(queries).map { sets throws(APIProblem) in
       precondition(
         sets.count == queries.count, "\(sets.count) row sets for \(queries.count) queries")
       do throws(CorruptRow) { return try decode(sets) } catch { throw APIProblem(error) }
@@ -42,7 +37,7 @@ extension SwarmHandler {
   func readFinal<Value>(
     withSnapshot query: FinalQuery<Value>
   ) throws(APIProblem) -> Deferred<(value: Value, snapshot: FinalRows)> {
-    let ledger = try service.finalLedger()
+    let ledger = try finalLedger()
     let count = query.lookups.count
     return try found { ledger.finalRows(query.lookups, completion: $0) }.map {
       found throws(APIProblem) in
@@ -88,7 +83,7 @@ extension SwarmHandler {
       if present.count == rows.count { return .now(present) }
       let missing = zip(rows, first).filter { $0.1 == nil }.map { OperationID($0.0.stamp) }
       let written: Deferred<WriteResult> = .later { done in
-        backend.wait(
+        reader.backend.wait(
           for: missing, level: .local, deadlineMilliseconds: Self.commitMilliseconds
         ) { done(.success($0)) }
       }

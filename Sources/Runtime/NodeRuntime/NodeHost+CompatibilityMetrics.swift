@@ -8,7 +8,7 @@ internal import SwarmState
 
 /// What this process takes, and the rest of what others have names for: see `CompatibilityMetrics`.
 extension NodeHost {
-  func writeFamiliarMetrics(into text: inout MetricsText) {
+  func writeCompatibilityMetrics(into text: inout MetricsText) {
     usage.look(at: moment.instant)
     let memory = ProcessUsage.memoryBytes
     text.family("process_cpu_seconds_total", .counter, "CPU time used by the node.")
