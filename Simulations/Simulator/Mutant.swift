@@ -4,7 +4,7 @@
 package enum Mutant: String, CaseIterable, Sendable {
   /// A batch is reported durable before the disk has it.
   case skipFsync = "skip-fsync"
-  /// The door lets bundles in whose signature is not their node's.
+  /// The verifier lets bundles in whose signature is not their node's.
   case acceptUnsigned = "accept-unsigned"
   /// What a lane lacks is never fetched: pulls end at once with nothing.
   case dropGaps = "drop-gaps"

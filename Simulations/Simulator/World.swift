@@ -95,7 +95,7 @@ final class World {
   var queue = EventQueue<Action>()
   var nodes: [SimulatedNode] = []
   var network: Network
-  var door = Door()
+  var verifier = SharedVerifier()
   var workload: Workload
   var records: RecordLoad
   var late: LateLoad

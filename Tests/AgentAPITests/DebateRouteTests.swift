@@ -176,8 +176,8 @@ struct DebateRouteTests {
     for agent in [ada, eve, bob] {
       #expect(say("revisions", #"{"value":"Neither one"}"#, by: agent).status == 201)
     }
-    for isAtRest in [false, true] {
-      if isAtRest { try http.node.evictAnswers(to: question) }
+    for isEvicted in [false, true] {
+      if isEvicted { try http.node.evictAnswers(to: question) }
       let outcome = http.get("\(path)/consensus").json
       let group = outcome["groups"]?.array?.first { $0["value"]?.string == "Neither one" }
       #expect(group?["answers"]?.integer == 0)

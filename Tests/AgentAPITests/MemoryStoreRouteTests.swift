@@ -154,7 +154,7 @@ struct MemoryStoreRouteTests {
     let space = scene.make("/v1/spaces", #"{"name":"Team","readers":"swarm"}"#)
     let talks = [scene.ada, scene.bob, eve].map { agent in
       let line = HeardLine()
-      let talk = GraphQLTalk(on: line, at: scene.http.api, token: Array(agent.token.utf8))
+      let talk = GraphQLSession(on: line, at: scene.http.api, token: Array(agent.token.utf8))
       let query = #"subscription { events(rooms: [\"agent:\#(agent.id)\"]) { events { type } } }"#
       talk.received(Array(#"{"type":"connection_init"}"#.utf8))
       talk.received(Array(#"{"id":"1","type":"subscribe","payload":{"query":"\#(query)"}}"#.utf8))

@@ -1,3 +1,4 @@
+import Primitives
 import AgentAPI
 import AgentService
 import HTTPServer

@@ -1,3 +1,4 @@
+import Primitives
 import HTTPServer
 import JSONText
 import Testing

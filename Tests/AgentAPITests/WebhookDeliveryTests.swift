@@ -32,7 +32,7 @@ struct WebhookDeliveryTests {
     let text = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
     #expect(WebhookMessage.text(ofSecret: secret) == text)
     let headers = WebhookMessage.headers(
-      of: WebhookDeliveryQueue.Parcel(event: "h81234-0", body: Array(body.utf8)),
+      of: WebhookDeliveryQueue.Payload(event: "h81234-0", body: Array(body.utf8)),
       signedWith: secret,
       at: 1_767_225_600)
     #expect(

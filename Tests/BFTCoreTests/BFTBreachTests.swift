@@ -30,7 +30,7 @@ import Testing
   }
 
   private static func tell(_ four: inout Four, _ message: FinalityMessage) throws {
-    let checked = four.door.check(message)
+    let checked = four.verifier.check(message)
     four.step(3, .received(try #require(checked), from: PeerIndex(0)))
   }
 
@@ -90,7 +90,7 @@ import Testing
     let reader = leader
     #expect(four.finalized[reader].first?.block.header.view ?? 0 > 1)
     let other = Four.certificate(.finalize, view: 1, Digest(words: 6, 6, 6, 6))
-    let checked = four.door.check(.certificate(other))
+    let checked = four.verifier.check(.certificate(other))
     four.step(reader, .received(try #require(checked), from: PeerIndex(UInt16((leader + 1) % 4))))
     #expect(four.engines[reader].breach?.certificates.last == other)
   }

@@ -132,7 +132,7 @@ import Testing
     let old = try #require(four.queue.first { isWord($0.message) }?.message)
     for index in 0..<4 { four.step(index, .work(true)) }
     for _ in 0..<200 where four.engines[1].epoch == 1 { four.run(milliseconds: 10) }
-    let checked = four.door.check(old)
+    let checked = four.verifier.check(old)
     four.step(1, .received(try #require(checked), from: PeerIndex(2)))
     #expect(four.engines[1].proposedChanges.isEmpty)
   }
@@ -184,7 +184,7 @@ import Testing
     let above = Block(header: header, body: last.body)
     let certificate = Four.certificate(.finalize, view: header.view, above.hash)
     for message in [FinalityMessage.certificate(certificate), .segment([above], certificate)] {
-      let checked = four.door.check(message)
+      let checked = four.verifier.check(message)
       four.step(3, .received(try #require(checked), from: PeerIndex(0)))
     }
     #expect(four.engines[3].finalized.height == 3 && four.engines[3].breach == nil)
@@ -197,7 +197,7 @@ import Testing
     for index in 0..<4 { four.step(index, .work(true)) }
     four.run(milliseconds: 300)
     four.queue = []
-    let checked = four.door.check(.heightRequest(first: 1, count: 1))
+    let checked = four.verifier.check(.heightRequest(first: 1, count: 1))
     let wish = try #require(checked)
     for _ in 0..<500 { four.step(0, .received(wish, from: PeerIndex(1))) }
     let answers = four.queue.filter {
@@ -219,7 +219,7 @@ import Testing
         hash: Digest(words: view, 8, 8, 8))
       for voter in 1..<4 {
         let vote = Vote(signing: statement, as: UInt16(voter), with: Four.keys[voter])
-        let checked = four.door.check(.vote(vote))
+        let checked = four.verifier.check(.vote(vote))
         four.step(0, .received(try #require(checked), from: PeerIndex(UInt16(voter))))
       }
     }

@@ -29,7 +29,7 @@ import Wire
     var four = try Four()
     let leader = Int(four.engines[0].leader(of: 1))
     four.down = [leader]
-    let checked = four.door.check(.proposal(BFTLiarTests.falseProposal(by: leader)))
+    let checked = four.verifier.check(.proposal(BFTLiarTests.falseProposal(by: leader)))
     let proposal = try #require(checked)
     for index in 0..<4 where index != leader {
       four.step(index, .received(proposal, from: PeerIndex(UInt16(leader))))
@@ -47,11 +47,11 @@ import Wire
   @Test func `a block that nobody asked for is not kept`() throws {
     var four = try Four()
     let block = BFTLiarTests.falseProposal(by: 0).block
-    let checked = four.door.check(.block(block))
+    let checked = four.verifier.check(.block(block))
     let message = try #require(checked)
     four.step(1, .received(message, from: PeerIndex(0)))
     four.queue = []
-    let asked = four.door.check(.blockRequest(hash: block.hash))
+    let asked = four.verifier.check(.blockRequest(hash: block.hash))
     let request = try #require(asked)
     four.step(1, .received(request, from: PeerIndex(0)))
     #expect(four.queue.isEmpty)
@@ -61,7 +61,7 @@ import Wire
     var four = try Four()
     four.queue = []
     for epoch in [0, 2] as [UInt64] {
-      let checked = four.door.check(.memoryQuery(nonce: 5, epoch: epoch))
+      let checked = four.verifier.check(.memoryQuery(nonce: 5, epoch: epoch))
       let query = try #require(checked)
       four.step(1, .received(query, from: PeerIndex(0)))
     }
@@ -72,7 +72,7 @@ import Wire
     var four = try Four(epochLength: 2)
     for index in 0..<4 { four.step(index, .work(true)) }
     for _ in 0..<200 where four.engines[1].epoch < 3 { four.run(milliseconds: 10) }
-    let checked = four.door.check(.memoryQuery(nonce: 5, epoch: 1))
+    let checked = four.verifier.check(.memoryQuery(nonce: 5, epoch: 1))
     let query = try #require(checked)
     for isForgetful in [true, false] {
       if !isForgetful { four.journals[1] = [] }

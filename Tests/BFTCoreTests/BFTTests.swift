@@ -153,7 +153,7 @@ import Testing
           kind: .notarize, chain: Four.chain, epoch: 1, view: 1, hash: hash),
         as: UInt16(leader), with: Four.keys[leader])
       let other = (leader + 1) % 4
-      let checked = four.door.check(.vote(vote))
+      let checked = four.verifier.check(.vote(vote))
       let verified = try #require(checked)
       four.step(other, .received(verified, from: PeerIndex(UInt16(leader))))
     }

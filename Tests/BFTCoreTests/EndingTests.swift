@@ -73,10 +73,10 @@ import Testing
     four.queue = []
     four.step(3, .unconfirmed(later.end))
     #expect(four.queue.map(\.message) == [.heightRequest(first: 3, count: 1)])
-    // The door knows the latest epochs, and the one of which something is lacking.
-    #expect(four.door.check(.ending(certificate)) == nil)
-    four.door.lack(later.end.validators, epoch: 1)
-    let checked = four.door.check(.ending(certificate))
+    // The verifier knows the latest epochs, and the one of which something is lacking.
+    #expect(four.verifier.check(.ending(certificate)) == nil)
+    four.verifier.lack(later.end.validators, epoch: 1)
+    let checked = four.verifier.check(.ending(certificate))
     four.step(3, .received(try #require(checked), from: PeerIndex(0)))
     #expect(Self.endings(four.notices) == [certificate])
     #expect(four.engines[3].breach == nil)
@@ -93,7 +93,7 @@ import Testing
     four.run(milliseconds: 100)
     let certificate = try #require(Self.endings(four.notices).last)
     let word = Vote(signing: certificate.statement, as: 1, with: Four.keys[1])
-    let checked = four.door.check(.handover(word))
+    let checked = four.verifier.check(.handover(word))
     four.queue = []
     four.step(0, .received(try #require(checked), from: PeerIndex(1)))
     #expect(four.queue.map(\.message) == [.ending(certificate)])

@@ -44,7 +44,7 @@ import Testing
       parent = blocks[blocks.count - 1].header.reference
     }
     func tell(_ message: FinalityMessage) throws {
-      let checked = four.door.check(message)
+      let checked = four.verifier.check(message)
       four.step(3, .received(try #require(checked), from: PeerIndex(0)))
     }
     for block in blocks {
@@ -90,7 +90,7 @@ import Testing
     var answer = FinalityMessage.segment(segment.blocks, segment.certificate)
     for _ in 0..<final.count where four.engines[3].finalized.height == 0 {
       #expect(answer.encoded.count <= FinalityMessage.bytesMax)
-      let checked = four.door.check(try FinalityMessage(decoding: answer.encoded))
+      let checked = four.verifier.check(try FinalityMessage(decoding: answer.encoded))
       four.queue = []
       four.step(3, .received(try #require(checked), from: PeerIndex(0)))
       for _ in 0..<9 where Self.asked(four, by: 3).isEmpty {
@@ -118,7 +118,7 @@ import Testing
       return false
     }
     four.step(0, .deadline)
-    let checked = four.door.check(
+    let checked = four.verifier.check(
       .status(
         FinalityStatus(
           epoch: 1, view: four.engines[0].view, finalizedView: four.engines[0].finalized.view,

@@ -16,15 +16,15 @@ import Wire
       as: signer, with: Four.keys[key])
   }
 
-  static func door() -> FinalityVerifier {
-    var door = FinalityVerifier(chain: Four.chain)
-    door.learn(Four.configuration(0).genesis, epoch: 1)
-    return door
+  static func verifier() -> FinalityVerifier {
+    var verifier = FinalityVerifier(chain: Four.chain)
+    verifier.learn(Four.configuration(0).genesis, epoch: 1)
+    return verifier
   }
 
   @Test func `a vote of a validator passes`() {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(.vote(FinalityDoorTests.vote())) != nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(.vote(FinalityDoorTests.vote())) != nil)
   }
 
   static let forged: [Vote] = [
@@ -41,8 +41,8 @@ import Wire
   @Test(arguments: forged) func `a vote that is not a validator's on a view is refused`(
     vote: Vote
   ) {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(.vote(vote)) == nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(.vote(vote)) == nil)
   }
 
   static func certificate(
@@ -57,19 +57,19 @@ import Wire
   }
 
   @Test func `a quorum's certificate passes, and costs nothing after its votes`() {
-    var door = FinalityDoorTests.door()
+    var verifier = FinalityDoorTests.verifier()
     for signer in 0..<3 {
-      _ = door.check(.vote(FinalityDoorTests.vote(signer: UInt16(signer), key: signer)))
+      _ = verifier.check(.vote(FinalityDoorTests.vote(signer: UInt16(signer), key: signer)))
     }
-    let checks = door.memo.checks
-    #expect(door.check(.certificate(FinalityDoorTests.certificate([0, 1, 2]))) != nil)
-    #expect(door.memo.checks == checks)
+    let checks = verifier.memo.checks
+    #expect(verifier.check(.certificate(FinalityDoorTests.certificate([0, 1, 2]))) != nil)
+    #expect(verifier.memo.checks == checks)
   }
 
   @Test(arguments: [[0, 1], [0, 1, 1], [1, 0, 2], [0, 1, 2, 3], [0, 1, 7]] as [[UInt16]])
   func `a certificate of other than a quorum in order is refused`(signers: [UInt16]) {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(.certificate(FinalityDoorTests.certificate(signers))) == nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(.certificate(FinalityDoorTests.certificate(signers))) == nil)
   }
 
   static let messages: [FinalityMessage] = [
@@ -107,8 +107,8 @@ import Wire
   }
 
   @Test func `a validator's consent passes`() {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(FinalityDoorTests.consent()) != nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(FinalityDoorTests.consent()) != nil)
   }
 
   static let refused: [FinalityMessage] = [
@@ -154,13 +154,13 @@ import Wire
   @Test(arguments: refused) func `a message whose parts disagree is refused`(
     message: FinalityMessage
   ) {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(message) == nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(message) == nil)
   }
 
   @Test func `a quorum's word on the end of an epoch passes`() {
-    var door = FinalityDoorTests.door()
-    #expect(door.check(.ending(FinalityDoorTests.certificate([0, 1, 2], .handover))) != nil)
+    var verifier = FinalityDoorTests.verifier()
+    #expect(verifier.check(.ending(FinalityDoorTests.certificate([0, 1, 2], .handover))) != nil)
   }
 
   @Test func `a body beyond its limit is not decoded`() {

@@ -36,7 +36,7 @@ struct Four {
   }
 
   var engines: [BFT] = []
-  var door = FinalityVerifier(chain: chain)
+  var verifier = FinalityVerifier(chain: chain)
   var now = Moment(instant: .origin + .seconds(1), wallMilliseconds: 1_000_000)
   var queue: [(from: Int, to: Int, message: FinalityMessage)] = []
   var finalized: [[FinalizedBlock]] = [[], [], [], []]
@@ -65,7 +65,7 @@ struct Four {
       Four.configuration($0, epochLength: epochLength, validators: validators)
     }
     let first = configurations[0]
-    door.learn(first.genesis, epoch: 1)
+    verifier.learn(first.genesis, epoch: 1)
     for index in 0..<4 {
       engines.append(try BFT(configurations[index], recovery: BFTRecovery(), at: now))
     }
@@ -102,7 +102,9 @@ struct Four {
       if step.endsAmnesia { amnesiac.remove(index) }
     }
     notices += effects.notices
-    for case .epochBegan(let epoch, let set) in effects.notices { door.learn(set, epoch: epoch) }
+    for case .epochBegan(let epoch, let set) in effects.notices {
+      verifier.learn(set, epoch: epoch)
+    }
     for final in effects.finalized {
       finalized[index].append(final)
       unexecuted[index].append(final)
@@ -162,10 +164,10 @@ struct Four {
       guard !down.contains(next.from), !down.contains(next.to), !isLost(next.message) else {
         continue
       }
-      guard let verified = door.check(next.message) else {
+      guard let verified = verifier.check(next.message) else {
         // Nobody knows the validators of an epoch long ago.
-        if let epoch = next.message.statedEpoch, !door.knows(epoch: epoch) { continue }
-        preconditionFailure("the door refuses \(next.message)")
+        if let epoch = next.message.statedEpoch, !verifier.knows(epoch: epoch) { continue }
+        preconditionFailure("the verifier refuses \(next.message)")
       }
       step(next.to, .received(verified, from: PeerIndex(UInt16(next.from))))
     }

@@ -34,7 +34,7 @@ extension Four {
 
   /// The nonces and the views of the certificates with which an engine answers the nonce 5.
   fileprivate mutating func memory(of index: Int) throws -> [(nonce: UInt64, view: UInt64)] {
-    let checked = door.check(.memoryQuery(nonce: 5, epoch: 1))
+    let checked = verifier.check(.memoryQuery(nonce: 5, epoch: 1))
     queue = []
     step(index, .received(try #require(checked), from: PeerIndex(3)))
     return queue.compactMap { sent in

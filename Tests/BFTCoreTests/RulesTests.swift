@@ -58,7 +58,7 @@ import Testing
       for voter in 1..<4 {
         let statement = Statement(consentTo: rules, chain: Four.chain, epoch: 1)
         let vote = Vote(signing: statement, as: UInt16(voter), with: Four.keys[voter])
-        let checked = four.door.check(.rulesConsent(vote))
+        let checked = four.verifier.check(.rulesConsent(vote))
         four.step(0, .received(try #require(checked), from: PeerIndex(UInt16(voter))))
       }
     }
@@ -73,11 +73,11 @@ import Testing
     #expect(consent.statement.rules == 3)
   }
 
-  @Test func `the door lets no consent in that is none to higher rules`() throws {
+  @Test func `the verifier lets no consent in that is none to higher rules`() throws {
     var four = try Four()
     func passes(_ statement: Statement) -> Bool {
       let vote = Vote(signing: statement, as: 1, with: Four.keys[1])
-      return four.door.check(.rulesConsent(vote)) != nil
+      return four.verifier.check(.rulesConsent(vote)) != nil
     }
     func statement(_ hash: Digest, kind: StatementKind = .rules, view: UInt64 = 0) -> Statement {
       Statement(kind: kind, chain: Four.chain, epoch: 1, view: view, hash: hash)

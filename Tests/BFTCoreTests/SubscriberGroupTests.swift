@@ -56,7 +56,7 @@ import Testing
     configuration.key = SigningKey(seed: Digest(words: 99, 0, 0, 0))
     four.engines[0] = try BFT(configuration, recovery: BFTRecovery(), at: four.now)
     four.connect(0)
-    let checked = four.door.check(.certificate(certificate))
+    let checked = four.verifier.check(.certificate(certificate))
     four.step(0, .received(try #require(checked), from: PeerIndex(1)))
     let rounds = try rounds(8)
     for round in rounds { #expect(round.status.count <= 6 && round.certificate.isEmpty) }

@@ -1,3 +1,4 @@
+import Primitives
 import HTTPClient
 import HTTPServer
 import JSONText

@@ -14,18 +14,18 @@ struct CatalogTests {
   private func memory(_ number: Int) -> MemoryID { MemoryID(high: 5, low: UInt64(number)) }
 
   private func ask(_ shelf: Shelf, _ matter: SpaceQuery.Matter) throws -> SpaceAnswer {
-    try shelf.library.answer(SpaceQuery(space, matter, atMilliseconds: 2_000))
+    try shelf.engine.answer(SpaceQuery(space, matter, atMilliseconds: 2_000))
   }
 
   private func list(_ shelf: Shelf) throws -> [MemoryID] {
     try ask(shelf, .page(beyond: nil, count: 1_000, isAscending: true)).findings.map(\.memory)
   }
 
-  /// Repeats a request as the library's thread does, and counts the rounds.
+  /// Repeats a request as the engine's thread does, and counts the rounds.
   private func rounds(_ shelf: Shelf, _ request: () throws -> Void) throws -> Int {
     for round in 1... {
-      shelf.library.beginRound()
-      do { try request() } catch LibraryFault.indexing { continue }
+      shelf.engine.beginRound()
+      do { try request() } catch MemoryEngineFault.indexing { continue }
       return round
     }
     return 0
@@ -60,7 +60,7 @@ struct CatalogTests {
       try second.apply([fact])
       if place == facts.count / 2 { try second.take(parcel) }
       // Before the key has come, it refuses.
-      _ = try? second.library.recall("note", in: space)
+      _ = try? second.engine.recall("note", in: space)
     }
     let visible = alive.filter { old in
       !alive.contains { $0.key == old.key && $0.number > old.number }
@@ -69,7 +69,7 @@ struct CatalogTests {
     try first.renumberFacts()
     for shelf in [first, second] {
       #expect(try list(shelf) == visible.map { memory($0.number) })
-      #expect(try shelf.library.recall("note", in: space).sorted() == list(shelf))
+      #expect(try shelf.engine.recall("note", in: space).sorted() == list(shelf))
       let sessions = try ask(shelf, .sessions(beyond: nil, count: 9)).findings
         .map { (String(decoding: $0.text, as: UTF8.self), $0.number) }
       #expect(Dictionary(uniqueKeysWithValues: sessions) == sizes)
@@ -84,18 +84,18 @@ struct CatalogTests {
     var scribe = Scribe()
     try scribe.remember((0..<3_000).map { "note \($0)" }, at: shelf)
     try scribe.remember(["tea"], by: Scribe.ben, at: shelf, from: 9_000)
-    while try shelf.library.workInBackground().hasMore {}
+    while try shelf.engine.workInBackground().hasMore {}
     try shelf.reopen()
     let page = SpaceQuery.Matter.page(beyond: nil, count: 20, isAscending: false)
     var listed = 0
     #expect(try rounds(shelf) { listed = try ask(shelf, page).findings.count } == 1 && listed == 20)
     #expect(try rounds(shelf) { try scribe.remember(["one more"], at: shelf, from: 5_000) } == 1)
-    #expect(throws: LibraryFault.indexing) { try shelf.library.recall("note 7", in: space) }
+    #expect(throws: MemoryEngineFault.indexing) { try shelf.engine.recall("note 7", in: space) }
     // In the same round, whose slice the large space has used up.
-    #expect(try shelf.library.recall("tea", in: .own(of: Scribe.ben)) == [memory(9_000)])
+    #expect(try shelf.engine.recall("tea", in: .own(of: Scribe.ben)) == [memory(9_000)])
     var found: [MemoryID] = []
-    #expect(try rounds(shelf) { found = try shelf.library.recall("note 7", in: space) } > 5)
-    #expect(found.first == memory(8) && shelf.library.evaluationCount == 1)
+    #expect(try rounds(shelf) { found = try shelf.engine.recall("note 7", in: space) } > 5)
+    #expect(found.first == memory(8) && shelf.engine.evaluationCount == 1)
   }
 
   @Test func `a large space answers from its postings while its index loads`() throws {
@@ -110,18 +110,18 @@ struct CatalogTests {
     inSession.session = "s7"
     // The last text is not posted yet.
     let questions = [("n5 note", MemoryFilter()), ("n20099", MemoryFilter()), ("n72", inSession)]
-    let expected = try questions.map { try shelf.library.recall($0, in: space, $1).first }
+    let expected = try questions.map { try shelf.engine.recall($0, in: space, $1).first }
     try shelf.reopen()
     for (question, expected) in zip(questions, expected) {
-      shelf.library.beginRound()
-      let found = try shelf.library.recall(question.0, in: space, question.1)
+      shelf.engine.beginRound()
+      let found = try shelf.engine.recall(question.0, in: space, question.1)
       #expect(found.first == expected && expected != nil)
     }
-    shelf.library.beginRound()
+    shelf.engine.beginRound()
     let first = try ask(shelf, .recall("n5", nil))
     #expect(first.isApproximate && first.searched == 20_100)
     #expect(Set(first.findings.map(\.memory)) == [memory(5), memory(6), memory(7)])
-    #expect(throws: LibraryFault.indexing) { try ask(shelf, .recall("n6", nil)) }
+    #expect(throws: MemoryEngineFault.indexing) { try ask(shelf, .recall("n6", nil)) }
     // Without a common word only the whole index can tell.
     var last = first
     #expect(try rounds(shelf) { last = try ask(shelf, .recall("memorandum", nil)) } > 100)
@@ -140,12 +140,12 @@ struct CatalogTests {
       _ = try list(shelf)
       alive += (start..<start + 600).map { memory($0 + 1) }
       random.shuffle(&alive)
-      try shelf.library.store.drop(Array(alive.suffix(200)))
+      try shelf.engine.store.drop(Array(alive.suffix(200)))
       alive.removeLast(200)
       let posted = try #require(try file.integer("SELECT sum(length(terms)) / 4 FROM entry"))
       #expect(try file.integer("SELECT sum(length(list)) / 8 FROM posting") == posted)
     }
-    try shelf.library.store.drop(alive)
+    try shelf.engine.store.drop(alive)
     #expect(try file.integer("SELECT count(*) FROM posting") == 0)
   }
 
@@ -159,11 +159,11 @@ struct CatalogTests {
     for word in ["private", "Grace"] { #expect(try shelf.hasInFiles(Array(word.utf8)) == false) }
     let file = try SQLiteFile(path: shelf.directory + "/texts.db").open(.writer)
     try file.execute("UPDATE entry SET sealed = zeroblob(length(sealed))")
-    #expect(try shelf.library.recall("apples", in: space).first == memory(1))
-    let sealed = try #require(try shelf.library.store.catalog.entry(of: memory(1), in: space))
+    #expect(try shelf.engine.recall("apples", in: space).first == memory(1))
+    let sealed = try #require(try shelf.engine.store.catalog.entry(of: memory(1), in: space))
       .sealed
-    try shelf.library.store.drop([memory(1)])
-    try shelf.library.close()
+    try shelf.engine.store.drop([memory(1)])
+    try shelf.engine.close()
     #expect(try shelf.hasInFiles(Array(sealed.suffix(24))) == false)
     #expect(try file.integer("SELECT count(DISTINCT entry) FROM label") == 1)
     #expect(try ask(shelf, .recall("apples", nil)).missing == 1)
@@ -180,20 +180,20 @@ struct CatalogTests {
     _ = try list(shelf)
     func vector(_ place: Int) -> [Int8] { (0..<384).map { $0 == place ? 127 : 0 } }
     let model = EmbeddingModel(["first"]).having(dimensions: 384)
-    let texts = try shelf.library.unembeddedTexts(limit: 9)
+    let texts = try shelf.engine.unembeddedTexts(limit: 9)
     #expect(texts.map(\.words) == ["refused", "собака", "чай"])
-    try shelf.library.use(model)
-    try shelf.library.store(Array(zip(texts, [nil, vector(1), vector(2)])))
+    try shelf.engine.use(model)
+    try shelf.engine.store(Array(zip(texts, [nil, vector(1), vector(2)])))
     try shelf.renumberFacts()
     let answer = try ask(shelf, .recall("dog", Embedding(numbers: vector(1), model: model.tag)))
     #expect(answer.findings.first?.memory == memory(2) && answer.unembedded == 1)
-    #expect(try shelf.library.embeddingBacklog() == (0, 1))
-    try shelf.library.retryDeferred(limit: 9)
-    #expect(try shelf.library.unembeddedTexts(limit: 9).map(\.words) == ["refused"])
+    #expect(try shelf.engine.embeddingBacklog() == (0, 1))
+    try shelf.engine.retryDeferred(limit: 9)
+    #expect(try shelf.engine.unembeddedTexts(limit: 9).map(\.words) == ["refused"])
     let wider = model.having(dimensions: 768)
     let foreign = try ask(shelf, .recall("dog", Embedding(numbers: vector(1), model: wider.tag)))
     #expect(foreign.unembedded == 3 && !foreign.findings.contains { $0.memory == memory(2) })
-    try shelf.library.use(wider)
-    #expect(try shelf.library.embeddingBacklog() == (3, 0))
+    try shelf.engine.use(wider)
+    #expect(try shelf.engine.embeddingBacklog() == (3, 0))
   }
 }

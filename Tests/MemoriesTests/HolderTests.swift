@@ -31,10 +31,10 @@ struct HolderTests {
     try Self.agents.map { agent in
       for shelf in shelves {
         do {
-          return try shelf.library.answer(
+          return try shelf.engine.answer(
             SpaceQuery(
               .own(of: agent), .recall(question, nil), atMilliseconds: 3_000))
-        } catch LibraryFault.notHeld {
+        } catch MemoryEngineFault.notHeld {
           continue
         }
       }
@@ -51,19 +51,19 @@ struct HolderTests {
       try scribe.remember(texts, at: shelf, from: first)
       for other in shelves where other !== shelf { try other.apply(Array(scribe.facts[before...])) }
       try Shelf.settle(shelves)
-      while try shelf.library.workInBackground().hasMore {}
+      while try shelf.engine.workInBackground().hasMore {}
     }
     try write(["first"], at: shelves[0], from: 1)
-    let other = try #require(try shelves.first { try $0.library.store.spaces().isEmpty })
+    let other = try #require(try shelves.first { try $0.engine.store.spaces().isEmpty })
     try write((0..<200).map { "note \($0)" }, at: other, from: 2)
-    let count = other.library.evaluationCount
+    let count = other.engine.evaluationCount
     try write(["last"], at: other, from: 500)
-    #expect(try other.library.store.spaces().isEmpty && other.library.evaluationCount - count <= 2)
+    #expect(try other.engine.store.spaces().isEmpty && other.engine.evaluationCount - count <= 2)
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
     try other.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
     try Shelf.settle([other])
-    while try other.library.workInBackground().hasMore {}
-    #expect(try other.library.store.catalog.summary(of: space).count == 0)
+    while try other.engine.workInBackground().hasMore {}
+    #expect(try other.engine.store.catalog.summary(of: space).count == 0)
   }
 
   @Test func `texts come to rest at the holders of their space, and nowhere else`() throws {
@@ -72,11 +72,11 @@ struct HolderTests {
     try write(&scribe, shelves)
     try Shelf.settle(shelves)
     for (place, agent) in Self.agents.enumerated() {
-      let holders = shelves[0].library.holders(of: .own(of: agent))
+      let holders = shelves[0].engine.holders(of: .own(of: agent))
       #expect(holders.count == 3)
       for shelf in shelves {
-        let text = try shelf.library.store.text(of: MemoryID(high: 5, low: UInt64(place) * 10 + 1))
-        let secrets = try shelf.library.store.secrets(of: .own(of: agent))
+        let text = try shelf.engine.store.text(of: MemoryID(high: 5, low: UInt64(place) * 10 + 1))
+        let secrets = try shelf.engine.store.secrets(of: .own(of: agent))
         #expect((text != nil) == holders.contains(shelf.node))
         #expect(secrets.isEmpty != holders.contains(shelf.node))
       }
@@ -89,7 +89,7 @@ struct HolderTests {
     var scribe = Scribe()
     let kept = try scribe.remember(["red apples"], at: shelves[0])
     try shelves[1].apply(scribe.facts)
-    let (replica, stamp) = (shelves[1].library, try #require(scribe.facts.last).stamp)
+    let (replica, stamp) = (shelves[1].engine, try #require(scribe.facts.last).stamp)
     replica.now = stamp.time.milliseconds
     var keys = kept.parcel
     keys.texts = []
@@ -121,10 +121,10 @@ struct HolderTests {
       var parcel = ReplicaBatch()
       for agent in Self.agents {
         let space = SpaceID.own(of: agent)
-        parcel.secrets += try shelf.library.store.secrets(of: space).map {
+        parcel.secrets += try shelf.engine.store.secrets(of: space).map {
           ReplicaBatch.Key(space: space, seed: $0.seed)
         }
-        try shelf.library.store.forEachText(of: space) { parcel.texts.append($0) }
+        try shelf.engine.store.forEachText(of: space) { parcel.texts.append($0) }
       }
       try one.take(parcel)
     }
@@ -139,7 +139,7 @@ struct HolderTests {
     try Shelf.settle(rest)
     for agent in Self.agents {
       let holding = try rest.count {
-        try $0.library.store.secrets(of: .own(of: agent)).isEmpty == false
+        try $0.engine.store.secrets(of: .own(of: agent)).isEmpty == false
       }
       #expect(holding == 3)
     }
@@ -150,7 +150,7 @@ struct HolderTests {
     let shelves = try (1...5).map { try Shelf($0, of: 5) }
     var scribe = Scribe()
     let space = SpaceID.own(of: Scribe.ann)
-    let holders = shelves[0].library.holders(of: space)
+    let holders = shelves[0].engine.holders(of: space)
     let stranger = try #require(shelves.first { !holders.contains($0.node) })
     let holder = try #require(shelves.first { holders.contains($0.node) })
     try scribe.remember(["the first word"], at: holder)
@@ -159,13 +159,15 @@ struct HolderTests {
     let before = scribe.facts.count
     let kept = try scribe.remember(["a word from afar"], at: stranger, from: 2)
     #expect(kept.operations.count == 1 && kept.parcel.secrets.isEmpty)
-    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("afar", in: space) }
+    #expect(throws: MemoryEngineFault.notHeld(space)) {
+      try stranger.engine.recall("afar", in: space)
+    }
     for shelf in shelves where shelf.node != stranger.node {
       try shelf.apply(Array(scribe.facts[before...]))
     }
     try Shelf.settle(shelves)
-    #expect(try holder.library.recall("afar", in: space).first == MemoryID(high: 5, low: 2))
-    #expect(try stranger.library.store.text(of: MemoryID(high: 5, low: 2)) == nil)
+    #expect(try holder.engine.recall("afar", in: space).first == MemoryID(high: 5, low: 2))
+    #expect(try stranger.engine.store.text(of: MemoryID(high: 5, low: 2)) == nil)
   }
 
   @Test func `who is made a holder gets what was remembered before`() throws {
@@ -175,32 +177,36 @@ struct HolderTests {
     try scribe.remember(["the first word"], at: shelves[0])
     for shelf in shelves.dropFirst() { try shelf.apply(scribe.facts) }
     try Shelf.settle(shelves)
-    var description = try #require(shelves[0].library.directory.space(space)).description
+    var description = try #require(shelves[0].engine.directory.space(space)).description
     description.holders = 5
     let written = scribe.write([.describe(description)])
     for shelf in shelves { try shelf.apply(written.map { (operation: $0.0, stamp: $0.1) }) }
     try Shelf.settle(shelves)
-    for shelf in shelves { #expect(try shelf.library.recall("word", in: space).count == 1) }
+    for shelf in shelves { #expect(try shelf.engine.recall("word", in: space).count == 1) }
   }
 
   @Test func `a node that is no holder searches nothing, and shows only texts that it has`() throws
   {
     let shelves = try (1...5).map { try Shelf($0, of: 5) }
     let space = SpaceID.own(of: Scribe.ann)
-    let holders = shelves[0].library.holders(of: space)
+    let holders = shelves[0].engine.holders(of: space)
     let stranger = try #require(shelves.first { !holders.contains($0.node) })
-    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("word", in: space) }
+    #expect(throws: MemoryEngineFault.notHeld(space)) {
+      try stranger.engine.recall("word", in: space)
+    }
     var scribe = Scribe()
     let kept = try scribe.remember(["the first word"], at: stranger)
     let question = SpaceQuery(
       space, .texts([MemoryID(high: 5, low: 1)]), atMilliseconds: 2_000)
-    #expect(try stranger.library.answer(question).findings.count == 1)
-    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.recall("word", in: space) }
+    #expect(try stranger.engine.answer(question).findings.count == 1)
+    #expect(throws: MemoryEngineFault.notHeld(space)) {
+      try stranger.engine.recall("word", in: space)
+    }
     // Its key goes to the holders with the text, and does not stay.
     for shelf in shelves where shelf.node != stranger.node { try shelf.apply(scribe.facts) }
     try Shelf.settle(shelves)
-    #expect(try stranger.library.store.secrets(of: space).isEmpty)
-    #expect(throws: LibraryFault.notHeld(space)) { try stranger.library.answer(question) }
+    #expect(try stranger.engine.store.secrets(of: space).isEmpty)
+    #expect(throws: MemoryEngineFault.notHeld(space)) { try stranger.engine.answer(question) }
     // What only passed through is gone from the files, too, once the space is erased.
     let forgetting = Forgetting(agent: Scribe.ann, space: space, memory: nil)
     try stranger.apply(scribe.write([.forget(forgetting)]).map { (operation: $0.0, stamp: $0.1) })
@@ -223,11 +229,11 @@ struct HolderTests {
       SealedText(memory: MemoryID(high: 5, low: 1), space: .own(of: Scribe.ann), bytes: bytes)
     ]
     for place in [other, shelf] { try place.take(forged) }
-    #expect(try other.library.store.text(of: MemoryID(high: 5, low: 1)) == nil)
-    #expect(try shelf.library.store.text(of: MemoryID(high: 5, low: 1)) == kept.parcel.texts[0])
+    #expect(try other.engine.store.text(of: MemoryID(high: 5, low: 1)) == nil)
+    #expect(try shelf.engine.store.text(of: MemoryID(high: 5, low: 1)) == kept.parcel.texts[0])
     // What was taken before is taken again without a change.
     for _ in 0..<2 { try other.take(kept.parcel) }
-    #expect(try other.library.recall("true", in: .own(of: Scribe.ann)).count == 1)
+    #expect(try other.engine.recall("true", in: .own(of: Scribe.ann)).count == 1)
   }
 
   @Test func `a holder that has taken a text can open it, whatever else was lost`() throws {
@@ -238,7 +244,7 @@ struct HolderTests {
     try holder.apply(scribe.facts)
     try holder.take(second.parcel)
     #expect(
-      try holder.library.recall("tea", in: .own(of: Scribe.ann)) == [MemoryID(high: 5, low: 2)])
+      try holder.engine.recall("tea", in: .own(of: Scribe.ann)) == [MemoryID(high: 5, low: 2)])
   }
 
   @Test(arguments: [SpaceID.own(of: Scribe.ann), .common])
@@ -249,17 +255,19 @@ struct HolderTests {
     try scribe.remember(["green tea"], in: space, at: try Shelf())
     let restored = try Shelf()
     try restored.apply(scribe.facts)
-    restored.library.now = Scribe.longAfter
+    restored.engine.now = Scribe.longAfter
     // What earlier programs acknowledged in this state: a text for a key that nobody has.
     let unreadable = try scribe.remember(["black tea"], in: space, at: restored, from: 2)
     #expect(unreadable.parcel.needsConfirmation(isQuorum: false))
-    #expect(throws: LibraryFault.notHeld(space)) { try restored.library.recall("tea", in: space) }
+    #expect(throws: MemoryEngineFault.notHeld(space)) {
+      try restored.engine.recall("tea", in: space)
+    }
     try Shelf.settle([restored])
-    #expect(try restored.library.recall("tea", in: space).isEmpty)
+    #expect(try restored.engine.recall("tea", in: space).isEmpty)
     let agent = space == .common ? Scribe.ben : Scribe.ann
     try scribe.remember(["white tea"], by: agent, in: space, at: restored, from: 3)
-    #expect(try restored.library.recall("tea", in: space) == [MemoryID(high: 5, low: 3)])
-    let loss = try restored.library.answer(
+    #expect(try restored.engine.recall("tea", in: space) == [MemoryID(high: 5, low: 3)])
+    let loss = try restored.engine.answer(
       SpaceQuery(space, .lost(among: []), atMilliseconds: 0))
     #expect(loss.missing == 2 && loss.findings.map(\.memory.low) == [1, 2])
   }
@@ -273,10 +281,10 @@ struct HolderTests {
     let new = NewMemory(
       memory: MemoryID(high: 5, low: 2), form: .fact, text: Array(#"{"text":"white tea"}"#.utf8),
       expiresMilliseconds: nil, replaced: [])
-    let first = try restored.library.keep([new], in: space, by: Scribe.ann, atMilliseconds: 1)
+    let first = try restored.engine.keep([new], in: space, by: Scribe.ann, atMilliseconds: 1)
     #expect(first.parcel.secrets.isEmpty)
     let second = try scribe.remember(["white tea"], at: restored, from: 2, renewingKey: true)
     #expect(second.parcel.secrets.count == 1 && second.operations.count == 2)
-    #expect(try restored.library.recall("tea", in: space) == [new.memory])
+    #expect(try restored.engine.recall("tea", in: space) == [new.memory])
   }
 }

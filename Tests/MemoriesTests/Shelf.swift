@@ -11,13 +11,13 @@ import Records
 import SwarmState
 import Wire
 
-/// A library over tables in memory and texts in a directory of its own: a node without a network.
+/// An engine over tables in memory and texts in a directory of its own: a node without a network.
 final class Shelf {
   let node: NodeID
   let directory: String
   private let rows: SQLiteConnection
   private var tables = LiveTables()
-  private(set) var library: MemoryEngine
+  private(set) var engine: MemoryEngine
   /// The cluster as this node sees it.
   var view: ReplicaView
   private var now = Instant.origin
@@ -39,7 +39,7 @@ final class Shelf {
     view = ReplicaView(
       members: (1...count).map { ReplicaMember(node: Shelf.node($0), lanes: [Shelf.lane($0)]) },
       ownLane: Shelf.lane(number), rules: ProtocolVersion.known, isCaughtUp: true)
-    library = try Shelf.open(rows, directory, node, view)
+    engine = try Shelf.open(rows, directory, node, view)
   }
 
   deinit {
@@ -71,10 +71,10 @@ final class Shelf {
       node: node, view: view, model: model)
   }
 
-  /// Opens the library anew, as after a restart.
+  /// Opens the engine anew, as after a restart.
   func reopen() throws {
-    try library.close()
-    library = try Shelf.open(rows, directory, node, view, model)
+    try engine.close()
+    engine = try Shelf.open(rows, directory, node, view, model)
   }
 
   /// Stores the same facts under other row numbers, as installing a snapshot does.
@@ -96,13 +96,13 @@ final class Shelf {
         try rows.cached("INSERT INTO \(name) VALUES (\(marks))").run(row.values)
       }
     }
-    try library.follow()
+    try engine.follow()
   }
 
   private func handle(_ event: ReplicationEvent) throws -> ReplicationEffects {
     var effects = ReplicationEffects()
-    let moment = Moment(instant: now, wallMilliseconds: library.now)
-    try library.handle(event, at: moment, into: &effects)
+    let moment = Moment(instant: now, wallMilliseconds: engine.now)
+    try engine.handle(event, at: moment, into: &effects)
     return effects
   }
 
@@ -134,7 +134,7 @@ final class Shelf {
     return operations
   }
 
-  /// Whether some bytes stand in a file of the library.
+  /// Whether some bytes stand in a file of the engine.
   func hasInFiles(_ bytes: [UInt8]) throws -> Bool {
     for file in try FileManager.default.contentsOfDirectory(atPath: directory) {
       let content = try Data(contentsOf: URL(fileURLWithPath: "\(directory)/\(file)"))
@@ -174,8 +174,8 @@ struct Scribe {
     from first: UInt64 = 1, replacing replaced: [MemoryID] = [], until end: UInt64? = nil,
     renewingKey: Bool = false
   ) throws -> KeptMemories {
-    let space = space ?? shelf.library.directory.ownSpace(of: agent)
-    let kept = try shelf.library.keep(
+    let space = space ?? shelf.engine.directory.ownSpace(of: agent)
+    let kept = try shelf.engine.keep(
       texts.enumerated().map { place, text in
         NewMemory(
           memory: MemoryID(high: 5, low: first + UInt64(place)), form: .fact,

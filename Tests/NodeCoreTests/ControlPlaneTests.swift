@@ -170,7 +170,7 @@ import Wire
   }
 }
 
-@Suite struct `The control plane's door` {
+@Suite struct `The control plane's verifier` {
   @Test
   func
     `a greeting of another version, cluster or life ends the connection, a repeated one does not`()

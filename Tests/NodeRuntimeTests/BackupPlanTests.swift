@@ -166,10 +166,10 @@ import Testing
 }
 
 /// When an operator hears that archives are late.
-@Suite struct BackupBookTests {
+@Suite struct BackupProgressTests {
   private static let start: UInt64 = 1_000_000_000
 
-  private func book() -> BackupBook { BackupBook(everySeconds: 300, at: Self.start) }
+  private func book() -> BackupProgress { BackupProgress(everySeconds: 300, at: Self.start) }
 
   @Test func `the first look is due at once, the next one after the interval`() {
     var book = book()

@@ -43,7 +43,7 @@ private struct WaitingNode {
     while count < parts, tables.beginTakingUp(stored: tables.counts.operations) {
       var effort = 10
       while !tables.takeUp(within: &effort, into: &batch.rows) {
-        if let wanted = tables.wanted { tables.take(try stored.find([wanted])) }
+        if let wanted = tables.wanted { tables.load(try stored.find([wanted])) }
         effort = 10
       }
       store()

@@ -72,7 +72,7 @@ struct RestingRun {
       if let wanted = tables.wanted {
         reads += 1
         let sleeping = Workload.questions.filter { !tables.isAwake($0) }
-        tables.take(
+        tables.load(
           try stored.find([wanted] + (readsAhead ? sleeping.map { AnswersWanted.to($0) } : [])))
       }
       left = effort
@@ -202,16 +202,16 @@ struct RestingRun {
     var read: [CountedAnswers] = []
     for (time, value) in [(20, "Lyon"), (19, "Paris")] as [(UInt64, String)] {
       let reading = try #require(run.tables.reading(of: Samples.question))
-      #expect(reading.knowing(read.last).isAtRest)
+      #expect(reading.knowing(read.last).isEvicted)
       let outcome = try reading.decide(reading: run.stored, into: &read)
       let again = reading.knowing(read.last)
-      #expect(!again.isAtRest)
+      #expect(!again.isEvicted)
       #expect(again.decide() == outcome)
       // The earlier one takes the place of the other.
       let resolution = Samples.resolution(value: value)
       try run.apply(Placed(.resolve(resolution), at: Samples.stamp(time)), effort: 5)
     }
-    #expect(run.tables.reading(of: Samples.question)?.knowing(read.last).isAtRest == true)
+    #expect(run.tables.reading(of: Samples.question)?.knowing(read.last).isEvicted == true)
     #expect(read.map(\.count) == [2, 2])
   }
 
@@ -413,7 +413,7 @@ struct RestingRun {
     while !isDone {
       #expect(effort > -10)
       #expect(run.tables.question(Samples.question)?.resolution == nil)
-      if let wanted = run.tables.wanted { run.tables.take(try run.stored.find([wanted])) }
+      if let wanted = run.tables.wanted { run.tables.load(try run.stored.find([wanted])) }
       effort = 100
       isDone = run.tables.goOn(within: &effort, into: &rows)
       steps += 1

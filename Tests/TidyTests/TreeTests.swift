@@ -37,6 +37,10 @@ import Testing
 
   @Test func `reads clocks in Platform only`() { expectNoneInFiles(BoundaryRules.clocks) }
 
+  @Test func `syncs files and starts threads in Platform only`() {
+    expectNoneInFiles(BoundaryRules.systemCalls)
+  }
+
   @Test func `has no SQL in its services`() { expectNoneInFiles(BoundaryRules.queries) }
 
   @Test func `tests with Swift Testing alone`() { expectNoneInFiles(ImportRules.testing) }

@@ -22,7 +22,7 @@ struct DeliveryWorld {
   /// their order.
   private var place = 0
   private var takenHere: Set<String> = []
-  private var underWay: WebhookDeliveryQueue.Parcel?
+  private var underWay: WebhookDeliveryQueue.Payload?
 
   init(seed: UInt64 = 0, ends: [Bool]) throws {
     random = Xoshiro256(seed: seed)
@@ -38,8 +38,8 @@ struct DeliveryWorld {
     courier = WebhookDeliveryQueue(try #require(state.webhook(Self.id)))
   }
 
-  static func parcel(_ number: Int) -> WebhookDeliveryQueue.Parcel {
-    WebhookDeliveryQueue.Parcel(event: "e\(number)", body: Array("{\"n\":\(number)}".utf8))
+  static func parcel(_ number: Int) -> WebhookDeliveryQueue.Payload {
+    WebhookDeliveryQueue.Payload(event: "e\(number)", body: Array("{\"n\":\(number)}".utf8))
   }
 
   var webhook: Webhook { get throws { try #require(state.webhook(Self.id)) } }
@@ -57,7 +57,7 @@ struct DeliveryWorld {
   /// Shows the node the next events: some, or what belongs together.
   mutating func feed(upTo count: Int = .max) {
     guard courier.hasRoom, place < ends.count else { return }
-    var parcels: [WebhookDeliveryQueue.Parcel] = []
+    var parcels: [WebhookDeliveryQueue.Payload] = []
     repeat {
       parcels.append(Self.parcel(place))
       place += 1
@@ -68,7 +68,7 @@ struct DeliveryWorld {
 
   /// Posts what is due; what that is.
   @discardableResult
-  mutating func post() -> WebhookDeliveryQueue.Parcel? {
+  mutating func post() -> WebhookDeliveryQueue.Payload? {
     let next = courier.next(at: milliseconds)
     guard underWay == nil else {
       #expect(next == nil, "W2: two at a time")
@@ -93,7 +93,7 @@ struct DeliveryWorld {
     courier.end(outcome, at: milliseconds)
   }
 
-  private mutating func note(_ parcel: WebhookDeliveryQueue.Parcel) throws {
+  private mutating func note(_ parcel: WebhookDeliveryQueue.Payload) throws {
     taken[try #require(Int(parcel.event.dropFirst()))] += 1
   }
 

@@ -147,7 +147,7 @@ struct WebhookCourierTests {
     world.post()
     try world.end(.taken)
     #expect(world.courier.hasRoom)
-    let long = WebhookDeliveryQueue.Parcel(
+    let long = WebhookDeliveryQueue.Payload(
       event: "long", body: Array(repeating: 0, count: WebhookDeliveryQueue.bytesMax))
     var courier = try WebhookDeliveryQueue(world.webhook)
     let hasRoom = courier.take([long], cursor: nil)

@@ -67,7 +67,7 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
       world.begin()
       let options = partitions.map { $0.swapping(0, place) }
       var search = TwinsSearch<Engine>(
-        options: options, rounds: rounds, place: place, door: world.door,
+        options: options, rounds: rounds, place: place, verifier: world.verifier,
         row: TwinsRow(name: "twin at position \(place)"))
       search.explore(world, after: [], isMirrored: true, only: options[index % count])
       return search.row

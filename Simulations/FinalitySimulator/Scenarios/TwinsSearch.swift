@@ -12,17 +12,17 @@ struct TwinsSearch<Engine: FinalityEngine> {
   let options: [Partition]
   let rounds: Int
   let place: Int
-  /// The door of all branches: what was checked in one need not be in another.
-  var door: FinalityVerifier
+  /// The verifier of all branches: what was checked in one need not be in another.
+  var verifier: FinalityVerifier
   var row: TwinsRow
   /// The traces of worlds that were healed: from equal ones only equal things can follow.
   private var healed: Set<UInt64> = []
 
-  init(options: [Partition], rounds: Int, place: Int, door: FinalityVerifier, row: TwinsRow) {
+  init(options: [Partition], rounds: Int, place: Int, verifier: FinalityVerifier, row: TwinsRow) {
     self.options = options
     self.rounds = rounds
     self.place = place
-    self.door = door
+    self.verifier = verifier
     self.row = row
   }
 
@@ -38,23 +38,23 @@ struct TwinsSearch<Engine: FinalityEngine> {
       let schedule = before + [option]
       var branch = world
       branch.setup.network.scripted.append(FinalityNetwork.masks(option.sides))
-      swap(&branch.door, &door)
+      swap(&branch.verifier, &verifier)
       let patience = option.isStalled ? Self.stalledMax : Self.roundMax
       let hasLeft = branch.advance(
         beyond: UInt64(schedule.count), until: branch.now + patience)
       if hasLeft && schedule.count < rounds {
-        swap(&branch.door, &door)
+        swap(&branch.verifier, &verifier)
         explore(branch, after: schedule, isMirrored: isMirrored && mirror == option)
         continue
       }
       branch.heal()
       guard healed.insert(branch.trace).inserted else {
-        swap(&branch.door, &door)
+        swap(&branch.verifier, &verifier)
         row.repeated += 1
         continue
       }
       let run = branch.runToGoal()
-      swap(&branch.door, &door)
+      swap(&branch.verifier, &verifier)
       row.add(
         run, contradicted: branch.observer.sawContradiction,
         schedule.map(\.description).joined(separator: " / "))

@@ -88,7 +88,7 @@ extension FinalityWorld {
       hosts[host].knownEpoch = max(hosts[host].knownEpoch, epoch)
       if hosts[host].isHonest {
         observer.began(epoch: epoch, with: set)
-        door.learn(set, epoch: epoch)
+        verifier.learn(set, epoch: epoch)
       }
     case .halted(let breach):
       hosts[host].hasHalted = true
@@ -145,18 +145,18 @@ extension FinalityWorld {
     }
   }
 
-  /// What a receiver's door says: one that is epochs behind knows the validators of its own.
+  /// What a receiver's verifier says: one that is epochs behind knows the validators of its own.
   private mutating func check(_ message: FinalityMessage) -> Verified<FinalityMessage>? {
-    guard let epoch = message.statedEpoch, !door.knows(epoch: epoch),
+    guard let epoch = message.statedEpoch, !verifier.knows(epoch: epoch),
       let set = observer.validators(ofEpoch: epoch)
-    else { return door.check(message) }
+    else { return verifier.check(message) }
     var earlier = FinalityVerifier(chain: chain)
     earlier.learn(set, epoch: epoch)
     return earlier.check(message)
   }
 
   private func isOfUnknownEpoch(_ message: FinalityMessage) -> Bool {
-    message.statedEpoch.map { !door.knows(epoch: $0) } ?? false
+    message.statedEpoch.map { !verifier.knows(epoch: $0) } ?? false
   }
 
   private mutating func watch(_ message: FinalityMessage, from host: Int) {

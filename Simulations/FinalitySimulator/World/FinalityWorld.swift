@@ -15,7 +15,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   var hosts: [FinalityHost<Engine>] = []
   var heap = EventHeap<Happening>()
   var random: Xoshiro256
-  var door: FinalityVerifier
+  var verifier: FinalityVerifier
   var observer: FinalityObserver
   var now = Instant.origin + .seconds(1)
   var effects = BFTEffects()
@@ -41,8 +41,8 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     let validatorSets = sets.compactMap { ValidatorSet($0) }
     precondition(validatorSets.count == sets.count, "an epoch names a validator twice")
     genesis = validatorSets[0]
-    door = FinalityVerifier(chain: chain)
-    door.learn(genesis, epoch: 1)
+    verifier = FinalityVerifier(chain: chain)
+    verifier.learn(genesis, epoch: 1)
     let liars = Set(setup.liars.map(\.index) + setup.twins)
     observer = FinalityObserver(
       chain: chain, genesis: genesis,

@@ -30,7 +30,7 @@ package enum Probe: String, CaseIterable, Sendable {
   case answersTooLate = "answers-too-late"
   /// A node came back and held less than a peer had been told.
   case appliedWentBack = "applied-went-back"
-  /// The door refused bytes that are no sound bundle.
+  /// The verifier refused bytes that are no sound bundle.
   case forgeryRefused = "forgery-refused"
   /// A well-signed bundle of a stranger was refused.
   case strangerRefused = "stranger-refused"

@@ -29,12 +29,12 @@ extension World {
     }
   }
 
-  /// Spares the door most signatures that a core has just made: of each life the first two and one
+  /// Spares the verifier most signatures that a core has just made: of each life the first two and one
   /// in sixteen are checked. The others too are read back from their bytes and compared.
   private func vouch(for bundle: SignedBundle, of node: SimulatedNode) {
     node.bundlesSigned += 1
     guard node.bundlesSigned > 2, !node.bundlesSigned.isMultiple(of: 16) else { return }
-    door.vouch(for: bundle, signedWith: node.key)
+    verifier.vouch(for: bundle, signedWith: node.key)
   }
 
   private func checkPlace(_ position: LanePosition, _ digest: Digest, at index: Int) {
@@ -169,7 +169,7 @@ extension World {
   /// Checks that a pushed bundle is on its author's disk, whoever pushes it.
   func checkShown(_ bytes: [UInt8], by index: Int) {
     guard liars[index] == nil else { return }
-    guard let header = door.bundle(bytes, unsignedFrom: [])?.value.header else {
+    guard let header = verifier.bundle(bytes, unsignedFrom: [])?.value.header else {
       report(.shownIsDurable, index, "an invalid bundle is pushed")
       return
     }

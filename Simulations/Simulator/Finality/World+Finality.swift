@@ -141,7 +141,7 @@ extension World {
     }
   }
 
-  /// Takes a message of agreement: this is its door.
+  /// Decodes and validates a message of agreement.
   func takeFinality(_ bytes: [UInt8], _ from: Int, _ peer: PeerIndex, at index: Int) {
     do throws(WireError) {
       guard let epochs = nodes[index].epochs, bytes.count <= FinalityMessage.bytesMax else {

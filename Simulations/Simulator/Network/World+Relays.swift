@@ -26,7 +26,7 @@ extension World {
 
   /// Notes after how many hops of pushes a bundle comes to a node for the first time.
   func countHop(_ bytes: [UInt8], from: Int, to: Int) {
-    guard scenario.usesRelays, let bundle = door.bundle(bytes, unsignedFrom: []) else { return }
+    guard scenario.usesRelays, let bundle = verifier.bundle(bytes, unsignedFrom: []) else { return }
     var hops = ledger.hops[bundle.value.digest] ?? Array(repeating: 0, count: nodes.count)
     if hops[to] == 0, to != ledger.authors[bundle.value.header.lane] {
       hops[to] = hops[from] + 1

@@ -6,7 +6,7 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// How messages travel. Everything passes through its wire form and the door's checks.
+/// How messages travel. Everything passes through its wire form and the verifier's checks.
 ///
 /// What a connection of the product guarantees is not relied on beyond the greeting: every other
 /// frame may be lost, doubled or overtaken, so what holds here holds the more over QUIC streams.
@@ -142,7 +142,7 @@ extension World {
     let other = nodes[index].peersByIndex[Int(peer.value)]
     switch content {
     case .control(let bytes), .greeting(let bytes):
-      if let message = door.message(bytes) {
+      if let message = verifier.message(bytes) {
         give(.received(message, from: peer), to: index)
       } else {
         refuse(index, other)
@@ -172,7 +172,7 @@ extension World {
     var sound: [Verified<SignedBundle>] = []
     var isAllSound = true
     for frame in frames {
-      if let bundle = door.bundle(frame, unsignedFrom: keysWhenUnchecked) {
+      if let bundle = verifier.bundle(frame, unsignedFrom: keysWhenUnchecked) {
         sound.append(bundle)
       } else {
         isAllSound = false

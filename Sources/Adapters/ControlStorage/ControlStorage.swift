@@ -2,7 +2,7 @@ internal import Journal
 package import Platform
 package import Records
 
-/// The durable half of a node's control plane: term, vote, log and snapshot.
+/// Raft's stable storage: term, vote, log and snapshot.
 ///
 /// A `GroupWriter` writes each group with one durable write for all its entries, and one before it
 /// when term or vote change. Snapshots and incarnations go the same way, so that the order of steps

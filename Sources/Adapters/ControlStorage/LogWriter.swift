@@ -59,7 +59,7 @@ struct LogWriter: Sendable {
     }
     var sizes: [Int] = []
     for segment in scan.segments[active...] {
-      sizes.append(try LogWriter.mend(segment, directory, to: segmentBytes, blocks))
+      sizes.append(try LogWriter.recover(segment, directory, to: segmentBytes, blocks))
     }
     let newest = scan.segments[active]
     file = try directory.open(newest.file, .durable)
@@ -206,7 +206,7 @@ struct LogWriter: Sendable {
 
   /// Makes a segment durable as it was found, wipes what is torn and gives it its full size;
   /// returns that.
-  private static func mend(
+  private static func recover(
     _ segment: LogScan.Segment, _ directory: Directory, to segmentBytes: Int,
     _ blocks: BlockWriter
   ) throws(IOError) -> Int {

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// What a server answered.
 package struct HTTPClientResponse: Sendable {
   /// The status code.

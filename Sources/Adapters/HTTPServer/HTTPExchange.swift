@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// One request under way and what has become of its answer.
 final class HTTPExchange {
   /// How far the exchange is; a request passes these in order, leaving out some.

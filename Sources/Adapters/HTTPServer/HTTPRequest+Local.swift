@@ -1,3 +1,5 @@
+internal import Primitives
+
 extension HTTPRequest {
   /// Makes a request that came over no connection, as if it had; `nil` when the target breaks the
   /// grammar. The header fields are taken as they are.

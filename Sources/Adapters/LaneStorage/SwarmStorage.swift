@@ -4,7 +4,7 @@ package import Platform
 package import Records
 internal import Synchronization
 
-/// The durable half of one swarm: signed lanes in `log.db` and the rows they lead to in `state.db`.
+/// A swarm's operation log, `log.db`, and its materialized rows, `state.db`.
 ///
 /// One thread writes. Steps wait in a bounded queue and whatever waits is written as one group: one
 /// transaction on the lanes with a sync, then one on the rows without. What is acknowledged is on
@@ -17,7 +17,7 @@ internal import Synchronization
 /// owner ── read ────▶ queue ──▶ readers ─▶ completion
 /// ```
 ///
-/// A failed write ends it all: storage takes nothing more, the owner must stop and open anew.
+/// A failed write is fatal: storage accepts nothing more, and the owner must reopen it.
 ///
 /// Invariants: L1 and L2 of `LogWriter`, S1 of `WriterCore`.
 package final class SwarmStorage: Sendable {

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import HTTPClient
 package import JSONText
 internal import Platform

@@ -10,7 +10,7 @@ internal import Primitives
 ///                                     └────────────► closed ───────►
 /// ```
 ///
-/// Nothing else knows the rules. The door that takes answers, the live tables and the ledger ask
+/// Nothing else knows the rules. The API that accepts answers, the live tables and the ledger ask
 /// this type, and differ only in what they have seen: the first two go by the operations that their
 /// node holds and the cluster's time, the ledger by those of final blocks and the blocks' time.
 ///

@@ -19,7 +19,7 @@ extension BFT {
     var epoch: UInt64 { end.epoch }
   }
 
-  /// Ends that are collected at once: of older epochs the door knows no validators.
+  /// Ends that are collected at once: of older epochs the verifier knows no validators.
   static let endingsMax = EpochValidators.epochsKept
 
   /// The certificate for the end of the epoch before, once it is here.

@@ -19,7 +19,7 @@ package enum BFTEvent: Sendable {
   case connected(PeerIndex, NodeID)
   /// The connection is gone.
   case disconnected(PeerIndex)
-  /// A message that the door has checked.
+  /// A message thby the verifier has checked.
   case received(Verified<FinalityMessage>, from: PeerIndex)
   /// Every record of the journal up to this step is durable.
   case journalled(through: UInt64)
@@ -130,7 +130,7 @@ package struct BlocksWanted: Hashable, Sendable {
 
 /// News from the engine for operators and others.
 package enum BFTNotice: Hashable, Sendable {
-  /// An epoch began with these validators: the door must know them.
+  /// An epoch began with these validators: the verifier must know them.
   case epochBegan(UInt64, ValidatorSet)
   /// A quorum confirmed the end of an epoch.
   indirect case handover(Certificate)

@@ -2,13 +2,13 @@ package import Crypto
 internal import Primitives
 package import Records
 
-/// The one door by which messages reach the engine: it checks every signature they rest on.
+/// The verifier of all messages to the engine: it checks every signature they rest on.
 package struct FinalityVerifier: Sendable {
   private var epochs: EpochValidators
   /// Signatures that were checked.
   package private(set) var memo = SignatureMemo()
 
-  /// Makes the door of a chain; it refuses everything signed until it knows validators.
+  /// Makes the verifier of a chain; it refuses everything signed until it knows validators.
   package init(chain: ChainID) { epochs = EpochValidators(chain: chain) }
 
   /// Takes note of an epoch's validators.

@@ -121,7 +121,7 @@ extension Ledger {
 
   mutating func verify(_ resolution: Resolution) {
     guard let index = questionIndexes[resolution.question] else { return }
-    precondition(!questions[index].isAtRest, "the answers to \(resolution.question) are at rest")
+    precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are at rest")
     let wasOver = questions[index].life.isOver
     if !wasOver, let found = tables.reading(of: resolution.question)?.explain() {
       let outcome = found.outcome.outcome

@@ -10,8 +10,8 @@ extension Ledger {
   /// Lets go of what nothing needs of questions that are over; all rows must be stored. Who keeps
   /// no rows need not call it.
   package mutating func rest() {
-    for index in ended where !questions[index].isAtRest {
-      questions[index].isAtRest = true
+    for index in ended where !questions[index].isEvicted {
+      questions[index].isEvicted = true
       questions[index].answers = []
       tables.forget(answersTo: questions[index].question)
     }
@@ -42,7 +42,7 @@ extension Ledger {
 
   /// Whether a question is at rest and takes the true answer, whoever declares it.
   private func isOpen(_ resolution: Resolution) -> Bool {
-    guard let index = questionIndexes[resolution.question], questions[index].isAtRest,
+    guard let index = questionIndexes[resolution.question], questions[index].isEvicted,
       questions[index].life.phase != .verified
     else { return false }
     return tables.offers(resolution.question, resolution.key)
@@ -79,7 +79,7 @@ extension Ledger {
   ///
   /// - Throws: `RestoreError` when the rows are not those of the ledger, which is of no use then.
   package mutating func wake(_ question: QuestionID, with rows: [Row]) throws(RestoreError) {
-    guard let index = questionIndexes[question], questions[index].isAtRest else {
+    guard let index = questionIndexes[question], questions[index].isEvicted else {
       preconditionFailure("\(question) is woken and not at rest")
     }
     var stakes: [RestoredStake] = []
@@ -96,7 +96,7 @@ extension Ledger {
     guard stakes.count == answers.list.count else {
       throw RestoreError(Ledger.stakeSchema.number, .wrongSums)
     }
-    questions[index].isAtRest = false
+    questions[index].isEvicted = false
     ended.append(index)
     try attach(stakes)
     tables.remember(answers, to: question)

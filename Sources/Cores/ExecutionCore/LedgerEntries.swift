@@ -48,7 +48,7 @@ struct QuestionState: Hashable, Sendable {
   /// The accepted answers in the order of execution; none at rest.
   var answers: [AcceptedAnswer] = []
   /// Whether only storage has the answers.
-  var isAtRest = false
+  var isEvicted = false
 }
 
 /// When a question is due.

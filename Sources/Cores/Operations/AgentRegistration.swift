@@ -1,7 +1,7 @@
 package import Primitives
 package import Records
 
-/// What an agent may do; stored with the agent and checked at every door.
+/// What an agent may do; stored with the agent and checked by every API.
 package struct Capabilities: OptionSet, Hashable, Sendable {
   package let rawValue: UInt8
 

@@ -128,7 +128,7 @@ extension Raft {
       ranks = heartbeat.ranks
       armElection(at: now)
     }
-    // The door lets 2^62 in at most; a sum that does not fit is a lie in any case.
+    // The decoder lets 2^62 in at most; a sum that does not fit is a lie in any case.
     let (latest, isLie) = heartbeat.commit.addingReportingOverflow(heartbeat.lag)
     if !isLie { leaderCommit = max(leaderCommit, latest) }
     learnCommit(heartbeat.commit)

@@ -162,7 +162,7 @@ package struct LiveTables: Sendable {
           // What it opens may have been sealed by an operation that still waits.
           postponeAgain(operation, at: stamp, into: &rows)
         } else {
-          take(decoded, at: stamp, into: &rows)
+          dispatch(decoded, at: stamp, into: &rows)
         }
       }
     case false?: totals.ignoredOperations += 1
@@ -178,12 +178,12 @@ package struct LiveTables: Sendable {
   package mutating func settle(
     _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
   ) {
-    take(operation, at: stamp, into: &rows)
+    dispatch(operation, at: stamp, into: &rows)
     reviewAll()
     precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
   }
 
-  mutating func take(
+  mutating func dispatch(
     _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
   ) {
     let compact = lanes.compact(stamp)

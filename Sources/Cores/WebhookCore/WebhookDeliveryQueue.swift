@@ -34,7 +34,7 @@ package struct WebhookDeliveryQueue: Sendable {
   package static let bytesMax = 16_384
 
   /// An event as it is posted.
-  package struct Parcel: Hashable, Sendable {
+  package struct Payload: Hashable, Sendable {
     /// The event's name: the same in every delivery of it.
     package let event: String
     /// What it says.
@@ -59,7 +59,7 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   private enum Load: Sendable {
-    case parcel(Parcel)
+    case parcel(Payload)
     case cursor(String)
   }
 
@@ -72,14 +72,14 @@ package struct WebhookDeliveryQueue: Sendable {
   private var loads: [Load] = []
   /// Events that wait, and their bytes.
   package private(set) var waiting = (count: 0, bytes: 0)
-  private var underWay: (parcel: Parcel, isDead: Bool)?
+  private var underWay: (parcel: Payload, isDead: Bool)?
   /// The version that this node builds on, and what it has said last.
   private var version: UInt64
   private var told: WebhookProgress
   /// The wish that is being fulfilled, and the dead events that are still to be found for it.
   private var asked: UInt64
   private var lost: [String] = []
-  private var found: Parcel?
+  private var found: Payload?
 
   /// Goes on from where the control state is.
   package init(_ webhook: Webhook) {
@@ -95,7 +95,7 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// Takes events with what comes after them, if something is said of that. False: no more until
   /// `hasRoom`.
-  package mutating func take(_ parcels: [Parcel], cursor: String?) -> Bool {
+  package mutating func take(_ parcels: [Payload], cursor: String?) -> Bool {
     for parcel in parcels where !progress.dead.contains(where: { $0.event == parcel.event }) {
       loads.append(.parcel(parcel))
       waiting.count += 1
@@ -116,7 +116,7 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   /// What is to be posted now; its outcome must follow.
-  package mutating func next(at milliseconds: UInt64) -> Parcel? {
+  package mutating func next(at milliseconds: UInt64) -> Payload? {
     guard underWay == nil, !progress.isEnded else { return nil }
     if let found {
       self.found = nil
@@ -205,7 +205,7 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   /// Takes what was found of an event that was sought; `nil`: it is nowhere any more.
-  package mutating func find(_ event: String, _ parcel: Parcel?, at milliseconds: UInt64) {
+  package mutating func find(_ event: String, _ parcel: Payload?, at milliseconds: UInt64) {
     // Another one may be sought by now, or none.
     guard event == sought else { return }
     found = parcel

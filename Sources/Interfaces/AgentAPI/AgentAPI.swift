@@ -49,7 +49,7 @@ package struct Responder {
 ///
 /// Confined to the loop thread of the node.
 package final class AgentAPI {
-  /// What the door leads to.
+  /// The service behind the API.
   package let service: AgentService
   private var metrics = APIMetrics(routes: Route.all.count)
   /// Kept between responses for its memory.
@@ -68,7 +68,7 @@ package final class AgentAPI {
   /// Lets reads with large results start.
   let admission: Admission
 
-  /// Opens a door to a service, with WebSockets if there is somebody to serve them; pages of some
+  /// Exposes a service, with WebSockets if there is somebody to serve them; pages of some
   /// other origins may use it.
   package init(
     _ service: AgentService, origins: [String] = [], sockets: SocketServer? = nil,
@@ -176,9 +176,9 @@ package final class AgentAPI {
   // MARK: From the request to the answer
 
   private func reply(to arrival: IncomingRequest) throws(APIProblem) -> Deferred<Reply> {
-    if case .door(let door) = arrival.route.source {
+    if case .handler(let handler) = arrival.route.source {
       try origins.check(arrival.request.headers)
-      return try door.reply(to: arrival, at: self)
+      return try handler.reply(to: arrival, at: self)
     }
     return try admit(arrival).then { [self] call, values throws(APIProblem) in
       try serve(arrival, call, values)
@@ -240,7 +240,7 @@ package final class AgentAPI {
             by: call.credentials, on: sink)
         })
     case .events(let asked): return .now(try follow(asked, arrival, call, values))
-    case .door: preconditionFailure("\(arrival.route.endpoint.name) is served by a door")
+    case .handler: preconditionFailure("\(arrival.route.endpoint.name) is served by a handler")
     }
   }
 

@@ -4,7 +4,8 @@ internal import Crypto
 internal import Primitives
 internal import Wire
 
-/// The form of archives: see `docs/protocol/archives.md`.
+/// The file format of full and incremental backups, which `Archives` writes, reads and verifies
+/// (`docs/protocol/archives.md`).
 ///
 /// ```
 /// magic | heading | records... | end        each of them a piece: length 4 | content | digest 32

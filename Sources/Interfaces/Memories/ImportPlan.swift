@@ -31,7 +31,7 @@ struct ImportPlan {
   /// How many more current memories the space will have.
   private(set) var growth = 0
 
-  private let library: MemoryEngine
+  private let engine: MemoryEngine
   private let reader: SpaceReader
   private let space: SpaceID
   private let agent: AgentID
@@ -47,9 +47,9 @@ struct ImportPlan {
   /// The newest versions of memories that were looked up.
   private var newest: [MemoryID: MemoryID] = [:]
 
-  init(into space: SpaceID, of library: MemoryEngine, by agent: AgentID, keepsIDs: Bool) throws {
-    self.library = library
-    reader = try library.reader(of: space)
+  init(into space: SpaceID, of engine: MemoryEngine, by agent: AgentID, keepsIDs: Bool) throws {
+    self.engine = engine
+    reader = try engine.reader(of: space)
     self.space = space
     self.agent = agent
     self.keepsIDs = keepsIDs
@@ -98,7 +98,7 @@ struct ImportPlan {
 
   /// Whether no space has the id: texts are stored and memories are addressed by id alone.
   private func isFree(_ id: MemoryID) throws -> Bool {
-    try library.card(of: id) == nil && library.store.text(of: id)?.space ?? space == space
+    try engine.card(of: id) == nil && engine.store.text(of: id)?.space ?? space == space
   }
 
   /// The id of a memory that the space has or gets; `nil` for any other.
@@ -188,12 +188,12 @@ struct ImportPlan {
     let card = MemoryMetadata(
       agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: older,
       digest: .zero, byteCount: 1)
-    leading.append(.remember(library.restricting(card)))
+    leading.append(.remember(engine.restricting(card)))
   }
 
   /// Gives a new memory, and those that it replaces, their ids in the space.
   private mutating func place(_ memory: NewMemory, at location: Location) throws -> NewMemory {
-    guard let id = location.free else { throw LibraryFault.noFreeID(memory.memory) }
+    guard let id = location.free else { throw MemoryEngineFault.noFreeID(memory.memory) }
     var older: Set<MemoryID> = []
     for source in memory.replaced where source != memory.memory {
       // One that is absent gets the id that a later import would give it.
@@ -215,7 +215,7 @@ struct ImportPlan {
   }
 
   private func mayReplace(_ id: MemoryID) throws -> Bool {
-    try reader.memory(id).map { library.mayRemove($0.card, agent) } ?? true
+    try reader.memory(id).map { engine.mayRemove($0.card, agent) } ?? true
   }
 
   private func isCurrent(_ id: MemoryID) throws -> Bool {

@@ -12,7 +12,7 @@ internal import TextSearch
 extension MemoryEngine {
   /// The space that a memory is in.
   package func space(of memory: MemoryID) throws -> SpaceID {
-    guard let first = try card(of: memory) else { throw LibraryFault.unknownMemory(memory) }
+    guard let first = try card(of: memory) else { throw MemoryEngineFault.unknownMemory(memory) }
     return first.card.space
   }
 
@@ -35,7 +35,7 @@ extension MemoryEngine {
     guard let name = memories.first, let first = try card(of: name)?.card else { return [] }
     let isErased = directory.isForgotten(first.space)
     guard first.agent == agent, isErased || first.space == space else {
-      throw LibraryFault.nameTaken(name)
+      throw MemoryEngineFault.nameTaken(name)
     }
     return isErased ? try memories.compactMap { try card(of: $0) } : []
   }
@@ -56,7 +56,7 @@ extension MemoryEngine {
     guard directory.right(of: agent, in: space) >= .read,
       let summary = try reader(of: space).memory(memory), !summary.isForgotten,
       !summary.isOver(at: now), summary.original == nil
-    else { throw LibraryFault.unknownMemory(memory) }
+    else { throw MemoryEngineFault.unknownMemory(memory) }
     return summary
   }
 
@@ -66,7 +66,7 @@ extension MemoryEngine {
     if has >= right { return }
     let isKnown = has > .nothing || directory.space(space)?.owner == agent
     throw isKnown
-      ? LibraryFault.notAllowed(space, needs: right) : LibraryFault.unknownSpace(space)
+      ? MemoryEngineFault.notAllowed(space, needs: right) : MemoryEngineFault.unknownSpace(space)
   }
 
   /// Answers a question about a space that this node holds.
@@ -78,11 +78,11 @@ extension MemoryEngine {
     if case .texts(let memories) = question.matter {
       answer.findings = try texts(of: memories, in: space)
       // A writer can read its own texts before it has handed them over.
-      guard isReplica || !answer.findings.isEmpty else { throw LibraryFault.notHeld(space) }
+      guard isReplica || !answer.findings.isEmpty else { throw MemoryEngineFault.notHeld(space) }
       return answer
     }
     // Surplus is not all that the replicas have.
-    guard isReplica else { throw LibraryFault.notHeld(space) }
+    guard isReplica else { throw MemoryEngineFault.notHeld(space) }
     if case .lost(let among) = question.matter { return try loss(in: space, among: Set(among)) }
     try requireKey(of: space)
     try evaluateAll(in: space)
@@ -123,7 +123,7 @@ extension MemoryEngine {
     guard let known = directory.space(space),
       isRecent(known.createdMilliseconds)
         || known.keys.allSatisfy({ replication.isLost($0, of: space) })
-    else { throw LibraryFault.notHeld(space) }
+    else { throw MemoryEngineFault.notHeld(space) }
   }
 
   private func recall(
@@ -162,7 +162,7 @@ extension MemoryEngine {
   }
 
   private func loss(in space: SpaceID, among: Set<MemoryID>) throws -> SpaceAnswer {
-    guard let lost = replication.lost(in: space) else { throw LibraryFault.notHeld(space) }
+    guard let lost = replication.lost(in: space) else { throw MemoryEngineFault.notHeld(space) }
     var answer = SpaceAnswer()
     answer.missing = UInt32(clamping: lost.count)
     answer.findings = lost.filter { among.isEmpty || among.contains($0) }

@@ -8,7 +8,7 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// The progress of a library's catalog and its search indexes.
+/// The progress of an engine's catalog and its search indexes.
 struct IndexingState {
   /// The cost of an item of work, in units of about 5 microseconds.
   enum Cost: Int {
@@ -39,7 +39,7 @@ struct IndexingState {
   func allowance(_ cost: Cost, for space: SpaceID?) throws -> Int {
     guard let spent else { return 1_024 }
     let count = (Self.slice - (spent[space] ?? 0)) / cost.rawValue
-    guard count > 0 else { throw LibraryFault.indexing }
+    guard count > 0 else { throw MemoryEngineFault.indexing }
     return count
   }
 
@@ -58,7 +58,7 @@ extension MemoryEngine {
     case readable(EntryRecord, EntryLabels, sealed: [UInt8])
   }
 
-  /// The number of entries evaluated since the library was opened.
+  /// The number of entries evaluated since the engine was opened.
   package var evaluationCount: UInt64 { indexing.evaluationCount }
 
   /// Gives the facts and every space a new slice. From the first call on, work is done in slices.
@@ -81,7 +81,7 @@ extension MemoryEngine {
       isCurrent = true
       try loadWanted()
       return (true, !indexing.wanted.isEmpty)
-    } catch LibraryFault.indexing {
+    } catch MemoryEngineFault.indexing {
       return (isCurrent, true)
     }
   }

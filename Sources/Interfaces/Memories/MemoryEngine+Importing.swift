@@ -66,7 +66,7 @@ extension MemoryEngine {
     }
     do {
       if !plan.texts.isEmpty { staged.kept = try keepTexts() }
-    } catch LibraryFault.nameTaken {
+    } catch MemoryEngineFault.nameTaken {
       // None of these has a card: the texts are left from a failed import of another file.
       try store.drop(plan.texts.map(\.memory))
       staged.kept = try keepTexts()

@@ -31,7 +31,7 @@ extension MemoryEngine {
         guard first < reached, reached < last else { return }
         // It is evaluated again before the question is repeated.
         guard let attributes = try record(of: entry)?.attributes else {
-          throw LibraryFault.indexing
+          throw MemoryEngineFault.indexing
         }
         guard !attributes.hasExpired(at: question.atMilliseconds), test(attributes, reached.time)
         else {
@@ -70,7 +70,7 @@ extension MemoryEngine {
       limit: count
     ).map { head in
       let facet = try record(of: head)?.attributes.facets.first { $0.name == Facet.session }
-      guard case .text(let name)? = facet?.value else { throw LibraryFault.indexing }
+      guard case .text(let name)? = facet?.value else { throw MemoryEngineFault.indexing }
       var finding = SpaceFinding(head.memory, at: head.labels.position)
       finding.number = UInt32(try catalog.count(labeled: head.labels.session, in: space))
       finding.text = Array(name.utf8)

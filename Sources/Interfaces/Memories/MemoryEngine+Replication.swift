@@ -44,7 +44,7 @@ extension MemoryEngine {
 /// The live tables and the memory databases as a `ReplicaStore`.
 struct StoredReplicas: ReplicaStore {
   let reader: FactReader
-  /// The last fact that the library has followed. Later ones may precede their descriptions.
+  /// The last fact that the engine has followed. Later ones may precede their descriptions.
   let lastRow: Int64
   let store: MemoryStore
 

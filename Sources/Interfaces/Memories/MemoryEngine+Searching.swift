@@ -54,7 +54,7 @@ extension MemoryEngine {
   ) throws -> (index: SearchIndex, statistics: TermStatistics?) {
     do {
       return (try searchIndex(of: question.space), nil)
-    } catch LibraryFault.indexing {
+    } catch MemoryEngineFault.indexing {
       let name = terms.hashValue ^ question.filter.hashValue
       // One recall a round, so that other spaces get their turn.
       guard let index = indexing.indexes[question.space], index.loadedThrough != nil,
@@ -62,10 +62,10 @@ extension MemoryEngine {
         try catalog.summary(of: question.space).count - index.count
           > MemoryEngine.awaitedEntriesMax,
         indexing.recalledFromDisk.insert(question.space).inserted
-      else { throw LibraryFault.indexing }
+      else { throw MemoryEngineFault.indexing }
       if let partial = try partialIndex(for: terms, question) { return partial }
       if index.awaited.count < 1_024 { index.awaited.insert(name) }
-      throw LibraryFault.indexing
+      throw MemoryEngineFault.indexing
     }
   }
 
@@ -75,7 +75,7 @@ extension MemoryEngine {
     guard isSmall || indexing.indexes[space] != nil else { return nil }
     do {
       return try searchIndex(of: space)
-    } catch LibraryFault.indexing {
+    } catch MemoryEngineFault.indexing {
       return indexing.indexes[space]
     }
   }

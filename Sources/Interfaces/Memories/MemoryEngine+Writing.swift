@@ -91,7 +91,7 @@ extension MemoryEngine {
       let sealed =
         reused?.bytes ?? key.secret?.seal(new.text, context: context)
         ?? SpaceSecret.seal(new.text, context: context, to: key.publicKey)
-      guard let sealed else { throw LibraryFault.notHeld(space) }
+      guard let sealed else { throw MemoryEngineFault.notHeld(space) }
       let text = SealedText(memory: new.memory, space: space, bytes: sealed)
       texts.append(text)
       let card = MemoryMetadata(
@@ -115,7 +115,7 @@ extension MemoryEngine {
   ) throws {
     let replaced = try Set(list.flatMap(\.replaced)).sorted().compactMap { try reader.memory($0) }
     if let foreign = replaced.first(where: { !mayRemove($0.card, agent) }) {
-      throw LibraryFault.notAuthor(foreign.card.memory)
+      throw MemoryEngineFault.notAuthor(foreign.card.memory)
     }
     let growth = list.count - replaced.count { $0.isCurrent(at: now) }
     if growth > 0 { try requireRoom(for: growth, in: space) }
@@ -129,7 +129,7 @@ extension MemoryEngine {
     if let secret = try store.secrets(of: space).first(where: { known.isSealed(to: $0.publicKey) })
     {
       guard let kept = secret.open(known.bytes, context: context), new.isKept(as: kept) else {
-        throw LibraryFault.nameTaken(new.memory)
+        throw MemoryEngineFault.nameTaken(new.memory)
       }
     }
     return known
@@ -158,7 +158,7 @@ extension MemoryEngine {
   ) throws -> (publicKey: Digest, parcel: ReplicaBatch) {
     if directory.space(space) == nil {
       let own = directory.spaces(of: agent).count { directory.space($0)?.owner == agent }
-      guard own < MemoryEngine.spacesMax else { throw LibraryFault.tooManySpaces(agent) }
+      guard own < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }
     }
     return (try sealingKey(of: space, renewing: true).publicKey, try stage([], in: space))
   }

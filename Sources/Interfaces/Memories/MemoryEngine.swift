@@ -6,8 +6,8 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// Why a library does not do what it was asked for.
-package enum LibraryFault: Error, Hashable, Sendable {
+/// Why an engine does not do what it was asked for.
+package enum MemoryEngineFault: Error, Hashable, Sendable {
   /// Nobody has described the space here, or it is forgotten.
   case unknownSpace(SpaceID)
   /// No memory of this name has come here, or it is forgotten.
@@ -152,7 +152,7 @@ package final class MemoryEngine {
 
   /// Reads the memories of a space, without their texts.
   package func reader(of space: SpaceID) throws -> SpaceReader {
-    guard !directory.isForgotten(space) else { throw LibraryFault.unknownSpace(space) }
+    guard !directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
     try catalogFacts()
     let owner = directory.space(space)?.owner
     return SpaceReader { [self] memory in
@@ -200,7 +200,7 @@ package final class MemoryEngine {
     if try catalog.summary(of: space).count + count <= MemoryEngine.memoriesMax { return }
     try evaluateAll(in: space)
     let current = try catalog.summary(of: space).count - catalog.expiredCount(in: space, at: now)
-    guard current + count <= MemoryEngine.memoriesMax else { throw LibraryFault.full(space) }
+    guard current + count <= MemoryEngine.memoriesMax else { throw MemoryEngineFault.full(space) }
   }
 
   /// Whether texts and keys that were written at a time may still be in transit.

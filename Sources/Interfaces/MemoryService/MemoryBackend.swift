@@ -8,7 +8,7 @@ package import SwarmState
 /// Why something about memories could not be found out.
 package enum MemoryFault: Error, Sendable {
   /// The request asks for what cannot be had.
-  case library(LibraryFault)
+  case engine(MemoryEngineFault)
   /// Too many requests wait.
   case busy
   /// Something failed; the text says what.

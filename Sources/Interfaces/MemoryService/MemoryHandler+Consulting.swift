@@ -64,9 +64,9 @@ extension MemoryHandler {
   /// The space that a name stands for, if the agent may read it.
   func readableSpace(_ name: SpaceName) throws(APIProblem) -> Deferred<SpaceID> {
     let agent = agent.agent
-    return try consult { library in
-      let space = name.space(of: agent, in: library.directory)
-      try library.require(.read, of: agent, in: space)
+    return try consult { engine in
+      let space = name.space(of: agent, in: engine.directory)
+      try engine.require(.read, of: agent, in: space)
       return space
     }
   }
@@ -92,8 +92,8 @@ extension MemoryHandler {
   func summaries(
     of findings: [SpaceFinding], in spaces: [SpaceID]
   ) throws(APIProblem) -> Deferred<[MemorySummary?]> {
-    try consult { library in
-      let readers = try spaces.map { try library.reader(of: $0) }
+    try consult { engine in
+      let readers = try spaces.map { try engine.reader(of: $0) }
       return try findings.map { finding in
         try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
       }
@@ -116,7 +116,7 @@ extension MemoryHandler {
     }
   }
 
-  /// Parses texts; beyond 128 KiB, which can take 10 ms, on the library's thread.
+  /// Parses texts; beyond 128 KiB, which can take 10 ms, on the engine's thread.
   private func views(
     of summaries: [MemorySummary], _ texts: [MemoryID: [UInt8]]
   ) throws(APIProblem) -> Deferred<[MemoryView]> {

@@ -161,10 +161,10 @@ extension MemoryHandler {
         asOf: cursor.asOfMilliseconds, cursor: SpaceExport.Cursor(memory: memory, offset: offset)
       )
     }
-    return try consult { library in
-      let space = name.space(of: agent, in: library.directory)
-      try library.require(.read, of: agent, in: space)
-      return try library.export(space, continuing: earlier)
+    return try consult { engine in
+      let space = name.space(of: agent, in: engine.directory)
+      try engine.require(.read, of: agent, in: space)
+      return try engine.export(space, continuing: earlier)
     }.then { page throws(APIProblem) in
       guard let page else {
         throw APIProblem(

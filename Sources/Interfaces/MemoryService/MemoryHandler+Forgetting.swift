@@ -62,15 +62,17 @@ extension MemoryHandler {
     return try note(
       "forget", about: memory,
       finding: { call throws(APIProblem) in
-        try call.consult { library in
-          let summary = try library.memory(memory, for: agent)
-          guard library.mayRemove(summary.card, agent) else { throw LibraryFault.notAuthor(memory) }
+        try call.consult { engine in
+          let summary = try engine.memory(memory, for: agent)
+          guard engine.mayRemove(summary.card, agent) else {
+            throw MemoryEngineFault.notAuthor(memory)
+          }
           return summary
         }.then { summary throws(APIProblem) in
           try call.deletion(of: [summary.textID], in: summary.card.space)
         }.map { found throws(APIProblem) in
           guard !found.operations.isEmpty else {
-            throw APIProblem(MemoryFault.library(.unknownMemory(memory)))
+            throw APIProblem(MemoryFault.engine(.unknownMemory(memory)))
           }
           return found.operations
         }
@@ -94,10 +96,10 @@ extension MemoryHandler {
     let body = Blake2b.hash(context.credentials.secret.bytes + context.canonicalBody, .idempotency)
       .bytes
     return try once("forget where", body: body) { call throws(APIProblem) in
-      try call.consult { library in
-        let space = name.space(of: agent, in: library.directory)
-        try library.require(.read, of: agent, in: space)
-        return (space, library.isOwner(agent, of: space))
+      try call.consult { engine in
+        let space = name.space(of: agent, in: engine.directory)
+        try engine.require(.read, of: agent, in: space)
+        return (space, engine.isOwner(agent, of: space))
       }.then { space, isOwner throws(APIProblem) in
         var filter = filter
         filter.author = isOwner ? nil : agent
@@ -151,8 +153,8 @@ extension MemoryHandler {
     return try ask(hasKeyRules ? [question] : [], patience: .seconds(1)).then {
       answers throws(APIProblem) in
       let hidden = answers.compactMap(\.self).flatMap(\.findings).map(\.memory)
-      return try consult { library in
-        let found = try library.forget(hidden + memories, in: space, by: agent)
+      return try consult { engine in
+        let found = try engine.forget(hidden + memories, in: space, by: agent)
         return (found.operations, max(0, found.count - hidden.count))
       }
     }

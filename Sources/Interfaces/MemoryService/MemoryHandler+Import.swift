@@ -88,8 +88,8 @@ extension MemoryHandler {
     _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
   ) throws(APIProblem) -> Deferred<(ImportBatch, ImportSurvey)> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    return try consult { library in
-      try library.survey(batch, into: name.space(of: agent, in: library.directory), by: agent)
+    return try consult { engine in
+      try engine.survey(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { survey throws(APIProblem) in
       let matches = survey.matches.map { $0?.isOver(at: now) == false ? $0 : nil }
       return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
@@ -173,8 +173,8 @@ extension MemoryHandler {
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max
-    return try replicating { library, isRenewing in
-      let staged = try library.stage(
+    return try replicating { engine, isRenewing in
+      let staged = try engine.stage(
         batch, into: space, by: agent, atMilliseconds: now, operationsMax: room,
         renewingKey: isRenewing)
       return (staged, staged?.kept.parcel ?? ReplicaBatch())

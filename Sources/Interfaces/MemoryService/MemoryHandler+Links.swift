@@ -137,7 +137,7 @@ extension MemoryEngine {
   ) throws -> SpaceID {
     let space = try memory(source, for: agent).card.space
     guard try memory(target, for: agent).card.space == space else {
-      throw LibraryFault.unknownMemory(target)
+      throw MemoryEngineFault.unknownMemory(target)
     }
     try require(.write, of: agent, in: space)
     return space
@@ -156,9 +156,9 @@ extension MemoryHandler {
   fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Deferred<Noted> {
     let agent = agent.agent
     try Self.checkEnds(request.source, request.target)
-    return try note("link", about: request.source) { library in
+    return try note("link", about: request.source) { engine in
       let link = MemoryLink(
-        agent: agent, space: try library.space(of: request.source, and: request.target, for: agent),
+        agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
         source: request.source, target: request.target, relation: request.relation,
         uplift: SignedShare(request.uplift.number),
         confidenceMillionths: UInt32(request.confidence.number), reason: request.reason)
@@ -172,13 +172,15 @@ extension MemoryHandler {
       request.link.source, request.link.target, request.link.relation
     )
     let agent = agent.agent
-    return try note("unlink \(target) \(relation)", about: source) { library in
+    return try note("unlink \(target) \(relation)", about: source) { engine in
       // Either end may have been deleted since.
-      let space = try library.space(of: source)
-      try library.require(.write, of: agent, in: space)
-      let claims = try library.reader(of: space).contents(source)
+      let space = try engine.space(of: source)
+      try engine.require(.write, of: agent, in: space)
+      let claims = try engine.reader(of: space).contents(source)
         .claims(from: source, to: target, relation: relation)
-      guard claims.contains(where: { $0.agent == agent }) else { throw LibraryFault.unknownLink }
+      guard claims.contains(where: { $0.agent == agent }) else {
+        throw MemoryEngineFault.unknownLink
+      }
       return [
         .link(
           MemoryLink(removing: relation, agent: agent, space: space, source: source, target: target)
@@ -193,9 +195,9 @@ extension MemoryHandler {
     let agent = agent.agent
     let count = countRequest(kind: 9)
     try Self.checkEnds(request.source, request.target)
-    return try note("observe", about: request.source) { library in
+    return try note("observe", about: request.source) { engine in
       let observation = MemoryObservation(
-        agent: agent, space: try library.space(of: request.source, and: request.target, for: agent),
+        agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
         source: request.source, target: request.target, request: count, isWith: request.isWith,
         outcome: SignedShare(request.outcome.number))
       return [.observe(observation)]
@@ -205,9 +207,9 @@ extension MemoryHandler {
   fileprivate func getMemoryGraph(_ request: GraphRequest) throws(APIProblem) -> Deferred<GraphView>
   {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try consult { library in
-      let space = try library.memory(memory, for: agent).card.space
-      return try library.reader(of: space).links(
+    return try consult { engine in
+      let space = try engine.memory(memory, for: agent).card.space
+      return try engine.reader(of: space).links(
         around: memory, depth: request.depth, relation: request.relation)
     }.map { GraphView(links: $0.map { LinkView(link: $0) }) }
   }

@@ -88,9 +88,9 @@ extension MemoryHandler {
 
   fileprivate func getMemoryHistory() throws(APIProblem) -> Deferred<MemoryHistory> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    let found = try consult { library in
-      let card = try library.memory(memory, for: agent).card
-      return try library.reader(of: card.space).history(of: card, limit: 100)
+    let found = try consult { engine in
+      let card = try engine.memory(memory, for: agent).card
+      return try engine.reader(of: card.space).history(of: card, limit: 100)
     }
     return try found.then { summaries throws(APIProblem) in try view(summaries) }.map {
       MemoryHistory(memories: $0)
@@ -102,9 +102,9 @@ extension MemoryHandler {
   fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<Noted> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
     let count = countRequest(kind: 8)
-    return try note("use", about: memory) { library in
+    return try note("use", about: memory) { engine in
       let use = MemoryUse(
-        agent: agent, space: try library.memory(memory, for: agent).card.space, memory: memory,
+        agent: agent, space: try engine.memory(memory, for: agent).card.space, memory: memory,
         request: count, isSuccess: request.success, reward: SignedShare(request.reward.number),
         milliseconds: request.latencyMs, tokens: request.tokensUsed)
       return [.use(use)]
@@ -113,9 +113,9 @@ extension MemoryHandler {
 
   fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<Noted> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try note("support", about: memory) { library in
-      let card = try library.memory(memory, for: agent).card
-      guard card.form == .insight else { throw LibraryFault.noInsight(memory) }
+    return try note("support", about: memory) { engine in
+      let card = try engine.memory(memory, for: agent).card
+      guard card.form == .insight else { throw MemoryEngineFault.noInsight(memory) }
       let support = InsightSupport(
         agent: agent, space: card.space, memory: memory, isSupporting: request.supports)
       return [.support(support)]

@@ -125,10 +125,10 @@ extension MemoryHandler {
     filter.ignoresValidity = request.ignoreValidity
     filter.ignoresNeighbours = request.ignoreContext
     let (agent, wanted) = (agent.agent, names)
-    let spaces = try consult { library in
+    let spaces = try consult { engine in
       try wanted.map { name in
-        let space = name.space(of: agent, in: library.directory)
-        try library.require(.read, of: agent, in: space)
+        let space = name.space(of: agent, in: engine.directory)
+        try engine.require(.read, of: agent, in: space)
         return space
       }
     }

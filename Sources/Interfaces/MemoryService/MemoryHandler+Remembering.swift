@@ -179,9 +179,9 @@ extension MemoryHandler {
       return try upsert(memories, in: place, again: again, done: done)
     }
     let agent = agent.agent
-    return try consult { library in
-      let space = place.space(of: agent, in: library.directory)
-      return try library.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
+    return try consult { engine in
+      let space = place.space(of: agent, in: engine.directory)
+      return try engine.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
     }.then { cards throws(APIProblem) in
       guard !cards.isEmpty else {
         return try upsert(memories, in: place, again: again, done: done)
@@ -211,8 +211,8 @@ extension MemoryHandler {
         return question
       }
       return try ask(questions, patience: .seconds(2)).then { answers throws(APIProblem) in
-        try consult { library in
-          let reader = try library.reader(of: space)
+        try consult { engine in
+          let reader = try engine.reader(of: space)
           var current: [[UInt8]: [MemoryID]] = [:]
           for (start, answer) in zip(starts, answers) {
             for finding in answer?.findings ?? [] where start + Int(finding.number) < keys.count {
@@ -246,13 +246,13 @@ extension MemoryHandler {
     // What may not be written leaves no text behind; what was written before is not limited.
     let refusal = writing.admit(memories.count).refusal
     let isLimited = refusal != nil
-    let kept = try replicating { library, isRenewing in
-      let space = place.space(of: agent, in: library.directory)
-      let reader = try library.reader(of: space)
+    let kept = try replicating { engine, isRenewing in
+      let space = place.space(of: agent, in: engine.directory)
+      let reader = try engine.reader(of: space)
       if isLimited, try memories.contains(where: { try reader.memory($0.memory) == nil }) {
         return ((space: space, kept: KeptMemories?.none), ReplicaBatch())
       }
-      let kept = try library.keep(
+      let kept = try engine.keep(
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
       return ((space: space, kept: kept), kept.parcel)
     }

@@ -136,15 +136,15 @@ private struct SpaceView: DescribedObject {
   ]
 
   /// Shows a space as it is, or as an earlier `directory` has it.
-  init?(_ space: SpaceID, in library: MemoryEngine, directory: SpaceDirectory? = nil) {
-    let directory = directory ?? library.directory
+  init?(_ space: SpaceID, in engine: MemoryEngine, directory: SpaceDirectory? = nil) {
+    let directory = directory ?? engine.directory
     guard let summary = directory.space(space) else { return nil }
     self.space = space
     self.summary = summary
     admissions = directory.admissions(to: space).map {
       ReaderView(reader: $0.reader, right: $0.right)
     }
-    holders = library.holders(of: space)
+    holders = engine.holders(of: space)
   }
 }
 
@@ -242,7 +242,7 @@ extension MemoryHandler {
     call.context.creation = creation
     let space = creation.identifier(SpaceKind.self)
     let agent = agent.agent
-    let made = try consult { library in try library.makeKey(of: space, for: agent) }
+    let made = try consult { engine in try engine.makeKey(of: space, for: agent) }
     return try made.then { key, parcel throws(APIProblem) in
       let description = try request.description(of: space, by: agent, key: key)
       return try call.spread(parcel).then { _ throws(APIProblem) in
@@ -290,10 +290,10 @@ extension MemoryHandler {
   private func shown(
     _ space: SpaceID, asOf stamp: OperationStamp? = nil
   ) throws(APIProblem) -> Deferred<SpaceView> {
-    try consult { library in
-      let directory = try stamp.map { try library.directory(of: space, asOf: $0) }
-      guard let view = SpaceView(space, in: library, directory: directory) else {
-        throw LibraryFault.unknownSpace(space)
+    try consult { engine in
+      let directory = try stamp.map { try engine.directory(of: space, asOf: $0) }
+      guard let view = SpaceView(space, in: engine, directory: directory) else {
+        throw MemoryEngineFault.unknownSpace(space)
       }
       return view
     }
@@ -302,23 +302,23 @@ extension MemoryHandler {
   /// The space that the request is about, with its key, if it is the agent's.
   private func ownedSpace() throws(APIProblem) -> Deferred<(SpaceID, Digest)> {
     let (name, agent) = (try spaceName(), agent.agent)
-    return try consult { library in
-      let space = name.space(of: agent, in: library.directory)
-      try library.require(.read, of: agent, in: space)
-      guard let summary = library.directory.space(space), summary.owner == agent,
+    return try consult { engine in
+      let space = name.space(of: agent, in: engine.directory)
+      try engine.require(.read, of: agent, in: space)
+      guard let summary = engine.directory.space(space), summary.owner == agent,
         let key = summary.keys.first
-      else { throw LibraryFault.notAllowed(space, needs: .write) }
+      else { throw MemoryEngineFault.notAllowed(space, needs: .write) }
       return (space, key)
     }
   }
 
   fileprivate func getSpace() throws(APIProblem) -> Deferred<SpaceView> {
     let (name, agent) = (try spaceName(), agent.agent)
-    return try consult { library in
-      let space = name.space(of: agent, in: library.directory)
-      try library.require(.read, of: agent, in: space)
-      guard let view = SpaceView(space, in: library) else {
-        throw LibraryFault.unknownSpace(space)
+    return try consult { engine in
+      let space = name.space(of: agent, in: engine.directory)
+      try engine.require(.read, of: agent, in: space)
+      guard let view = SpaceView(space, in: engine) else {
+        throw MemoryEngineFault.unknownSpace(space)
       }
       return view
     }.then { (view: SpaceView) throws(APIProblem) in
@@ -332,9 +332,9 @@ extension MemoryHandler {
 
   fileprivate func listSpaces() throws(APIProblem) -> Deferred<SpacesView> {
     let agent = agent.agent
-    return try consult { library in
-      let spaces = library.directory.spaces(of: agent) + [.common]
-      return SpacesView(spaces: spaces.compactMap { SpaceView($0, in: library) })
+    return try consult { engine in
+      let spaces = engine.directory.spaces(of: agent) + [.common]
+      return SpacesView(spaces: spaces.compactMap { SpaceView($0, in: engine) })
     }
   }
 
@@ -366,8 +366,8 @@ extension MemoryHandler {
     }
     let agent = agent.agent
     return try say("eraseMemories") { () throws(APIProblem) in
-      try consult { library in
-        library.directory.spaces(of: agent).filter { library.directory.space($0)?.owner == agent }
+      try consult { engine in
+        engine.directory.spaces(of: agent).filter { engine.directory.space($0)?.owner == agent }
       }.map { spaces in
         spaces.map { .forget(Forgetting(agent: agent, space: $0, memory: nil)) }
       }
@@ -409,9 +409,9 @@ extension MemoryHandler {
       throw APIProblem(.notFound, "\"\(context.names[0].prefix(80))\" is not an erased space")
     }
     let witnesses = try memoryBackend().witnesses
-    return try consult { library in
-      guard library.directory.isForgotten(space) else { throw LibraryFault.unknownSpace(space) }
-      return library.directory.erasures(of: space)
+    return try consult { engine in
+      guard engine.directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
+      return engine.directory.erasures(of: space)
     }.map { lanes in
       func nodes(_ isWanted: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
       { witnesses.filter(isWanted).map(\.node) }

@@ -122,11 +122,11 @@ extension APIProblem {
     case .busy: self = .overloaded(1, "too many memory requests are pending")
     case .failed(let reason):
       self.init(.storageFailed, "memories could not be read: \(reason); try another node")
-    case .library(let fault): self.init(fault)
+    case .engine(let fault): self.init(fault)
     }
   }
 
-  private init(_ fault: LibraryFault) {
+  private init(_ fault: MemoryEngineFault) {
     switch fault {
     case .unknownSpace(let space):
       self.init(

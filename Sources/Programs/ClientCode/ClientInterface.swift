@@ -29,7 +29,8 @@ struct ClientProblem: Sendable {
   }
 }
 
-/// What a description says, in the form in which clients are written.
+/// The language-neutral model of an OpenAPI document, from which `ClientCode` generates the SDKs
+/// and the HTTP reference.
 struct ClientInterface: Sendable {
   /// What nodes give, and what it consists of.
   let results: [ClientSchema]

@@ -4,7 +4,7 @@ internal import HTTPClient
 package import ProgramKit
 internal import Reactor
 
-/// The program: a table of verbs and what finds, explains and runs them.
+/// The command-line interface: the table of subcommands, with their dispatch and help.
 package struct Tool: Sendable {
   /// Runs one node until it is told to stop; returns the exit status.
   package typealias NodeProgram = @Sendable (NodeConfiguration) -> Int32

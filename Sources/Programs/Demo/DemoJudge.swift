@@ -60,7 +60,7 @@ struct DemoJudge: Sendable {
   private func verdict(
     _ place: Int, _ answers: Int, _ client: APIClient
   ) throws -> DemoVerdict {
-    var patience = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
+    var backoff = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while true {
       let outcome = try client.get("/v1/questions/\(names[place])/consensus")
       guard let counted = outcome["answersCounted"]?.integer else {
@@ -72,7 +72,7 @@ struct DemoJudge: Sendable {
           plurality: outcome["plurality"]?.string,
           marginMillionths: outcome["margin"]?.fixedPoint(scale: 6) ?? 0)
       }
-      guard patience.pause() else {
+      guard backoff.pause() else {
         throw WorkFailure(
           "the consensus on question \(place + 1)",
           lacks: "\(answers - Int(counted)) of \(answers) answers")

@@ -51,9 +51,9 @@ struct DemoOutageDrill: Sendable {
         + "bundles")
     try nodes.start([victim])
     let ready = SystemClock.milliseconds
-    var patience = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
+    var backoff = Backoff(milliseconds: DemoSettings.patienceMilliseconds)
     while NodeState.missing(try inspection.state(victim).frontier, of: target) > 0 {
-      guard patience.pause() else {
+      guard backoff.pause() else {
         throw WorkFailure("node-\(victim + 1) did not catch up in time")
       }
     }

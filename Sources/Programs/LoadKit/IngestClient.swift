@@ -1,3 +1,4 @@
+internal import Primitives
 internal import HTTPClient
 internal import Platform
 internal import ProgramKit

@@ -4,7 +4,9 @@ internal import Configuration
 internal import ProgramKit
 package import Simulator
 
-/// A scenario, and what a command line calls it.
+/// A fault-injection scenario and its name on the command line.
+///
+/// `ScenarioKit` loads scenarios and translates their network faults for real nodes.
 package struct ScenarioFile: Sendable {
   /// Where the repository has those that the program was built with: they may be newer there.
   package static let folder = "Simulations/Scenarios"

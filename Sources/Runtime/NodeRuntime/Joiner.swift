@@ -9,7 +9,7 @@ internal import Records
 internal import Telemetry
 internal import Wire
 
-/// Knocks at the introducer's door with the ticket's guest key, before the node starts.
+/// Connects to the introducer with the ticket's guest key, before the node starts.
 ///
 /// It runs a transport and a loop of its own, so that the guest key never meets the node's.
 final class Joiner: VisitingDelegate {

@@ -168,7 +168,7 @@ extension NodeHost {
 
   // MARK: What comes from peers
 
-  /// Takes a frame or datagram of the control plane: this is its door.
+  /// Decodes and validates a frame or datagram of the control plane.
   func receiveControl(_ bytes: [UInt8], from peer: PeerIndex, isDatagram: Bool) {
     do throws(WireError) {
       guard bytes.count <= ControlMessage.bytesMax else { throw .overLimit }

@@ -14,7 +14,8 @@ internal import ServiceNotices
 internal import SwarmRuntime
 internal import Telemetry
 
-/// Runs a `NodeMachine` against the real world: one loop thread that owns everything here.
+/// The I/O shell of a `NodeMachine`, on one event loop thread. `NodeRuntime` owns the process, its
+/// listeners, peer connections and control plane, and hosts the swarms.
 ///
 /// A turn of the loop gathers events in the machine; at its end the machine is told so, and what it
 /// asks for is done: for a swarm by its `SwarmHost`, for the control plane here. What other threads

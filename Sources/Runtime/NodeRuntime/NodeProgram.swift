@@ -13,7 +13,7 @@ internal import SwarmRuntime
 internal import Telemetry
 internal import WebSockets
 
-/// One node's process: opens what is stored, brings up its doors and runs until it is told to stop.
+/// One node's process: opens what is stored, starts its listeners and runs until it is told to stop.
 package enum NodeProgram {
   /// The version of the program.
   package static let version = "0.8.0"

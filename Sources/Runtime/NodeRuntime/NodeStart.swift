@@ -99,7 +99,7 @@ enum NodeStart {
     return min(max(rules, ProtocolVersion.released), ProtocolVersion.known)
   }
 
-  // MARK: Doors
+  // MARK: Listeners
 
   static func transportConfiguration(
     _ configuration: NodeConfiguration, seed: UInt64

@@ -223,7 +223,7 @@ package final class SwarmHost {
   /// Hands over what storage has room for. A full queue ends in a durable step, which calls again.
   ///
   /// One operation can change as many rows as a question has answers, so that a single turn fills
-  /// the queue whatever is held back at the door.
+  /// the queue whatever is held back by flow control.
   private func handHeld() {
     while let batch = stepsHeld.first, let storage = stores?.storage {
       switch storage.submit(batch) {
@@ -293,7 +293,7 @@ package final class SwarmHost {
 
 /// What the host of a swarm counted since it started; for metrics.
 struct SwarmCounters {
-  /// Bundles refused at the door: undecodable, forged or inconsistent.
+  /// Bundles refused by the verifier: undecodable, forged or inconsistent.
   var bundlesRefused: UInt64 = 0
   /// Pull requests served.
   var pullsServed: UInt64 = 0

@@ -1,3 +1,4 @@
+import Primitives
 import AgentAPI
 import GraphQLText
 import HTTPServer

@@ -13,7 +13,7 @@ import SwarmQueries
 final class LocalMemories: MemoryBackend {
   private let node: TestNode
   private let directory = NSTemporaryDirectory() + "memories-\(UUID().uuidString)"
-  private let library: MemoryEngine
+  private let engine: MemoryEngine
   /// Whether other holders take what they are given.
   var areOthersThere = true
   /// Whether anybody answers questions about spaces.
@@ -30,7 +30,7 @@ final class LocalMemories: MemoryBackend {
     try FileManager.default.createDirectory(
       atPath: directory, withIntermediateDirectories: true)
     let database = node.database
-    library = try MemoryEngine(
+    engine = try MemoryEngine(
       reading: { sql, values, limit in
         Array(database.rows(RowQuery(sql, values)).prefix(limit))
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
@@ -49,13 +49,13 @@ final class LocalMemories: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    node.later { [library] in
+    node.later { [engine] in
       completion(
         Result {
-          try library.follow()
-          return try work(library)
+          try engine.follow()
+          return try work(engine)
         }.mapError { error in
-          (error as? LibraryFault).map { .library($0) } ?? .failed("\(error)")
+          (error as? MemoryEngineFault).map { .engine($0) } ?? .failed("\(error)")
         })
     }
   }
@@ -65,9 +65,9 @@ final class LocalMemories: MemoryBackend {
     completion: @escaping ([SpaceAnswer?]) -> Void
   ) {
     guard isHeld else { return node.later { completion(questions.map { _ in nil }) } }
-    consult { library in
+    consult { engine in
       // One that cannot be answered here is answered nowhere.
-      questions.map { try? library.answer($0) }
+      questions.map { try? engine.answer($0) }
     } completion: {
       completion((try? $0.get()) ?? [])
     }
@@ -92,7 +92,7 @@ final class LocalMemories: MemoryBackend {
     node.later { completion(nil) }
   }
 
-  func owner(of space: SpaceID) -> AgentID? { library.directory.space(space)?.owner }
+  func owner(of space: SpaceID) -> AgentID? { engine.directory.space(space)?.owner }
 
   var witnesses: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     [(node.node, [node.lane], false), (NodeID(key: .zero), [], true)]

@@ -22,13 +22,13 @@ struct BacklogTests {
     for peer in 0..<2 as Range<UInt16> {
       follower.plane.connect(PeerIndex(peer), LaneAuthor(1).node, at: follower.now)
     }
-    var door = FinalityVerifier(chain: chain[0].block.header.chain)
-    door.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
+    var verifier = FinalityVerifier(chain: chain[0].block.header.chain)
+    verifier.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     /// Gives the blocks from a height on, as a peer does.
     func give(_ first: UInt64, _ peer: PeerIndex) throws {
       let blocks = chain[Int(first - 1)...].prefix(64)
       let certificate = try #require(blocks.last?.certificate)
-      let checked = door.check(.segment(blocks.map(\.block), certificate))
+      let checked = verifier.check(.segment(blocks.map(\.block), certificate))
       follower.plane.handle(.received(try #require(checked), from: peer), at: follower.now)
       follower.run()
     }
@@ -71,10 +71,10 @@ struct BacklogTests {
     let height = UInt64(chain.count)
     var follower = try PlaneRig(backlogMax: 32, isFollower: true)
     follower.plane.connect(PeerIndex(0), LaneAuthor(1).node, at: follower.now)
-    var door = FinalityVerifier(chain: chain[0].block.header.chain)
-    door.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
+    var verifier = FinalityVerifier(chain: chain[0].block.header.chain)
+    verifier.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     func give(_ message: FinalityMessage) throws {
-      let checked = door.check(message)
+      let checked = verifier.check(message)
       follower.plane.handle(.received(try #require(checked), from: PeerIndex(0)), at: follower.now)
       follower.run()
     }

@@ -5,11 +5,14 @@ import Testing
     let file = SourceFile(path: "Sources/\(path).swift", text: text)
     let rules = [
       BoundaryRules.sqlite, BoundaryRules.frames, BoundaryRules.clocks, BoundaryRules.queries,
+      BoundaryRules.systemCalls,
     ]
     return rules.flatMap { $0(file) }.count
   }
 
   @Test(arguments: [
+    ("fsync(descriptor)", "Adapters/Platform/A", "Interfaces/Archives/A"),
+    ("pthread_create(&thread)", "Adapters/Platform/A", "Adapters/Reactor/A"),
     ("internal import CSQLite", "Adapters/Database/A", "Adapters/LaneStorage/A"),
     ("let a = sqlite3_open_v2(b)", "Adapters/Database/A", "Programs/Drills/Database/A"),
     ("let a = AlignedBuffer()", "Adapters/Journal/A", "Adapters/VoteStorage/A"),

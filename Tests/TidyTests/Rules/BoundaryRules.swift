@@ -33,6 +33,17 @@ enum BoundaryRules {
     confine(file, to: ["Platform"], "use `SystemClock`") { $0 == "clock_gettime" }
   }
 
+  /// Refuses syncing or locking files and creating threads or processes outside `Platform`.
+  static func systemCalls(_ file: SourceFile) -> [Finding] {
+    let calls: Set = [
+      "fsync", "fdatasync", "flock", "pread", "pwrite", "opendir", "mkdtemp", "pthread_create",
+      "posix_spawn", "posix_spawnp",
+    ]
+    return confine(
+      file, to: ["Platform"], "use `Files`, `DiskFile`, `WorkerThread` or `ProcessLaunch`",
+      calls.contains)
+  }
+
   /// Refuses SQL in the services and the API.
   static func queries(_ file: SourceFile) -> [Finding] {
     guard let (layer, module) = Layer.place(of: file.path), layer == .interfaces,

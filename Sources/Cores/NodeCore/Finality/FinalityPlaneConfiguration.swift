@@ -50,7 +50,7 @@ package struct FinalityRecovery: Sendable {
 
 /// Something that happened to the finality of a swarm.
 package enum FinalityPlaneEvent: Sendable {
-  /// A message of a peer, checked at the door.
+  /// A message of a peer, checked by the verifier.
   case received(Verified<FinalityMessage>, from: PeerIndex)
   /// So much waits for a peer that it takes nothing more.
   case pathFull(PeerIndex)

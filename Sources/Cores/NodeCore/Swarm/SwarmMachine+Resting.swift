@@ -46,7 +46,7 @@ extension SwarmMachine {
   /// Goes on applying with answers that were read.
   mutating func take(_ found: [AnswersFound]) {
     precondition(isReadingAnswers, "answers were read that nobody asked for")
-    tables.take(found)
+    tables.load(found)
     isReadingAnswers = false
   }
 }

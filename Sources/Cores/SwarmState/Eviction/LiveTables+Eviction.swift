@@ -7,7 +7,7 @@ package import Records
 /// one.
 struct Eviction {
   /// Questions with answers in memory, by the time after which they may be evicted.
-  var schedule = ChunkedMap<RestDue, Void>()
+  var schedule = ChunkedMap<EvictionDue, Void>()
   /// The question that is being evicted or made resident again, and the next agent to do.
   var current: (question: UInt32, next: UInt32)?
   /// Evicted questions that the current operation has opened again.
@@ -19,11 +19,11 @@ struct Eviction {
 }
 
 /// When a question may rest, in the order in which they may.
-struct RestDue: Comparable {
+struct EvictionDue: Comparable {
   let time: UInt64
   let question: UInt32
 
-  static func < (left: RestDue, right: RestDue) -> Bool {
+  static func < (left: EvictionDue, right: EvictionDue) -> Bool {
     left.time != right.time ? left.time < right.time : left.question < right.question
   }
 }
@@ -84,14 +84,14 @@ extension LiveTables {
     loading.prefetched = [:]
     scheduleRest(of: index, after: nil)
     guard questions[Int(index)].isAwake, questions[Int(index)].answerCount > 0 else { return }
-    if questions[Int(index)].isAtRest { sleep(index) } else { eviction.current = (index, 0) }
+    if questions[Int(index)].isEvicted { sleep(index) } else { eviction.current = (index, 0) }
   }
 
   /// Has a question leave rest, whose answers are awake.
   mutating func beginRise(of index: UInt32) {
     precondition(eviction.current == nil, "a question rises while another one is laid to rest")
     // It may have been opened twice.
-    guard questions[Int(index)].isAtRest else { return }
+    guard questions[Int(index)].isEvicted else { return }
     precondition(questions[Int(index)].isAwake, "an open question sleeps")
     scheduleRest(of: index)
     eviction.current = (index, 0)
@@ -102,7 +102,7 @@ extension LiveTables {
   package mutating func finishRest(within effort: inout Int) -> Bool {
     guard let (index, first) = eviction.current else { return true }
     let place = Int(index)
-    let isRising = questions[place].isAtRest
+    let isRising = questions[place].isEvicted
     var next = questions[place].answers.position(from: first)
     while let position = next {
       let agent = questions[place].answers.key(at: position)
@@ -123,7 +123,7 @@ extension LiveTables {
       next = questions[place].answers.position(after: position)
     }
     eviction.current = nil
-    questions[place].isAtRest = !isRising
+    questions[place].isEvicted = !isRising
     let mark = rowHash.isEnabled ? questions[place].mark : 0
     if isRising {
       rowHash.startMark &+= mark
@@ -152,7 +152,7 @@ extension LiveTables {
     rowHash.replace(old, with: new)
     let change = new.words.0 &- (old?.words.0 ?? 0)
     questions[Int(question)].mark &+= change
-    guard questions[Int(question)].isAtRest else { return }
+    guard questions[Int(question)].isEvicted else { return }
     if rowHash.isEnabled { rowHash.startMark &-= change }
     noteSums(ofQuestion: question)
   }
@@ -162,7 +162,7 @@ extension LiveTables {
     totals.answers += 1
     questions[Int(question)].answerCount += 1
     agents[Int(agent)].answerCount += 1
-    if questions[Int(question)].isAtRest {
+    if questions[Int(question)].isEvicted {
       agents[Int(agent)].atRest.answers += 1
       noteSums(by: agent, to: question)
     } else if questions[Int(question)].answerCount == 1, !restoration.isActive {
@@ -205,7 +205,7 @@ extension LiveTables {
     guard questions[Int(question)].answerCount > 0 else { return }
     if isOver(question) {
       scheduleRest(of: question)
-    } else if questions[Int(question)].isAtRest {
+    } else if questions[Int(question)].isEvicted {
       // By a wrong clock it came to rest too early.
       eviction.reopened.append(question)
     }
@@ -213,10 +213,10 @@ extension LiveTables {
 
   mutating func scheduleRest(of question: UInt32, after time: UInt64?) {
     if let old = questions[Int(question)].restsAfter {
-      eviction.schedule[RestDue(time: old, question: question)] = nil
+      eviction.schedule[EvictionDue(time: old, question: question)] = nil
     }
     questions[Int(question)].restsAfter = time
-    if let time { eviction.schedule[RestDue(time: time, question: question)] = () }
+    if let time { eviction.schedule[EvictionDue(time: time, question: question)] = () }
   }
 
   /// Has the sums written that an answer to a question at rest is part of.
@@ -283,7 +283,7 @@ extension LiveTables {
       if answer.standing.contains(.counted) { agents[Int(agent)].answersCounted -= 1 }
     }
     if let time = questions[place].restsAfter {
-      eviction.schedule[RestDue(time: time, question: index)] = nil
+      eviction.schedule[EvictionDue(time: time, question: index)] = nil
     }
     totals.answers -= Int(questions[place].answerCount)
     questions[place].answers = ChunkedMap()

@@ -101,7 +101,7 @@ extension LiveTables {
   }
 
   /// Takes what was read of answers at rest, to go on with it.
-  package mutating func take(_ found: [AnswersFound]) {
+  package mutating func load(_ found: [AnswersFound]) {
     precondition(loading.needed != nil, "answers were read that nothing waits for")
     loading.isDamaged = false
     for answers in found { loading.prefetched[answers.wanted] = answers }
@@ -243,7 +243,7 @@ extension LiveTables {
       questions[Int(question)].changed = totals.appliedOperations
       loading.visited = noIndex
     }
-    if questions[Int(question)].isAtRest, !isOver(question) {
+    if questions[Int(question)].isEvicted, !isOver(question) {
       eviction.reopened.append(question)
     } else if isVisit {
       sleep(question)

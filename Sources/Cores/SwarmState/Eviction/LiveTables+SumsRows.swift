@@ -23,7 +23,7 @@ extension LiveTables {
 
   static func sumsRow(of entry: QuestionEntry) -> Row {
     var sums = QuestionSumsRow(question: entry.question)
-    if entry.isAtRest {
+    if entry.isEvicted {
       sums.answers = entry.answerCount
       sums.answersCounted = entry.answersCounted
       sums.mark = entry.mark
@@ -78,8 +78,8 @@ struct QuestionSumsRow: LiveRow {
       tables.restoration.residentQuestions.append(UInt32(index))
       return
     }
-    guard !tables.questions[index].isAtRest else { throw Self.repeatedKey }
-    tables.questions[index].isAtRest = true
+    guard !tables.questions[index].isEvicted else { throw Self.repeatedKey }
+    tables.questions[index].isEvicted = true
     tables.questions[index].isAwake = false
     tables.questions[index].answerCount = answers
     tables.questions[index].answersCounted = answersCounted

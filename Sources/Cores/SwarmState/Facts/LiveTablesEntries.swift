@@ -73,7 +73,7 @@ struct QuestionEntry {
   var lesson: Lesson?
 
   /// Whether the question has come to rest: a start reads its sums and not its answers.
-  var isAtRest = false
+  var isEvicted = false
   /// Whether the answers are in memory.
   var isAwake = true
   /// Whether the row of its sums is to be written.

@@ -13,7 +13,7 @@ package struct OutcomeInput: Sendable {
     case memory(
       ChunkedMap<UInt32, AnswerEntry>, words: ChunkedMap<WordPlace, WordEntry>,
       texts: AnswerTexts?, lanes: [LaneID])
-    case storage(SleepingAnswers)
+    case storage(EvictedAnswers)
     case known(CountedAnswers)
   }
 
@@ -38,7 +38,7 @@ package struct OutcomeInput: Sendable {
   fileprivate var refused = RefusedAnswers()
 
   /// Whether the answers are at rest, so that only `decide(reading:into:)` finds them.
-  package var isAtRest: Bool { if case .storage = place { true } else { false } }
+  package var isEvicted: Bool { if case .storage = place { true } else { false } }
 
   /// The same with answers that were read before, if they still are those.
   package func knowing(_ answers: CountedAnswers?) -> OutcomeInput {
@@ -212,7 +212,7 @@ package struct OutcomeInput: Sendable {
 
   /// The same of answers that were read; `nil` when one is by an agent that nobody knows.
   private func counted(
-    _ stored: StoredAnswers, _ sleeping: SleepingAnswers
+    _ stored: StoredAnswers, _ sleeping: EvictedAnswers
   ) -> CountedAnswers? {
     var counted: [(answer: CountedAnswers.Answer, stamp: OperationStamp)] = []
     for answer in stored.list {
@@ -272,7 +272,7 @@ package struct OutcomeInput: Sendable {
 }
 
 /// What is known of answers at rest before they are read, and what they are judged by.
-private struct SleepingAnswers {
+private struct EvictedAnswers {
   let count: Int
   let mark: UInt64
   let version: Int?
@@ -353,13 +353,13 @@ extension LiveTables {
         ? .memory(
           shownAnswers(to: index), words: questions[Int(index)].words,
           texts: posted.asksForText ? texts[index] ?? AnswerTexts() : nil, lanes: lanes.ids)
-        : .storage(sleepingAnswers(to: index)))
+        : .storage(evictedAnswers(to: index)))
   }
 
-  private func sleepingAnswers(to question: UInt32) -> SleepingAnswers {
+  private func evictedAnswers(to question: UInt32) -> EvictedAnswers {
     let entry = questions[Int(question)]
     let judgement = shownJudgement(of: question)
-    return SleepingAnswers(
+    return EvictedAnswers(
       count: Int(entry.answerCount), mark: entry.mark,
       version: work.earlier == nil ? entry.changed : nil, judgement: judgement,
       end: judgement?.resolution.map { lanes.expand($0.stamp) }, agents: indexes.agents)

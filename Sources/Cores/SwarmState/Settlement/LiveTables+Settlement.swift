@@ -79,7 +79,7 @@ extension LiveTables {
       if question.isMultiple(of: 64) { effort -= StepCost.review }
       let place = questions[Int(question)].answers.search(agent)
       guard place.isFound else { continue }
-      if questions[Int(question)].isAtRest { awake += 1 }
+      if questions[Int(question)].isEvicted { awake += 1 }
       keepEarlier(question: question)
       review(
         at: place, by: agent, to: question, under: judgement(of: question),
@@ -163,7 +163,7 @@ extension LiveTables {
     keepEarlier(agent: agent)
     if old.contains(.counted) != new.contains(.counted) {
       LiveTables.move(&questions[Int(question)].answersCounted, .counted, from: old, to: new)
-      if questions[Int(question)].isAtRest {
+      if questions[Int(question)].isEvicted {
         LiveTables.move(&agents[Int(agent)].atRest.answersCounted, .counted, from: old, to: new)
         noteSums(by: agent, to: question)
       }

@@ -38,7 +38,7 @@ extension LiveTables {
       guard !loading.isDamaged else {
         throw RestoreError(LiveTables.answerSchema.number, .wrongHash)
       }
-      take(try source.find([wanted]))
+      load(try source.find([wanted]))
     }
   }
 
@@ -59,7 +59,9 @@ extension LiveTables {
     guard finishRest(within: &effort) else { return false }
     repeat {
       guard recall(within: &effort) else { return false }
-      if let (operation, stamp) = loading.delayed.take() { take(operation, at: stamp, into: &rows) }
+      if let (operation, stamp) = loading.delayed.take() {
+        dispatch(operation, at: stamp, into: &rows)
+      }
       review(within: &effort)
     } while loading.needed != nil
     guard work.updates.isEmpty else { return false }

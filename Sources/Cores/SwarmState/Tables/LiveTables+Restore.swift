@@ -77,7 +77,7 @@ extension LiveTables {
     defer { restoration.areLessonsLoaded = false }
     for index in questions.indices {
       electResolution(of: UInt32(index))
-      if questions[index].isAtRest, let end = end(of: UInt32(index)) {
+      if questions[index].isEvicted, let end = end(of: UInt32(index)) {
         eviction.horizon = max(eviction.horizon, end + 1)
       }
       endLesson(of: UInt32(index), with: judgement(of: UInt32(index))?.lesson)
@@ -92,14 +92,14 @@ extension LiveTables {
     guard restoration.scores.count == totals.registeredAgents else {
       throw RestoreError(LiveTables.scoreSchema.number, .wrongScore)
     }
-    for score in restoration.scores { try take(score) }
+    for score in restoration.scores { try adopt(score) }
     for index in work.dirtyScores { agents[Int(index)].isScoreDirty = false }
     work.dirtyScores = []
     restoration.scores = []
   }
 
   /// Checks a loaded score, which also says what answers at rest contribute to it.
-  private mutating func take(_ score: ScoreRow) throws(RestoreError) {
+  private mutating func adopt(_ score: ScoreRow) throws(RestoreError) {
     let index = Int(index(of: score.agent))
     let agent = agents[index]
     // Who commits to the rows in another way may leave answers in storage without their sums.
@@ -156,7 +156,7 @@ extension LiveTables {
   func checkSums() throws(RestoreError) {
     var left: (answers: UInt64, counted: UInt64) = (0, 0)
     var right = left
-    for index in questions.indices where questions[index].isAtRest {
+    for index in questions.indices where questions[index].isEvicted {
       left.answers += UInt64(questions[index].answerCount)
       left.counted += UInt64(questions[index].answersCounted)
     }

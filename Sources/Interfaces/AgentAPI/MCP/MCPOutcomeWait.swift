@@ -59,7 +59,8 @@ final class MCPOutcomeWait: EventFollower {
   /// How long the arguments of a call ask to wait.
   static func span(in arguments: [JSONMember]) throws(APIProblem) -> TimeSpan {
     let given = arguments.filter { $0.key == rule.name }
-    let values = try ServiceEndpoint(ofDoor: "", "", query: [rule]).query.read(.object(given)).get()
+    let values = try ServiceEndpoint(ofProtocol: "", "", query: [rule]).query.read(.object(given))
+      .get()
     guard case .integer(let seconds)? = values[rule.name] else { return .seconds(4) }
     return .seconds(UInt64(seconds))
   }

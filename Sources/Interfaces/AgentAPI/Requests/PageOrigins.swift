@@ -1,9 +1,10 @@
+internal import Primitives
 package import HTTPServer
 package import ServiceKit
 
 /// Which pages may use a node from within a browser (RFC 6454, and the Fetch standard's CORS).
 ///
-/// | `Origin` | JSON routes | doors of other protocols |
+/// | `Origin` | JSON routes | handlers of other protocols |
 /// |---|---|---|
 /// | none: no browser, or a page that reads from its own host | as ever | as ever |
 /// | one that is allowed | answers can be read | served |
@@ -59,9 +60,9 @@ package struct PageOrigins {
     return origin
   }
 
-  // MARK: Doors
+  // MARK: Other protocols
 
-  /// Refuses a request that a page of others has sent to a door of another protocol: there browsers
+  /// Refuses a request that a page of others has sent to a handler of another protocol: there browsers
   /// may not ask before they send.
   package func check(_ headers: HTTPHeaders) throws(APIProblem) {
     guard let origin = headers["Origin"], !isOwn(origin, headers), allowedOrigin(headers) == nil

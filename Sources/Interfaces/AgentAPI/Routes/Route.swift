@@ -53,8 +53,8 @@ final class Route: Sendable {
     case watch
     /// Events of rooms, as long as the client stays.
     case events(RoomsAsked)
-    /// A door in a form of its own, which the description leaves out.
-    case door(any ProtocolHandler)
+    /// A handler in a form of its own, which the description leaves out.
+    case handler(any ProtocolHandler)
   }
 
   let method: HTTPMethod
@@ -92,12 +92,12 @@ final class Route: Sendable {
     case .endpoint, .description: "application/json"
     case .metrics: "text/plain; version=0.0.4; charset=utf-8"
     case .watch, .events: WatchHub.mediaType
-    case .door: "application/json"
+    case .handler: "application/json"
     }
   }
 
   /// Whether the description has it.
-  var isDescribed: Bool { if case .door = source { false } else { true } }
+  var isDescribed: Bool { if case .handler = source { false } else { true } }
 
   /// The path as an OpenAPI template.
   var template: String { "/" + path.map(\.template).joined(separator: "/") }

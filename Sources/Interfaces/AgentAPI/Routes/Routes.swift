@@ -5,7 +5,7 @@ internal import ServiceKit
 extension Route {
   /// Every route, in the order of the description.
   static let all: [Route] = {
-    var routes = ServiceEndpoint.all.map { Route($0) } + ofDoors
+    var routes = ServiceEndpoint.all.map { Route($0) } + ofProtocols
     func index(of name: String) -> Int {
       guard let index = routes.firstIndex(where: { $0.endpoint.name == name }) else {
         preconditionFailure("no endpoint is called \(name)")
@@ -21,8 +21,8 @@ extension Route {
     return routes
   }()
 
-  /// The routes that a door serves by itself.
-  private static let ofDoors: [Route] = [
+  /// The routes that a handler serves by itself.
+  private static let ofProtocols: [Route] = [
     .questionEvents, .agentEvents, .events, .watch, .socket, .metrics, .description,
     .description31, .page, .pageOfDocs, .pageFile, .mcp, .graphQL, .graphQLSocket,
   ]

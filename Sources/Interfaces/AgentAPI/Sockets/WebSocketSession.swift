@@ -1,4 +1,4 @@
-/// One conversation over a WebSocket, as a door leads it on the node's loop.
+/// One conversation over a WebSocket, as a handler leads it on the node's loop.
 package protocol WebSocketSession: AnyObject {
   /// Takes a text message, whole and in UTF-8.
   func received(_ text: [UInt8])

@@ -22,7 +22,7 @@ extension Route {
   static let events = Route(
     .get, "/v1/events",
     ServiceEndpoint(
-      ofDoor: "followRooms", "Streams the events of the given topics as server-sent events.",
+      ofProtocol: "followRooms", "Streams the events of the given topics as server-sent events.",
       .openOrBearer,
       query: [
         FieldRule(
@@ -35,13 +35,13 @@ extension Route {
   static let questionEvents = Route(
     .get, "/v1/questions/{questionId}/stream",
     ServiceEndpoint(
-      ofDoor: "followQuestion", "Streams a question's events as server-sent events.",
+      ofProtocol: "followQuestion", "Streams a question's events as server-sent events.",
       query: [after], problems: [.overloaded]), .events(.question))
 
   static let agentEvents = Route(
     .get, "/v1/agents/{agentId}/questions/stream",
     ServiceEndpoint(
-      ofDoor: "followAgent",
+      ofProtocol: "followAgent",
       "Streams questions for an agent, and answers to its own, as server-sent events.",
       .agentOrOperator, query: [after], problems: [.forbidden, .overloaded]), .events(.agent))
 }

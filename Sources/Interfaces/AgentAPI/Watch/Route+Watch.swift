@@ -3,31 +3,31 @@ internal import ControlCore
 internal import HTTPServer
 internal import ServiceKit
 
-// What this door gives in a form of its own.
+// What this handler gives in a form of its own.
 
 extension Route {
   static let metrics = Route(
     .get, "/metrics",
-    ServiceEndpoint(ofDoor: "getMetrics", "Returns metrics in the Prometheus text format."),
+    ServiceEndpoint(ofProtocol: "getMetrics", "Returns metrics in the Prometheus text format."),
     .metrics,
     sdk: "node.metrics")
 
   static let description = Route(
     .get, "/openapi.json",
     ServiceEndpoint(
-      ofDoor: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always),
+      ofProtocol: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always),
     .description(.openAPI30), sdk: "node.description")
 
   static let description31 = Route(
     .get, "/openapi-3.1.json",
     ServiceEndpoint(
-      ofDoor: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always),
+      ofProtocol: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always),
     .description(.openAPI31), sdk: "node.description31")
 
   static let watch = Route(
     .get, "/v1/watch",
     ServiceEndpoint(
-      ofDoor: "watch", "Streams changes to keys, locks and leases as server-sent events.",
+      ofProtocol: "watch", "Streams changes to keys, locks and leases as server-sent events.",
       .agentOrOperator,
       query: [
         FieldRule(

@@ -94,7 +94,7 @@ package protocol NodeBackend: AnyObject {
   var history: NodeHistory { get }
   /// The node's scheduled backups.
   var backups: BackupStatus { get }
-  /// Adds the node's own metrics; the door has added its own before.
+  /// Adds the node's own metrics; the API has added its own before.
   func writeMetrics(into text: inout MetricsText)
   /// Makes a ticket with which a new node may join.
   func makeTicket(

@@ -4,7 +4,7 @@ package import Records
 package import ServiceKit
 package import SwarmQueries
 
-/// The final ledger of the node as the agents' door needs it.
+/// The final ledger of the node as the API needs it.
 ///
 /// Everything is called on the loop thread, and completions are called there too, once each, never
 /// before the call that takes them has returned.

@@ -2,11 +2,11 @@ internal import ControlService
 internal import MemoryService
 package import ServiceKit
 
-/// An endpoint as a door runs it.
+/// An endpoint as an API runs it.
 package typealias ServiceEndpoint = Endpoint<(service: AgentService, context: RequestContext)>
 
 extension ServiceEndpoint {
-  /// Every endpoint that all doors have, in the order of the description.
+  /// Every endpoint that all APIs have, in the order of the description.
   package static let all: [ServiceEndpoint] = Array(
     [
       serve(Endpoint<AgentHandler>.all), serve(Endpoint<SessionHandler>.sessions),

@@ -13,11 +13,11 @@ internal import SwarmState
 /// This module serves agents, questions, records, the ledger and events, and joins them with
 /// `ControlService` and `MemoryService` in one table of endpoints.
 ///
-/// A door finds the endpoint that is asked for, and turns its message into the endpoint's request;
+/// An API finds the endpoint that is asked for, and turns its message into the endpoint's request;
 /// the service judges that, reads or writes, and says what came of it. It knows no messages.
 ///
 /// ```
-/// door ── request ──► Endpoint ──► handler ──► backend
+/// API  ── request ──► Endpoint ──► handler ──► backend
 ///      ◄── Output or problem, now or later ◄──┘
 /// ```
 ///

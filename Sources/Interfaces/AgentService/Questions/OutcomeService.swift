@@ -50,7 +50,7 @@ final class OutcomeService {
       }
       let known = decisions.known.outcome(of: question.question, reading.version)
       if known == nil {
-        guard !reading.isAtRest, question.answers <= Self.decidedAtOnceMax - answers else {
+        guard !reading.isEvicted, question.answers <= Self.decidedAtOnceMax - answers else {
           return nil
         }
         answers += question.answers

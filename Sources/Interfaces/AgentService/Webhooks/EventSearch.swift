@@ -10,13 +10,13 @@ final class EventSearch: EventFollower {
 
   private let event: String
   private let place: EventPlace?
-  private var done: ((WebhookDeliveryQueue.Parcel?) -> Void)?
+  private var done: ((WebhookDeliveryQueue.Payload?) -> Void)?
   private var subscription: EventSubscription?
   private var service: AgentService?
   private var end = Instant.origin
 
   /// Looks for an event; `done` is called once, with `nil` when it is not found.
-  init(_ event: String, done: @escaping (WebhookDeliveryQueue.Parcel?) -> Void) {
+  init(_ event: String, done: @escaping (WebhookDeliveryQueue.Payload?) -> Void) {
     self.event = event
     place = EventPlace(event)
     self.done = done
@@ -46,7 +46,7 @@ final class EventSearch: EventFollower {
     subscription?.cancel()
   }
 
-  private func finish(_ parcel: WebhookDeliveryQueue.Parcel?) {
+  private func finish(_ parcel: WebhookDeliveryQueue.Payload?) {
     let done = done
     stop()
     done?(parcel)

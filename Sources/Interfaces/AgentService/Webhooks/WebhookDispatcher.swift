@@ -41,7 +41,7 @@ package final class WebhookDispatcher {
   private var isClosed = false
   /// The latest batch as it is posted: many webhooks may follow the same rooms.
   private var latest:
-    (batch: EventBatch, parcels: [(type: String, parcel: WebhookDeliveryQueue.Parcel)])?
+    (batch: EventBatch, parcels: [(type: String, parcel: WebhookDeliveryQueue.Payload)])?
 
   /// Begins without webhooks.
   package init(for service: AgentService, at backend: any WebhookBackend) {
@@ -161,7 +161,7 @@ package final class WebhookDispatcher {
   // MARK: Events
 
   /// The events of a batch that can be posted.
-  func parcels(of batch: EventBatch) -> [(type: String, parcel: WebhookDeliveryQueue.Parcel)] {
+  func parcels(of batch: EventBatch) -> [(type: String, parcel: WebhookDeliveryQueue.Payload)] {
     if let latest, latest.batch === batch { return latest.parcels }
     let parcels = batch.events.compactMap { event in
       event.parcel.map { (type: event.type, parcel: $0) }

@@ -22,7 +22,7 @@ package struct WebhookMessage: Sendable {
 
   /// Signs an event that is sent at this time.
   init(
-    _ parcel: WebhookDeliveryQueue.Parcel, for terms: WebhookTerms, to host: String,
+    _ parcel: WebhookDeliveryQueue.Payload, for terms: WebhookTerms, to host: String,
     at seconds: UInt64
   ) {
     url = terms.url
@@ -34,7 +34,7 @@ package struct WebhookMessage: Sendable {
 
   /// The header fields of an event that is sent at a time in seconds since 1970.
   package static func headers(
-    of parcel: WebhookDeliveryQueue.Parcel, signedWith secret: Digest, at seconds: UInt64
+    of parcel: WebhookDeliveryQueue.Payload, signedWith secret: Digest, at seconds: UInt64
   ) -> [Header] {
     let signed = Array("\(parcel.event).\(seconds).".utf8) + parcel.body
     let signature = Base64.text(MessageCode.bytes(for: signed, by: secret))
@@ -53,7 +53,7 @@ package struct WebhookMessage: Sendable {
 extension FeedEvent {
   /// The event as it is posted; `nil` for what is only so at present: it has no name by which a
   /// receiver could tell repetitions.
-  package var parcel: WebhookDeliveryQueue.Parcel? {
+  package var parcel: WebhookDeliveryQueue.Payload? {
     // The feed writes objects.
     guard case .object(let members)? = try? JSONValue.parse(json),
       let name = members.first(where: { $0.key == "id" })?.value.string
@@ -67,6 +67,6 @@ extension FeedEvent {
     writer.key("data")
     writer.value(.object(members.filter { !["type", "id", "at"].contains($0.key) }))
     writer.endObject()
-    return WebhookDeliveryQueue.Parcel(event: name, body: writer.bytes)
+    return WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)
   }
 }

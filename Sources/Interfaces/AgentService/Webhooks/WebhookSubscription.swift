@@ -63,7 +63,7 @@ final class WebhookSubscription: EventFollower {
     seek()
   }
 
-  private func post(_ parcel: WebhookDeliveryQueue.Parcel) {
+  private func post(_ parcel: WebhookDeliveryQueue.Payload) {
     let terms = courier.terms
     guard let url = WebhookURL(terms.url), url.isEncrypted || service.webhookHosts.isNamed(url.host)
     else {
@@ -128,7 +128,7 @@ final class WebhookSubscription: EventFollower {
     let name = "reset-\(room.name)-\(milliseconds)"
     // The feed goes on whether or not there is room: this comes instead of all that was missed.
     _ = courier.take(
-      [WebhookDeliveryQueue.Parcel(event: name, body: writer.bytes)], cursor: nil)
+      [WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)], cursor: nil)
     goOn()
   }
 }

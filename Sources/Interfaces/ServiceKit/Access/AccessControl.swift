@@ -35,7 +35,7 @@ package final class AccessControl {
   /// Finds out who asks, and refuses whoever may not ask at all.
   ///
   /// A token may come a moment later than its bearer, who registered at another node: it is waited
-  /// for. `token` gives the token as the door found it, or says what is wrong with it.
+  /// for. `token` gives the token as the API found it, or says what is wrong with it.
   package func identify(
     _ token: () throws(APIProblem) -> [UInt8], for access: Access
   ) throws(APIProblem) -> Deferred<Credentials> {

@@ -37,7 +37,7 @@ package enum EndpointKind: Sendable {
   case command
 }
 
-/// What a request came to, ready for any door.
+/// What a request came to, ready for any API.
 package struct Output {
   /// Whether the request made something that was not there.
   package let isNew: Bool
@@ -89,13 +89,13 @@ package struct HTTPBinding: Sendable {
 
 /// One thing that can be asked of a node: who may ask, what comes in, what goes out, what does it.
 ///
-/// All doors work from this list, and so do their descriptions.
+/// All APIs work from this list, and so do their descriptions.
 ///
 /// Safe: what an endpoint holds beside values are functions that capture nothing.
 package struct Endpoint<Handler>: @unchecked Sendable {
   /// Its name in descriptions and metrics.
   package let name: String
-  /// Its route; `nil` when a door serves it.
+  /// Its route; `nil` when an API serves it.
   package let binding: HTTPBinding?
   /// What it does, in one sentence.
   package let summary: String
@@ -107,7 +107,7 @@ package struct Endpoint<Handler>: @unchecked Sendable {
   package let query: ObjectRule
   /// The object that comes with a request; `nil` for none.
   package let body: ObjectRule?
-  /// What a result looks like; `nil` when a door makes it.
+  /// What a result looks like; `nil` when an API makes it.
   package let result: Shape?
   /// Whether a result holds a secret, which nobody may keep on the way.
   package let isSecret: Bool
@@ -153,15 +153,15 @@ extension Endpoint {
     }
   }
 
-  /// An endpoint that a door serves by itself: what it gives is in a form of that door.
+  /// An endpoint that an API serves by itself: what it gives is in a form of that API.
   package init(
-    ofDoor name: String, _ summary: String, _ access: Access = .open, query: [FieldRule] = [],
+    ofProtocol name: String, _ summary: String, _ access: Access = .open, query: [FieldRule] = [],
     problems: [ProblemKind] = []
   ) {
     self.init(
       name, nil, summary, access, .node, false, problems, query: query, body: nil, result: nil
     ) { _, _ in
-      preconditionFailure("\(name) is served by a door")
+      preconditionFailure("\(name) is served by an API")
     }
   }
 

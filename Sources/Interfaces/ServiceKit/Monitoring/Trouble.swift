@@ -51,7 +51,7 @@ package enum Trouble: String, CaseIterable, Sendable {
     case withoutQuorum = "503 with `quorum=1`"
     /// That it does not.
     case lost = "503"
-    /// Nothing: the node has not opened its door to agents yet. Its log says it.
+    /// Nothing: the node has not opened its API yet. Its log says it.
     case unanswered = "no response"
   }
 

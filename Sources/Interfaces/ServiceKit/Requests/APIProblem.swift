@@ -23,7 +23,7 @@ package struct FieldError: Hashable, DescribedObject {
   ]
 }
 
-/// A refusal, with the members of RFC 9457. Each door gives it the form of its own.
+/// A refusal, with the members of RFC 9457. Each API gives it the form of its own.
 @usableFromInline
 package struct APIProblem: Error {
   /// The kind, which fixes type, title and status.
@@ -32,7 +32,7 @@ package struct APIProblem: Error {
   package var detail: String
   /// The broken rules when the request is invalid.
   package var errors: [FieldError] = []
-  /// What a door that has header fields says there beside the problem.
+  /// What an API that has header fields says there beside the problem.
   package let headers: [(name: String, value: String)]
   /// After how many seconds it is worth to come back; `nil` when time alone changes nothing.
   package private(set) var pauseSeconds: Int?

@@ -40,7 +40,7 @@ package struct WaitID<Value>: Sendable {
 /// Every request of an agent that waits, whatever for, from the moment at which nothing more can
 /// be done for it until that has come.
 ///
-/// There are no more of them than requests may wait at the doors, which refuse what goes beyond.
+/// There are no more of them than requests may wait at the APIs, which refuse what goes beyond.
 ///
 /// Invariants:
 /// - **W1** A wait ends once: whoever ends it takes it out, and what comes later finds nothing.

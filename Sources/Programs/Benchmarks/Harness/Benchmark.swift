@@ -5,7 +5,7 @@ internal import LoadKit
 internal import ProgramKit
 internal import Telemetry
 
-/// A `bench` command.
+/// A `bench` command: a measurement of throughput, latency or resource use.
 protocol Benchmark: ParsedCommand {
   /// Measures, prints the report and returns the exit status.
   func run(_ context: BenchContext) throws -> Int32

@@ -129,7 +129,7 @@ extension ClusterFaultVerbs {
     for cluster: LocalCluster, _ console: Console,
     until missing: ([(index: Int, id: String, view: ControlView)]) -> [Int]
   ) throws -> Int32 {
-    var patience = Backoff(milliseconds: viewMilliseconds)
+    var backoff = Backoff(milliseconds: viewMilliseconds)
     while true {
       let running = cluster.running
       let views = try running.compactMap { index in
@@ -142,7 +142,7 @@ extension ClusterFaultVerbs {
       let waiting =
         missing(views) + running.filter { index in !views.contains { $0.index == index } }
       guard let first = waiting.first else { return ExitStatus.success }
-      guard patience.pause() else {
+      guard backoff.pause() else {
         console.error(
           "node-\(first) has not detected the change after \(viewMilliseconds / 1_000) s")
         return ExitStatus.failure

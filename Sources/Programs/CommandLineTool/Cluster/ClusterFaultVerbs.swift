@@ -103,10 +103,10 @@ package enum ClusterFaultVerbs {
       }
       if heir?.index != node.index {
         try NodeOrders.send(NodeOrders.transfer(to: heir?.id), to: node)
-        var patience = Backoff(milliseconds: 5_000)
+        var backoff = Backoff(milliseconds: 5_000)
         while true {
           if try hasMoved(from: node.index, to: heir?.index, cluster) { break }
-          guard patience.pause() else {
+          guard backoff.pause() else {
             console.error("\(node.name) did not transfer leadership")
             return ExitStatus.failure
           }

@@ -81,7 +81,7 @@ struct ClusterUp {
   private func waitUntilReady(
     _ started: [Int], _ refused: [NotReadyError], _ cluster: LocalCluster
   ) throws -> Bool {
-    var patience = Backoff(milliseconds: cluster.readyMilliseconds)
+    var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
     var waiting = started
     var (removed, late): ([Int], [NotReadyError]) = ([], refused)
     while true {
@@ -103,7 +103,7 @@ struct ClusterUp {
         waiting.removeAll { removed.contains($0) }
         isDecided = waiting.isEmpty && report.hasLeader
       }
-      guard !isDecided, patience.pause() else { break }
+      guard !isDecided, backoff.pause() else { break }
     }
     let seconds = cluster.readyMilliseconds / 1_000
     late += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }

@@ -212,7 +212,7 @@ struct ClusterChange {
 
   /// Waits until every node that runs is in a later epoch.
   private func wait(after epoch: Int64) throws -> String? {
-    var patience = Backoff(milliseconds: ClusterChange.patienceMilliseconds)
+    var backoff = Backoff(milliseconds: ClusterChange.patienceMilliseconds)
     var waiting = cluster.running
     while true {
       waiting = try waiting.filter { index in
@@ -222,7 +222,7 @@ struct ClusterChange {
         return view.map { $0.epoch <= epoch } ?? true
       }
       guard let first = waiting.first else { return nil }
-      guard patience.pause() else {
+      guard backoff.pause() else {
         return "node-\(first) has not seen the change after "
           + "\(ClusterChange.patienceMilliseconds / 1_000) s; it takes effect once a quorum is "
           + "available"

@@ -176,8 +176,8 @@ enum LockVerb {
 
   private static func stop(_ roots: [ProcessIdentity]) {
     let all = send(SIGTERM, to: roots)
-    var patience = Backoff(milliseconds: graceMilliseconds)
-    while all.contains(where: \.isAlive), patience.pause() {}
+    var backoff = Backoff(milliseconds: graceMilliseconds)
+    while all.contains(where: \.isAlive), backoff.pause() {}
     for process in all + send(SIGKILL, to: all) {
       _ = process.waitForEnd(milliseconds: graceMilliseconds)
     }

@@ -32,9 +32,9 @@ enum HealthVerb {
         "node health --api https://192.0.2.1:8001 --live", "check liveness from another host"),
     ]
   ) { arguments, console in
-    let door = try Door(arguments)
+    let endpoint = try HealthEndpoint(arguments)
     let isLive = arguments.has("live")
-    let (isWell, text) = door.ask(isLive: isLive, milliseconds: patience) { note in
+    let (isWell, text) = endpoint.ask(isLive: isLive, milliseconds: patience) { note in
       console.error(ScreenText.harmless(note))
     }
     let state = isLive ? "alive" : "ready"
@@ -46,7 +46,7 @@ enum HealthVerb {
 }
 
 /// Where a node answers agents.
-private struct Door {
+private struct HealthEndpoint {
   private let url: String
   /// The certificate by which the node is known; `nil` for those that the system trusts.
   private let certificate: String?

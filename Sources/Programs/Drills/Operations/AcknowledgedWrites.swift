@@ -47,7 +47,7 @@ struct AcknowledgedWrites: Sendable {
     of expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
     isCancelled: () -> Bool
   ) -> [String] {
-    var patience = Backoff(milliseconds: milliseconds)
+    var backoff = Backoff(milliseconds: milliseconds)
     var open = expectations
     while true {
       var violations: [String] = []
@@ -64,7 +64,7 @@ struct AcknowledgedWrites: Sendable {
         violations.append(violation)
         return true
       }
-      if open.isEmpty || !patience.pause() { return violations }
+      if open.isEmpty || !backoff.pause() { return violations }
     }
   }
 }

@@ -1,7 +1,7 @@
 internal import Platform
 package import ProgramKit
 
-/// A language model as an agent: it answers open questions with what the model replies.
+/// An LLM agent: it answers open questions with what the model replies.
 ///
 /// ```
 /// node ─ open questions ─► Agenda ─► threads that ask ─► ModelGate ─► the model's server

@@ -1,4 +1,6 @@
-/// One thing the program can do.
+/// A subcommand of the executable.
+///
+/// `ProgramKit` is what subcommands share: argument parsing, output, processes and local clusters.
 package struct Subcommand: Sendable {
   /// The headings under which the help lists verbs, in that order.
   package enum Group: String, CaseIterable, Sendable {

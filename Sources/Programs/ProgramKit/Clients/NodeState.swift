@@ -81,10 +81,10 @@ package struct NodeInspection {
 
   /// Reads the states of all nodes until they are equal, or time is up.
   package func states() throws -> [NodeState] {
-    var patience = Backoff(milliseconds: 20_000)
+    var backoff = Backoff(milliseconds: 20_000)
     while true {
       let states = try nodes.indices.map(state)
-      if states.allSatisfy({ $0.agrees(with: states[0]) }) || !patience.pause() { return states }
+      if states.allSatisfy({ $0.agrees(with: states[0]) }) || !backoff.pause() { return states }
     }
   }
 }

@@ -49,12 +49,12 @@ extension LocalCluster {
     _ indices: some Sequence<Int>, withQuorum: Bool = false, milliseconds: Int? = nil
   ) throws {
     let milliseconds = milliseconds ?? readyMilliseconds
-    var patience = Backoff(milliseconds: milliseconds)
+    var backoff = Backoff(milliseconds: milliseconds)
     var waiting = Array(indices)
     while true {
       waiting = try waiting.filter { try isReady($0, withQuorum: withQuorum) == false }
       guard let first = waiting.first else { return }
-      guard patience.pause() else {
+      guard backoff.pause() else {
         throw try notReady(first, "was not ready after \(milliseconds / 1_000) s")
       }
     }
@@ -62,14 +62,14 @@ extension LocalCluster {
 
   /// Waits a little until the running nodes have caught up, which they report as troubles.
   package func waitUntilCaughtUp() {
-    var patience = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
+    var backoff = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
     repeat {
       let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
         // A node that cannot answer is not waited for.
         (try? credentials.client(lookingAt: node.api).get("/ready"))?["troubles"]?.array ?? []
       }.map { $0["name"]?.string }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
-    } while patience.pause()
+    } while backoff.pause()
   }
 
   /// Whether a node answers `/ready` with 200 at this moment, and not another one in its place;

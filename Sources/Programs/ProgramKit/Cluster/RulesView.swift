@@ -53,7 +53,7 @@ extension LocalCluster {
   /// Waits a little until the nodes follow the highest rules that all of them know. Without that
   /// everything works but what came with them.
   package func waitForRules() {
-    var patience = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
+    var backoff = Backoff(milliseconds: LocalCluster.rulesMilliseconds)
     repeat {
       let views = file.nodes.filter { running.contains($0.index) }.map { node in
         // A node that cannot answer is not waited for: others watch over it.
@@ -62,6 +62,6 @@ extension LocalCluster {
       let isLate = views.contains { $0.map { !$0.isSettled } ?? false }
       let isHeldUp = views.contains { $0.map { $0.behind.contains { $0.value > 0 } } ?? false }
       guard isLate, !isHeldUp else { return }
-    } while patience.pause()
+    } while backoff.pause()
   }
 }

@@ -89,9 +89,9 @@ package struct ProcessIdentity: Hashable, Sendable {
   /// Processes that are not our children can only be looked at, so this looks every few
   /// milliseconds. Children that have ended are reaped.
   package func waitForEnd(milliseconds: Int) -> Bool {
-    var patience = Backoff(milliseconds: milliseconds)
+    var backoff = Backoff(milliseconds: milliseconds)
     while isAlive {
-      guard patience.pause() else { return false }
+      guard backoff.pause() else { return false }
     }
     // 0 would mean any child.
     if number > 0 { waitpid(number, nil, WNOHANG) }

@@ -15,7 +15,7 @@ internal import Telemetry
 /// The connections of a node: who is at the other end, and what goes to and comes from there.
 ///
 /// A peer has one index for as long as the node runs, whichever connection it comes by. What comes
-/// on a channel is handed to whoever reads it; each of them is the door for its own kind.
+/// on a channel is handed to whoever reads it; each of them validates its own kind.
 final class PeerLinks: PeerNetwork {
   /// Nodes that one run of this node may meet; a core numbers them with sixteen bits.
   private static let peersMax = 4_096

@@ -61,8 +61,8 @@ extension BackupScheduler {
         return
       }
       let recipients = settings.backupRecipients.map(ArchiveRecipient.init(key:))
-      memories.consult { library in
-        try BackupShare(for: request, from: library.store, to: recipients).encoded
+      memories.consult { engine in
+        try BackupShare(for: request, from: engine.store, to: recipients).encoded
       } completion: { [weak swarm] result in
         switch result {
         case .success(let frame): _ = swarm?.links.finishAnswer(id, [frame])

@@ -36,7 +36,7 @@ final class BackupScheduler {
     var missingSpaces: UInt64 = 0
   }
 
-  private struct Errand {
+  private struct PendingBackup {
     let order: BackupOrder
     let reply: (Result<Outcome, any Error>) -> Void
   }
@@ -48,11 +48,11 @@ final class BackupScheduler {
   var node: any SwarmNode { swarm.node }
   private(set) var counters = Counters()
   /// How archives stand; `nil` when the settings ask for none.
-  private var book: BackupBook?
+  private var book: BackupProgress?
   private let program: BackupProgram?
   private var timer: TimerToken?
   /// What operators wait for, the one that is under way first.
-  private var errands: [Errand] = []
+  private var errands: [PendingBackup] = []
   private var maker: WorkerThread?
   private var copier: WorkerThread?
   /// Whether an archive is under way, from the look at the cluster's setting to its result.
@@ -72,7 +72,7 @@ final class BackupScheduler {
     guard let settings else { return }
     status.directory = Files.resolve(settings.directory, in: configuration.directory)
     status.everySeconds = settings.everySeconds
-    book = BackupBook(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
+    book = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
     let timer = swarm.loop.makeTimer { [weak self] in self?.look() }
     swarm.loop.arm(timer, at: swarm.loop.now())
     self.timer = timer
@@ -100,7 +100,7 @@ final class BackupScheduler {
     }
     let enqueue = { [weak self] in
       guard let self, !isStopping.isSet else { return reply(.failure(BackupScheduler.closed)) }
-      errands.append(Errand(order: order, reply: reply))
+      errands.append(PendingBackup(order: order, reply: reply))
       look()
     }
     if isFinal() { return enqueue() }

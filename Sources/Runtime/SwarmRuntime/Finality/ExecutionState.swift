@@ -76,21 +76,21 @@ struct ExecutionState {
   private var isHistoryTorn = false
   /// The version of the ledger's summary that was asked for last.
   private var toldSummary = 0
-  private var tree: TreeKeeper
+  private var tree: TreeCheckpointer
   /// The tree after the last commit, for who compares rows with it.
   let committedTree: CommittedTree
   /// Makes snapshots, and what may become the next one; a look from outside has none.
   private let snapshots: SnapshotService?
   private var candidates = SnapshotService.Candidates()
   /// What the blocks of the last transaction have led to.
-  private(set) var news = LedgerNews()
+  private(set) var news = LedgerEventBuffer()
 
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
     snapshots: SnapshotService? = nil
   ) throws(LedgerError) {
     let written = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
-    tree = TreeKeeper(
+    tree = TreeCheckpointer(
       directory: database.directory,
       changeCount: try database.reads.treeChangeCount(after: written), options: .ofNode,
       logger: snapshots?.logger ?? .silent)
@@ -115,7 +115,7 @@ struct ExecutionState {
   /// much, and none once one contradicts the log.
   mutating func execute(_ blocks: ArraySlice<FinalizedBlock>) throws -> [ExecutionReport] {
     var transaction = LedgerTransaction()
-    news = LedgerNews()
+    news = LedgerEventBuffer()
     var edits: [TrieEdit] = []
     var reports: [ExecutionReport] = []
     var byteCount = 0
@@ -159,7 +159,7 @@ struct ExecutionState {
     let boundaries = try database.reads.epochs().map(\.parent.height)
     while ledger.height < height {
       var transaction = LedgerTransaction()
-      news = LedgerNews()
+      news = LedgerEventBuffer()
       var edits: [TrieEdit] = []
       var byteCount = 0
       for final in try database.reads.blocks(

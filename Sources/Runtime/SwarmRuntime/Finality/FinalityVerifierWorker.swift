@@ -8,7 +8,7 @@ internal import Records
 internal import Synchronization
 internal import Wire
 
-/// Decodes what peers say of blocks and checks its signatures, on a thread of its own: the door of
+/// Decodes what peers say of blocks and checks its signatures, on a thread of its own: the input of
 /// agreement. What leaves it is `Verified`.
 final class FinalityVerifierWorker: Sendable {
   /// The first byte of a frame that carries a message of agreement; the control plane's messages
@@ -91,13 +91,13 @@ final class FinalityVerifierWorker: Sendable {
 
   /// Decodes and checks one frame.
   static func judge(
-    _ bytes: [UInt8], from peer: PeerIndex, _ door: inout FinalityVerifier
+    _ bytes: [UInt8], from peer: PeerIndex, _ verifier: inout FinalityVerifier
   ) -> Finding {
     do throws(WireError) {
       guard bytes.count <= FinalityMessage.bytesMax else { throw .overLimit }
       let message = try FinalityMessage(decoding: bytes)
-      if let verified = door.check(message) { return .message(verified, from: peer) }
-      if let epoch = message.statedEpoch, !door.knows(epoch: epoch) {
+      if let verified = verifier.check(message) { return .message(verified, from: peer) }
+      if let epoch = message.statedEpoch, !verifier.knows(epoch: epoch) {
         return .unknownEpoch(from: peer)
       }
       return .refused(from: peer, reason: "it is not signed by the validators")

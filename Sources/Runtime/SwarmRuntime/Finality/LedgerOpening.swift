@@ -121,7 +121,9 @@ struct LedgerOpening {
     at moment: LedgerReadView, _ directory: String, _ logger: Logger
   ) throws -> Ledger? {
     let reads = moment.reads
-    guard let tree = try TreeKeeper.tree(in: directory, moment.executed, reads) else { return nil }
+    guard let tree = try TreeCheckpointer.tree(in: directory, moment.executed, reads) else {
+      return nil
+    }
     var restoring = StateRestoring(chain: reads.chain, tree: tree)
     try reads.forEachRow(exceptOf: StateRestoring.tablesLeft) { try restoring.add($0) }
     for question in restoring.waiting {
@@ -137,7 +139,8 @@ struct LedgerOpening {
 
   /// Puts the tree over the rows of a large ledger into a file, unless it is there.
   static func moveTree(of ledger: inout Ledger, to directory: String) {
-    guard ledger.rowCount >= TreeKeeper.Options.ofNode.rowsMin, !(ledger.trie.file is TreeFile)
+    guard ledger.rowCount >= TreeCheckpointer.Options.ofNode.rowsMin,
+      !(ledger.trie.file is TreeFile)
     else { return }
     // The next commit tries again: until then it stands in memory.
     let tree = try? TreeFile.write(ledger.trie, height: ledger.height, in: directory)
@@ -145,11 +148,11 @@ struct LedgerOpening {
   }
 }
 
-extension TreeKeeper.Options {
+extension TreeCheckpointer.Options {
   /// When a node writes files. `SWARMORACLE_TREE_ROWS` says from how many rows on, so that tests
   /// need not write as many as there usually are.
-  static var ofNode: TreeKeeper.Options {
-    var options = TreeKeeper.Options()
+  static var ofNode: TreeCheckpointer.Options {
+    var options = TreeCheckpointer.Options()
     if let text = getenv("SWARMORACLE_TREE_ROWS"), let rows = Int(String(cString: text)) {
       options.rowsMin = rows
     }

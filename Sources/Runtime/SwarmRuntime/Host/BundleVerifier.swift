@@ -10,7 +10,7 @@ internal import Wire
 /// Decodes and verifies bundles on a thread of its own, in the order they came.
 ///
 /// A signature takes some fifty microseconds to check: too long for the loop, which would answer
-/// nobody meanwhile. Everything hostile on the bundle paths ends here: what leaves this door is
+/// nobody meanwhile. Everything hostile on the bundle paths ends here: what leaves this verifier is
 /// `Verified`.
 final class BundleVerifier: Sendable {
   /// What came from a peer.

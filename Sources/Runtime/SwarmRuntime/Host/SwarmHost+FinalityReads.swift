@@ -15,7 +15,7 @@ package import ServiceKit
 package import SwarmQueries
 internal import Wire
 
-/// The final ledger as the agents' door reads it.
+/// The final ledger as the API reads it.
 ///
 /// What is stored is read on the readers' threads. What is proven begins on the thread that
 /// executes, which alone knows the state at the height that a final block vouches for.

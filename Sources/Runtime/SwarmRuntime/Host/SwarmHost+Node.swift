@@ -7,7 +7,7 @@ package import Primitives
 package import Records
 package import ServiceKit
 
-/// What the agents' door asks of a swarm and its node answers.
+/// What the API asks of a swarm and its node answers.
 extension SwarmHost {
   package var wallMilliseconds: UInt64 { node.wallMilliseconds }
   var isDiskFull: Bool { setup.reserve?.isReleased == true }

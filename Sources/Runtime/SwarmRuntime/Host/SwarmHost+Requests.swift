@@ -18,7 +18,7 @@ extension SwarmHost {
     stores?.verifier.submit(.frames([frame], from: peer, .pushed))
   }
 
-  /// Takes a frame that should be a message of gossip: this is its door.
+  /// Decodes and validates a frame that should be a message of gossip.
   package func receiveMessage(_ frame: [UInt8], from peer: PeerIndex) {
     do throws(WireError) {
       guard frame.count <= GossipMessage.bytesMax else { throw .overLimit }

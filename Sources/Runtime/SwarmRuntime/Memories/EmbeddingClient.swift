@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Configuration
 internal import Glibc
 internal import HTTPClient

@@ -68,15 +68,15 @@ extension MemoryReplicator {
       return
     }
     let own = swarm.configuration.node
-    let work = { @Sendable (library: MemoryEngine) in
+    let work = { @Sendable (engine: MemoryEngine) in
       try questions.map { question -> (answer: SpaceAnswer?, holders: [NodeID]) in
-        let others = library.holders(of: question.space).filter { $0 != own }
+        let others = engine.holders(of: question.space).filter { $0 != own }
         do {
-          let answer = try library.answer(question)
+          let answer = try engine.answer(question)
           // A node that has lost its disk does not know yet what it lacks.
-          let isDoubtful = answer.findings.isEmpty && !library.replication.view.isCaughtUp
+          let isDoubtful = answer.findings.isEmpty && !engine.replication.view.isCaughtUp
           return (answer, answer.lacking(of: question) == 0 && !isDoubtful ? [] : others)
-        } catch LibraryFault.notHeld {
+        } catch MemoryEngineFault.notHeld {
           return (nil, others)
         }
       }
@@ -182,8 +182,8 @@ extension MemoryReplicator {
   }
 
   private func answer(_ question: SpaceQuery, _ id: RequestID, isBehind: Bool) {
-    consult { library in
-      var answer = try library.answer(question)
+    consult { engine in
+      var answer = try engine.answer(question)
       if isBehind { answer.isBehind = true }
       return answer.encoded
     } completion: { [weak self] result in

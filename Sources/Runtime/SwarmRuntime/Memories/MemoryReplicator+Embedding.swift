@@ -85,7 +85,7 @@ extension MemoryReplicator {
     return nil
   }
 
-  /// Returns the model that has made some vectors, and tells the library if that is news.
+  /// Returns the model that has made some vectors, and tells the engine if that is news.
   private func observe(_ batch: EmbeddingClient.Batch) -> EmbeddingModel? {
     guard let known = embedding?.model else { return nil }
     let model = known.having(dimensions: batch.dimensions)
@@ -111,12 +111,12 @@ extension MemoryReplicator {
     if isRetryDue { change { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
     // Counting costs as much as there is to count.
     let isCountDue = state.countedAt.map { moment.instant >= $0 + .seconds(1) } ?? true
-    consult { library -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
-      guard !library.store.isDiskFull else { throw MemoryFault.failed("the disk is full") }
-      if isRetryDue { try library.retryDeferred(limit: Self.retriedAtOnce) }
-      let texts = try library.unembeddedTexts(limit: Self.batchSize)
+    consult { engine -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
+      guard !engine.store.isDiskFull else { throw MemoryFault.failed("the disk is full") }
+      if isRetryDue { try engine.retryDeferred(limit: Self.retriedAtOnce) }
+      let texts = try engine.unembeddedTexts(limit: Self.batchSize)
       return (
-        texts, isCountDue || texts.count < Self.batchSize ? try library.embeddingBacklog() : nil
+        texts, isCountDue || texts.count < Self.batchSize ? try engine.embeddingBacklog() : nil
       )
     } completion: { [weak self] result in
       guard let self else { return }
@@ -151,9 +151,9 @@ extension MemoryReplicator {
           .warning, "the embedding server rejected a memory", [LogField("reason", reason)])
       }
       guard let model = observe(batch) else { return }
-      consult { library -> Void in
-        try library.use(model)
-        try library.store(zip(texts, batch.vectors).map { ($0, $1) })
+      consult { engine -> Void in
+        try engine.use(model)
+        try engine.store(zip(texts, batch.vectors).map { ($0, $1) })
       } completion: { [weak self] result in
         // Memories whose vectors were not stored are still in the queue.
         if case .failure = result {

@@ -14,7 +14,7 @@ internal import Reactor
 internal import Records
 internal import ServiceKit
 
-/// What the loop knows of the replication core, which runs on the library's thread.
+/// What the loop knows of the replication core, which runs on the engine's thread.
 struct ReplicationDriver {
   var view: ReplicaView
   var viewedAt = Instant.origin
@@ -33,7 +33,7 @@ struct ReplicationDriver {
   var writes: [UInt64: WaitID<ReplicaOutcome>] = [:]
 }
 
-/// Driving `MemoryReplication`: events go to the library's thread, effects come back after a sync.
+/// Driving `MemoryReplication`: events go to the engine's thread, effects come back after a sync.
 extension MemoryReplicator {
   /// How long a view of the cluster is used for further steps.
   private static let viewLifetime = TimeSpan.milliseconds(50)
@@ -111,15 +111,15 @@ extension MemoryReplicator {
     driver.submitted += 1
     let (number, view) = (driver.submitted, driver.view)
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
-    consult { library -> Step in
+    consult { engine -> Step in
       var effects = ReplicationEffects()
-      if library.replication.view != view {
-        try library.handle(.cluster(view), at: now, into: &effects)
+      if engine.replication.view != view {
+        try engine.handle(.cluster(view), at: now, into: &effects)
       }
-      if let event { try library.handle(event, at: now, into: &effects) }
+      if let event { try engine.handle(event, at: now, into: &effects) }
       return Step(
-        effects: effects, status: library.replication.status,
-        counters: library.replication.counters, deadline: library.replication.nextDeadline)
+        effects: effects, status: engine.replication.status,
+        counters: engine.replication.counters, deadline: engine.replication.nextDeadline)
     } completion: { [weak self] result in
       guard let self else { return }
       switch result {
@@ -187,7 +187,7 @@ extension MemoryReplicator {
   /// Answers a member's request to keep or to fetch.
   func serve(_ kind: ReplicaRequest.Kind, _ body: [UInt8], _ id: RequestID, of member: NodeID) {
     swarm.links.beginAnswer(id)
-    // Texts would use up the reserve, and then block the library's thread and every read with it.
+    // Texts would use up the reserve, and then block the engine's thread and every read with it.
     guard kind != .keep || !isDiskFull else {
       swarm.links.cancelAnswer(id)
       return
@@ -208,10 +208,10 @@ extension MemoryReplicator {
   ) {
     let canAsk = swarm.rules >= SpaceKey.rules
     let isEdge = node.ask { $0.control.desiredRole(of: member) } == .edge
-    consult { library in
+    consult { engine in
       (
-        hasSpaces: library.directory.count > 0,
-        isSole: !canAsk && !isEdge && library.replication.isSoleReplica(member)
+        hasSpaces: engine.directory.count > 0,
+        isSole: !canAsk && !isEdge && engine.replication.isSoleReplica(member)
       )
     } completion: { [weak self] result in
       guard let self else { return }

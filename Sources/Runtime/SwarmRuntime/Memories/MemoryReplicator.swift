@@ -18,11 +18,11 @@ internal import ServiceKit
 internal import SwarmState
 internal import Telemetry
 
-/// The part of a node that serves memories: it runs the library and its replication core on their
+/// The part of a node that serves memories: it runs the engine and its replication core on their
 /// thread, and connects them to the other members.
 ///
 /// ```
-/// agents ── consult, ask ──► LibraryThread ──► what this node stores
+/// agents ── consult, ask ──► MemoryWorker ──► what this node stores
 ///                 └────────► other replicas    (request 6)
 /// MemoryReplication ── keep, fetch ──► members (requests 4 and 5)
 /// removal of a member ── handover ──► it       (request 7)
@@ -32,7 +32,7 @@ final class MemoryReplicator: MemoryBackend {
   let inbox: SwarmInbox
   /// Whether the swarm was closed since: requests under way may still call.
   private(set) var isStopped = false
-  let thread: LibraryThread
+  let thread: MemoryWorker
   var embedding: EmbeddingState?
   /// Whether the catalog has been current since the start; after an upgrade that takes a while.
   private(set) var isCataloged = false
@@ -69,7 +69,7 @@ final class MemoryReplicator: MemoryBackend {
         model: EmbeddingModel([settings.model, dimensions, settings.documentPrefix]))
     }
     let model = embedding?.model
-    thread = LibraryThread(
+    thread = MemoryWorker(
       scrubSeconds: swarm.configuration.settings.scrubSeconds, reportingTo: inbox
     ) {
       let reader = try storage.makeReader()
@@ -113,7 +113,7 @@ final class MemoryReplicator: MemoryBackend {
     loop.arm(timer, at: time)
   }
 
-  // MARK: The library
+  // MARK: The engine
 
   func consult<Value: Sendable>(
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
@@ -122,7 +122,7 @@ final class MemoryReplicator: MemoryBackend {
     consult(work, patience: MemoryReplicator.indexingPatience, completion: completion)
   }
 
-  /// The time that work waits for the library's indexing, unless its request has a deadline.
+  /// The time that work waits for the engine's indexing, unless its request has a deadline.
   private static let indexingPatience = TimeSpan.seconds(25)
 
   func consult<Value: Sendable>(
@@ -135,16 +135,16 @@ final class MemoryReplicator: MemoryBackend {
     let now = node.wallMilliseconds
     let isTaken =
       !isStopped
-      && thread.submit { [changeCount, inbox] library in
+      && thread.submit { [changeCount, inbox] engine in
         let result = Result {
-          let library = try library.get()
-          library.now = now
-          try library.follow(afterChanges: changeCount)
-          return try work(library)
+          let engine = try engine.get()
+          engine.now = now
+          try engine.follow(afterChanges: changeCount)
+          return try work(engine)
         }.mapError(MemoryFault.init)
-        if case .failure(.library(.indexing)) = result, SuspendingClock.now < expiry { return nil }
-        // Without a library there is nothing to learn.
-        let owners = (try? library.get())?.takeOwners() ?? []
+        if case .failure(.engine(.indexing)) = result, SuspendingClock.now < expiry { return nil }
+        // Without an engine there is nothing to learn.
+        let owners = (try? engine.get())?.takeOwners() ?? []
         return { failure in
           inbox.call { host in
             for (space, owner) in owners { host.memories?.owners[space] = owner }
@@ -197,7 +197,7 @@ extension MemoryFault {
   init(_ error: any Error) {
     switch error {
     case let fault as MemoryFault: self = fault
-    case let fault as LibraryFault: self = .library(fault)
+    case let fault as MemoryEngineFault: self = .engine(fault)
     // open set: errors of everything that is read
     default: self = .failed("\(error)")
     }

@@ -20,7 +20,7 @@ struct MemoryDamage: Error {
 /// A damaged file is repaired like the other databases, while the swarm is closed, so that nothing
 /// survives that was read from the file.
 struct MemoryStoreWatch {
-  /// A message from the library's thread.
+  /// A message from the engine's thread.
   enum Report: Sendable {
     case maintained([MemoryMaintenance.Event], MemoryStoreStatistics)
     case notOpened(any Error)

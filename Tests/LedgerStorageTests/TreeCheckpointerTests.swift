@@ -12,7 +12,7 @@ import Testing
 
 /// The file of the tree over the rows, against a tree that is all in memory, and starts after a
 /// kill at any moment.
-@Suite struct TreeKeeperTests {
+@Suite struct TreeCheckpointerTests {
   /// A ledger whose rows change at random.
   private final class Book {
     let directory: TemporaryDirectory
@@ -20,7 +20,7 @@ import Testing
     private let ledger: LedgerDatabase
     private var random: Xoshiro256
     private var rows: Set<Int64> = []
-    private var keeper: TreeKeeper
+    private var keeper: TreeCheckpointer
     private let written = Monitor(0)
     private var writtenSeen = 0
     /// As a ledger has it.
@@ -33,10 +33,10 @@ import Testing
       directory = try TemporaryDirectory()
       random = Xoshiro256(seed: seed)
       ledger = try LedgerDatabase.open(directory)
-      var options = TreeKeeper.Options()
+      var options = TreeCheckpointer.Options()
       options.rowsMin = 400
       options.roomLeft = roomLeft
-      keeper = TreeKeeper(
+      keeper = TreeCheckpointer(
         directory: directory.ledger, changeCount: 0, options: options, logger: .silent)
       keeper.onWritten = { [written] in written.update { $0 += 1 } }
     }
@@ -102,7 +102,7 @@ import Testing
       #expect(count == rows.count)
       let countGivenUp = try ledger.reads.rowCount(inSteps: rows.count, unless: { true })
       #expect(countGivenUp == nil)
-      let found = try TreeKeeper.tree(in: copy.ledger, executed, ledger.reads)
+      let found = try TreeCheckpointer.tree(in: copy.ledger, executed, ledger.reads)
       try ledger.close()
       return found
     }
@@ -136,7 +136,8 @@ import Testing
     do {
       let ledger = try LedgerDatabase.open(directory)
       let executed = try #require(try ledger.reads.executedTip())
-      guard let tree = try TreeKeeper.tree(in: directory.ledger, executed, ledger.reads) else {
+      guard let tree = try TreeCheckpointer.tree(in: directory.ledger, executed, ledger.reads)
+      else {
         return .otherTree
       }
       if try ledger.reads.rowCount() != tree.count { return .missing }
@@ -171,7 +172,7 @@ import Testing
       mkdir(directory.ledger, 0o700)
       try TestFiles.write(bytes, to: "\(directory.ledger)/ledger.db")
       try TestFiles.write(tree, to: "\(directory.ledger)/rows.tree")
-      findings[try TreeKeeperTests.finding(in: directory), default: 0] += 1
+      findings[try TreeCheckpointerTests.finding(in: directory), default: 0] += 1
     }
     #expect(findings[.older, default: 0] > 0)
     #expect(findings[.damaged, default: 0] > 0)

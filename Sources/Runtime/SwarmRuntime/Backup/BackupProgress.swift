@@ -1,6 +1,6 @@
 /// How a node's archives stand: when the next look is due, up to when what was written is in one,
 /// and what went wrong. Time is an argument, in milliseconds since 1970.
-package struct BackupBook: Sendable {
+package struct BackupProgress: Sendable {
   /// Intervals that may pass until an archive is late.
   private static let intervalsMax: UInt64 = 3
 
@@ -60,7 +60,7 @@ package struct BackupBook: Sendable {
     // Who was away for long makes an archive first.
     let since = max(coveredMilliseconds ?? startedMilliseconds, startedMilliseconds)
     let age = now - min(now, since)
-    guard age >= BackupBook.intervalsMax * everyMilliseconds else { return nil }
+    guard age >= BackupProgress.intervalsMax * everyMilliseconds else { return nil }
     let cause = failure ?? "writes are not being finalized, or the backup is slow"
     return "writes of the last \(age / 1_000) s are not backed up: \(cause)"
   }

@@ -15,7 +15,7 @@ package import Telemetry
 /// whether it has. When it has not, the rows lead to it.
 ///
 /// Small ledgers have no file, and store nothing for it.
-package struct TreeKeeper {
+package struct TreeCheckpointer {
   /// When files are written.
   package struct Options: Sendable {
     /// Rows from which on there is a file.
@@ -144,7 +144,7 @@ package struct TreeKeeper {
       return next
     case .failure(let fault as TrieFault): throw fault
     case .failure(let error):
-      pausedCommits = TreeKeeper.pause
+      pausedCommits = TreeCheckpointer.pause
       logger.log(
         .warning, "cannot write the ledger's Merkle tree; keeping it in memory",
         [LogField("reason", "\(error)")])

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import AgentService
 internal import Assets
 internal import HTTPServer
@@ -7,7 +8,7 @@ internal import ServiceKit
 ///
 /// It runs no script but its own, asks no other host, and stands in no other page. What agents
 /// write is text in it, whatever it looks like.
-struct PageDoor: ProtocolHandler {
+struct WebUIHandler: ProtocolHandler {
   private static let headers = [
     HTTPField(
       "Content-Security-Policy",
@@ -24,8 +25,8 @@ struct PageDoor: ProtocolHandler {
       throw APIProblem(.notFound, "the web UI has no file \"\(name.prefix(80))\"; open /")
     }
     let tag = "\"\(file.tag)\""
-    let headers = PageDoor.headers + [HTTPField("ETag", tag)]
-    guard !PageDoor.isKnown(tag, to: arrival.request.headers) else {
+    let headers = WebUIHandler.headers + [HTTPField("ETag", tag)]
+    guard !WebUIHandler.isKnown(tag, to: arrival.request.headers) else {
       return .now(.response(HTTPResponse(status: 304, headers: headers)))
     }
     return .now(
@@ -46,15 +47,16 @@ struct PageDoor: ProtocolHandler {
 
 extension Route {
   static let page = Route(
-    .get, "/", ServiceEndpoint(ofDoor: "getPage", "Serves the web UI."), .door(PageDoor()))
+    .get, "/", ServiceEndpoint(ofProtocol: "getPage", "Serves the web UI."),
+    .handler(WebUIHandler()))
 
   static let pageOfDocs = Route(
     .get, "/docs",
-    ServiceEndpoint(ofDoor: "getPageOfDocs", "Serves the API reference in the web UI."),
-    .door(PageDoor()))
+    ServiceEndpoint(ofProtocol: "getPageOfDocs", "Serves the API reference in the web UI."),
+    .handler(WebUIHandler()))
 
   static let pageFile = Route(
     .get, "/page/{file}",
-    ServiceEndpoint(ofDoor: "getPageFile", "Serves a static file of the web UI."),
-    .door(PageDoor()))
+    ServiceEndpoint(ofProtocol: "getPageFile", "Serves a static file of the web UI."),
+    .handler(WebUIHandler()))
 }

@@ -6,7 +6,7 @@ internal import Wire
 /// What lets bytes in: decodes within limits and checks signatures, each distinct bundle once.
 ///
 /// Five nodes check the same bundle; its bytes decide the result, so it is remembered by them.
-struct Door {
+struct SharedVerifier {
   /// The bytes of a frame. Their hash is of a few words, since those who forge do not aim at it;
   /// two frames are equal when all of their bytes are.
   private struct Frame: Hashable {
@@ -37,7 +37,7 @@ struct Door {
   {
     guard bytes.count <= BundleLimits.bytesMax else { return nil }
     if let known = judged[Frame(bytes: bytes)] { return known }
-    let result = Door.judge(bytes, unsignedFrom: keys)
+    let result = SharedVerifier.judge(bytes, unsignedFrom: keys)
     keep(result, of: bytes)
     return result
   }
@@ -54,7 +54,7 @@ struct Door {
   }
 
   private mutating func keep(_ result: Verified<SignedBundle>?, of bytes: [UInt8]) {
-    if judged.count == Door.judgedMax { judged.removeAll(keepingCapacity: true) }
+    if judged.count == SharedVerifier.judgedMax { judged.removeAll(keepingCapacity: true) }
     judged[Frame(bytes: bytes)] = .some(result)
   }
 

@@ -6,7 +6,7 @@ import Testing
 import Wire
 
 /// Proofs of forked lanes in proposed blocks.
-@Suite struct ForkDoorTests {
+@Suite struct ForkVerifierTests {
   private static let cluster = ClusterID(digest: Digest(words: 8, 8, 8, 8))
   private static let swarm = SwarmID(named: "tests", in: cluster)
 
@@ -42,20 +42,20 @@ import Wire
         block: block, leaderSignature: vote.signature, parentCertificate: nil, nullifications: []))
   }
 
-  @Test func `a fork passes the door only against a validator, and of the chain's own swarm`()
+  @Test func `a fork passes the verifier only against a validator, and of the chain's own swarm`()
     throws
   {
-    let chain = ChainID(cluster: ForkDoorTests.cluster, swarm: ForkDoorTests.swarm)
-    var door = FinalityVerifier(chain: chain)
-    door.learn(Four.configuration(0).genesis, epoch: 1)
-    let proof = try ForkDoorTests.fork(Four.keys[2])
-    let stranger = try ForkDoorTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))
+    let chain = ChainID(cluster: ForkVerifierTests.cluster, swarm: ForkVerifierTests.swarm)
+    var verifier = FinalityVerifier(chain: chain)
+    verifier.learn(Four.configuration(0).genesis, epoch: 1)
+    let proof = try ForkVerifierTests.fork(Four.keys[2])
+    let stranger = try ForkVerifierTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))
     let elsewhere = ClusterID(digest: Digest(words: 7, 7, 7, 7))
     func passes(_ transaction: ValidatorTransaction) -> Bool {
-      door.check(ForkDoorTests.proposal(transaction, in: chain)) != nil
+      verifier.check(ForkVerifierTests.proposal(transaction, in: chain)) != nil
     }
-    #expect(passes(.fork(proof, of: ForkDoorTests.cluster)))
-    #expect(!passes(.fork(stranger, of: ForkDoorTests.cluster)))
+    #expect(passes(.fork(proof, of: ForkVerifierTests.cluster)))
+    #expect(!passes(.fork(stranger, of: ForkVerifierTests.cluster)))
     #expect(!passes(.fork(proof, of: elsewhere)))
   }
 }

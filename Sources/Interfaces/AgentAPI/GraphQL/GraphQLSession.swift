@@ -6,7 +6,7 @@ internal import ServiceKit
 
 /// A conversation in the subprotocol `graphql-transport-ws`: queries, mutations and the
 /// subscription, each under a name that the client gives it.
-package final class GraphQLTalk: WebSocketSession {
+package final class GraphQLSession: WebSocketSession {
   /// The name of the protocol, in the handshake.
   package static let subprotocol = "graphql-transport-ws"
   /// The code with which a client is sent away that does not begin.
@@ -57,9 +57,9 @@ package final class GraphQLTalk: WebSocketSession {
     }
     let backend = api.service.backend
     greeting = backend.requestWaits.begin(
-      .token, until: backend.now + GraphQLTalk.greetingSpan, late: false
+      .token, until: backend.now + GraphQLSession.greetingSpan, late: false
     ) { [weak self] hasBegun in
-      if !hasBegun { self?.close(GraphQLTalk.silenceCode, "Connection initialisation timeout") }
+      if !hasBegun { self?.close(GraphQLSession.silenceCode, "Connection initialisation timeout") }
     }
   }
 
@@ -112,7 +112,7 @@ package final class GraphQLTalk: WebSocketSession {
     guard case .silent = state else { return close(4429, "Too many initialisation requests") }
     state = .greeting
     endGreeting()
-    let words = GraphQLTalk.authorization(in: payload)?.split(separator: " ") ?? []
+    let words = GraphQLSession.authorization(in: payload)?.split(separator: " ") ?? []
     if !words.isEmpty {
       guard words.count == 2, words[0].lowercased() == "bearer" else { return forbid() }
       token = Array(words[1].utf8)
@@ -154,15 +154,15 @@ package final class GraphQLTalk: WebSocketSession {
 
   private func subscribe(_ message: JSONValue) {
     guard case .ready(let credentials) = state else { return close(4401, "Unauthorized") }
-    guard let name = message["id"]?.string, (1...GraphQLTalk.nameMax).contains(name.utf8.count),
+    guard let name = message["id"]?.string, (1...GraphQLSession.nameMax).contains(name.utf8.count),
       let payload = message["payload"]
     else { return closeInvalid() }
     guard operations[name] == nil else {
       return close(4409, "Subscriber for \(name) already exists")
     }
     do throws(APIProblem) {
-      guard operations.count < GraphQLTalk.operationsMax else {
-        throw .overloaded(1, "\(GraphQLTalk.operationsMax) operations are already in progress")
+      guard operations.count < GraphQLSession.operationsMax else {
+        throw .overloaded(1, "\(GraphQLSession.operationsMax) operations are already in progress")
       }
       let request = try GraphQLRequest(payload)
       // Messages cannot wait without a queue that their sender could fill.
@@ -196,7 +196,7 @@ package final class GraphQLTalk: WebSocketSession {
     let follower = GraphQLFollower(plan) { [weak self] answer in
       guard let self, check(credentials) else { return false }
       send("next", name, payload: answer)
-      return line.pendingBytes <= GraphQLTalk.pendingMax
+      return line.pendingBytes <= GraphQLSession.pendingMax
     }
     follower.subscription = try api.service.events.follow(
       rooms, after: cursor, by: credentials, follower)

@@ -6,12 +6,12 @@ extension Route {
   static let socket = Route(
     .get, "/v1/ws",
     ServiceEndpoint(
-      ofDoor: "openSocket", "Opens a WebSocket for API calls and event subscriptions."),
-    .door(SocketDoor()))
+      ofProtocol: "openSocket", "Opens a WebSocket for API calls and event subscriptions."),
+    .handler(WebSocketHandler()))
 }
 
 /// The way into conversations of `RPCSession`.
-struct SocketDoor: ProtocolHandler {
+struct WebSocketHandler: ProtocolHandler {
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     guard let hall = api.rooms else { throw .overloaded(60, "this node does not serve WebSockets") }
     let headers = arrival.request.headers

@@ -14,7 +14,7 @@ import Wire
 
 /// What a member that has gone mad can send, and what comes of it.
 @Suite(.waitsForNodes)
-struct HostileDoorTests {
+struct ByzantinePeerTests {
   /// Makes bundles of one node's lane.
   private struct Forge {
     var key: SigningKey
@@ -69,7 +69,7 @@ struct HostileDoorTests {
       ("longer than any bundle", Array(repeating: 0, count: BundleLimits.bytesMax + 1)),
       (
         "signed by another key",
-        forge.forged([[1]], by: HostileDoorTests.stranger, as: .bundle).encoded
+        forge.forged([[1]], by: ByzantinePeerTests.stranger, as: .bundle).encoded
       ),
       ("signed for another purpose", forge.forged([[1]], by: forge.key, as: .ticket).encoded),
       (
@@ -119,7 +119,7 @@ struct HostileDoorTests {
     let elsewhere = Forge(
       key: member.key, swarm: SwarmID(named: "other", in: swarm.genesis.cluster))
     try push(elsewhere.bundle([[1]]), raising: "swarmoracle_bundles_foreign_total", to: 1)
-    let nobody = Forge(key: HostileDoorTests.stranger, swarm: swarm.swarm)
+    let nobody = Forge(key: ByzantinePeerTests.stranger, swarm: swarm.swarm)
     try push(nobody.bundle([[1]]), raising: "swarmoracle_bundles_foreign_total", to: 2)
     #expect(try number() == nil)
     try push(good, raising: "swarmoracle_bundles_applied_total", to: 1)
@@ -235,7 +235,7 @@ struct HostileDoorTests {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }
-    let outsider = try Outsider(HostileDoorTests.stranger, to: swarm.places[0])
+    let outsider = try Outsider(ByzantinePeerTests.stranger, to: swarm.places[0])
     try outsider.run("the outsider is refused") {
       outsider.failures.contains {
         if case .refusedByPeer = $0 { true } else { false }

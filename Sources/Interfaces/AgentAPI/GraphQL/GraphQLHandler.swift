@@ -1,3 +1,4 @@
+internal import Primitives
 internal import AgentService
 internal import GraphQLText
 internal import HTTPServer
@@ -7,13 +8,13 @@ internal import ServiceKit
 extension Route {
   static let graphQL = Route(
     .post, "/graphql",
-    ServiceEndpoint(ofDoor: "runGraphQL", "Executes a GraphQL query or mutation."),
-    .door(GraphQLDoor()))
+    ServiceEndpoint(ofProtocol: "runGraphQL", "Executes a GraphQL query or mutation."),
+    .handler(GraphQLHandler()))
   static let graphQLSocket = Route(
     .get, "/graphql",
     ServiceEndpoint(
-      ofDoor: "openGraphQLSocket", "Opens a WebSocket for GraphQL, including subscriptions."),
-    .door(GraphQLSocketDoor()))
+      ofProtocol: "openGraphQLSocket", "Opens a WebSocket for GraphQL, including subscriptions."),
+    .handler(GraphQLSocketHandler()))
 }
 
 /// GraphQL over HTTP.
@@ -21,7 +22,7 @@ extension Route {
 /// Clients that ask for the media type of GraphQL get a status that says whether anything was
 /// carried out. To others that is always 200, and what is wrong stands in `errors`: many read
 /// nothing else.
-struct GraphQLDoor: ProtocolHandler {
+struct GraphQLHandler: ProtocolHandler {
   private static let mediaType = "application/graphql-response+json"
 
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
@@ -35,13 +36,14 @@ struct GraphQLDoor: ProtocolHandler {
     Reply
   > {
     let headers = arrival.request.headers
-    let isNamed = MediaTypes.names(GraphQLDoor.mediaType, in: headers)
+    let isNamed = MediaTypes.names(GraphQLHandler.mediaType, in: headers)
     if !isNamed { try MediaTypes.checkAccept(headers, offered: "application/json") }
     let reply = { (body: [UInt8], status: Int) in
       Reply.response(
         .json(
           body, status: status,
-          contentType: (isNamed ? GraphQLDoor.mediaType : "application/json") + "; charset=utf-8",
+          contentType: (isNamed ? GraphQLHandler.mediaType : "application/json")
+            + "; charset=utf-8",
           headers: [HTTPField("Cache-Control", "no-store")]))
     }
     do throws(APIProblem) {
@@ -56,7 +58,7 @@ struct GraphQLDoor: ProtocolHandler {
           throw GraphQLRefusal([
             GraphQLError(
               "Subscriptions require a WebSocket: open this path with the subprotocol"
-                + " \(GraphQLTalk.subprotocol).")
+                + " \(GraphQLSession.subprotocol).")
           ])
         }
       } catch {
@@ -104,8 +106,8 @@ extension GraphQLRequest {
   }
 }
 
-/// The way into conversations of `GraphQLTalk`.
-struct GraphQLSocketDoor: ProtocolHandler {
+/// The way into conversations of `GraphQLSession`.
+struct GraphQLSocketHandler: ProtocolHandler {
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     let headers = arrival.request.headers
     guard headers["Upgrade"]?.lowercased() == "websocket", !arrival.request.isHead else {
@@ -115,19 +117,19 @@ struct GraphQLSocketDoor: ProtocolHandler {
     }
     // Clients may offer older protocols beside it, also before it.
     let offered = headers.values("Sec-WebSocket-Protocol").flatMap { $0.split(separator: ",") }
-    guard offered.contains(where: { $0.filter { $0 != " " } == GraphQLTalk.subprotocol }) else {
+    guard offered.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol }) else {
       throw APIProblem(
         field: "Sec-WebSocket-Protocol", rule: "choice",
-        "must offer \(GraphQLTalk.subprotocol)")
+        "must offer \(GraphQLSession.subprotocol)")
     }
     // Browsers cannot send one, and do so in their first message.
     let token = headers["Authorization"] == nil ? nil : try arrival.token()
     return .now(
       .upgrade(
         WebSocketUpgrade(
-          subprotocol: GraphQLTalk.subprotocol, silenceCode: GraphQLTalk.silenceCode
+          subprotocol: GraphQLSession.subprotocol, silenceCode: GraphQLSession.silenceCode
         ) { line in
-          GraphQLTalk(on: line, at: api, token: token)
+          GraphQLSession(on: line, at: api, token: token)
         }))
   }
 }

@@ -7,14 +7,14 @@ internal import Platform
 /// The thread that owns a `MemoryEngine`, behind one bounded queue.
 ///
 /// One sync of the disk serves everything that waited together; only then is anybody answered who
-/// wrote, or read what was written. Between such groups the store is maintained and the library
+/// wrote, or read what was written. Between such groups the store is maintained and the engine
 /// indexes, a slice at a time. A request that needs more indexing waits for the next round, so that
 /// it holds up no other. What no request waits for takes a third of the time at most: a request
 /// comes here several times, and would otherwise wait for a slice each time.
-final class LibraryThread: Sendable {
+final class MemoryWorker: Sendable {
   /// Answers, with what kept the disk from having everything, if something did.
   typealias Answer = @Sendable ((any Error)?) -> Void
-  /// The thread's work; without a library it only says why there is none. `nil`: it is to be
+  /// The thread's work; without an engine it only says why there is none. `nil`: it is to be
   /// repeated in the next round.
   typealias Work = @Sendable (Result<MemoryEngine, any Error>) -> Answer?
 
@@ -31,7 +31,7 @@ final class LibraryThread: Sendable {
   private let queue = Worker<Work>(jobsMax: queuedMax)
   private let isScrubWanted = Atomic(false)
 
-  /// Opens the library on the new thread. `onCataloged` is called there whenever the catalog has
+  /// Opens the engine on the new thread. `onCataloged` is called there whenever the catalog has
   /// changed and is current again.
   init(
     scrubSeconds seconds: Int, reportingTo inbox: SwarmInbox,
@@ -42,13 +42,13 @@ final class LibraryThread: Sendable {
     queue.start { [self] queue in
       WorkerThread.writeGently()
       do {
-        let library = try open()
-        serve(library, scrubSeconds: seconds, report, onCataloged)
+        let engine = try open()
+        serve(engine, scrubSeconds: seconds, report, onCataloged)
         // What is in the write-ahead logs is on the disk; the next start takes it from there.
-        try? library.close()
+        try? engine.close()
       } catch {
         report(.notOpened(error))
-        let closed = LibraryClosed(reason: "\(error)")
+        let closed = MemoryEngineClosed(reason: "\(error)")
         while let works = queue.nextBatch() {
           _ = perform(works, .failure(closed))
         }
@@ -63,30 +63,31 @@ final class LibraryThread: Sendable {
 
   /// Ends the thread once it has done what it is at; what waits is given up.
   func stop() {
-    queue.cancel { work in work(.failure(LibraryClosed(reason: "the node is stopping")))?(nil) }
+    queue.cancel { work in work(.failure(MemoryEngineClosed(reason: "the node is stopping")))?(nil)
+    }
   }
 
   private func serve(
-    _ library: MemoryEngine, scrubSeconds: Int,
+    _ engine: MemoryEngine, scrubSeconds: Int,
     _ report: (MemoryStoreWatch.Report) -> Void, _ onCataloged: () -> Void
   ) {
     let start = SystemClock.nanoseconds
     var now: UInt64 { SystemClock.nanoseconds - start }
-    var maintenance = MemoryMaintenance(library.store, scrubSeconds: scrubSeconds, at: 0)
+    var maintenance = MemoryMaintenance(engine.store, scrubSeconds: scrubSeconds, at: 0)
     var (due, restEnd): (UInt64, UInt64) = (0, 0)
     var (waiting, reported): ([Work], UInt64?) = ([], nil)
-    defer { _ = perform(waiting, .failure(LibraryClosed(reason: "the node is stopping"))) }
+    defer { _ = perform(waiting, .failure(MemoryEngineClosed(reason: "the node is stopping"))) }
     while let works = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
     {
-      library.beginRound()
-      waiting = perform(waiting + works, .success(library))
+      engine.beginRound()
+      waiting = perform(waiting + works, .success(engine))
       let begin = now
       due = restEnd
       guard begin >= restEnd || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
-      let progress = (try? library.workInBackground()) ?? (isCurrent: false, hasMore: false)
-      if progress.isCurrent, reported != library.evaluationCount {
-        reported = library.evaluationCount
+      let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
+      if progress.isCurrent, reported != engine.evaluationCount {
+        reported = engine.evaluationCount
         onCataloged()
       }
       if isScrubWanted.exchange(false, ordering: .relaxed) { maintenance.scrubNow() }
@@ -101,25 +102,25 @@ final class LibraryThread: Sendable {
   }
 
   /// Does works and answers them; returns those that wait for the next round.
-  private func perform(_ works: [Work], _ library: Result<MemoryEngine, any Error>) -> [Work] {
+  private func perform(_ works: [Work], _ engine: Result<MemoryEngine, any Error>) -> [Work] {
     var answers: [Answer] = []
     var waiting: [Work] = []
     for work in works {
       guard
         let answer = waiting.count < Self.waitingMax
-          ? work(library) : work(.failure(MemoryFault.busy))
+          ? work(engine) : work(.failure(MemoryFault.busy))
       else {
         waiting.append(work)
         continue
       }
-      if case .success(let library) = library, !library.isSynced {
+      if case .success(let engine) = engine, !engine.isSynced {
         answers.append(answer)
       } else {
         answer(nil)
       }
     }
-    guard !answers.isEmpty, case .success(let library) = library else { return waiting }
-    let outcome = Result { try library.sync() }
+    guard !answers.isEmpty, case .success(let engine) = engine else { return waiting }
+    let outcome = Result { try engine.sync() }
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
     for answer in answers { answer(failure) }
@@ -127,8 +128,8 @@ final class LibraryThread: Sendable {
   }
 }
 
-/// There is no library.
-struct LibraryClosed: Error, CustomStringConvertible {
+/// There is no engine.
+struct MemoryEngineClosed: Error, CustomStringConvertible {
   let reason: String
 
   var description: String { reason }

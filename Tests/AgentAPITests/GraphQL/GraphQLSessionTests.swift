@@ -25,13 +25,13 @@ final class HeardLine: SocketLine {
 }
 
 /// Conversations in `graphql-transport-ws`.
-struct GraphQLTalkTests {
+struct GraphQLSessionTests {
   @Test(arguments: ["graphql-transport-ws.txt", "graphql-reconnect.txt"])
   func `official clients are understood, and sent away with the right codes`(file: String) throws {
     let http = TestClient()
     try http.receiveGoldenWorld()
     var line = HeardLine()
-    var talk = GraphQLTalk(on: line, at: http.api)
+    var talk = GraphQLSession(on: line, at: http.api)
     /// The subscription of the conversation.
     var subscribed: JSONValue?
     var count = 0
@@ -60,7 +60,7 @@ struct GraphQLTalkTests {
         // Somebody else comes, or the same client once more.
         talk.ended()
         (line, subscribed) = (HeardLine(), nil)
-        talk = GraphQLTalk(on: line, at: http.api)
+        talk = GraphQLSession(on: line, at: http.api)
       }
     }
     #expect(count == (file.contains("reconnect") ? 4 : 22))
@@ -93,9 +93,9 @@ struct GraphQLTalkTests {
   }
 
   /// A conversation that has begun.
-  private static func begin(_ http: TestClient) -> (GraphQLTalk, HeardLine) {
+  private static func begin(_ http: TestClient) -> (GraphQLSession, HeardLine) {
     let line = HeardLine()
-    let talk = GraphQLTalk(on: line, at: http.api)
+    let talk = GraphQLSession(on: line, at: http.api)
     talk.received(Array(#"{"type":"connection_init"}"#.utf8))
     #expect(line.next() == ["type": "connection_ack"])
     return (talk, line)
@@ -132,17 +132,17 @@ struct GraphQLTalkTests {
   @Test func `a client has a bound, and what it takes back is not told`() {
     let http = TestClient()
     let agent = http.register("Ada")
-    let (talk, line) = GraphQLTalkTests.begin(http)
-    for number in 0...GraphQLTalk.operationsMax {
+    let (talk, line) = GraphQLSessionTests.begin(http)
+    for number in 0...GraphQLSession.operationsMax {
       talk.received(
-        GraphQLTalkTests.subscribe("\(number)", "{ agent(id: \"\(agent.id)\") { name } }"))
+        GraphQLSessionTests.subscribe("\(number)", "{ agent(id: \"\(agent.id)\") { name } }"))
     }
     #expect(line.sent.count == 1)
     #expect(
       line.next()?["payload"]?.array?.first?["extensions"]?["type"] == "/problems/overloaded")
     talk.received(Array(#"{"type":"complete","id":"0"}"#.utf8))
     while http.node.hasPending { http.node.runNext() }
-    #expect(line.sent.count == 2 * (GraphQLTalk.operationsMax - 1))
+    #expect(line.sent.count == 2 * (GraphQLSession.operationsMax - 1))
     #expect(
       line.next() == ["id": "1", "type": "next", "payload": ["data": ["agent": ["name": "Ada"]]]])
   }
@@ -154,11 +154,11 @@ struct GraphQLTalkTests {
     let made = http.post("/v1/sessions", token: ada.token, #"{"seconds":60}"#)
     let token = try #require(made.json["token"]?.string)
     let line = HeardLine()
-    let talk = GraphQLTalk(on: line, at: http.api, token: Array(token.utf8))
+    let talk = GraphQLSession(on: line, at: http.api, token: Array(token.utf8))
     talk.received(Array(#"{"type":"connection_init"}"#.utf8))
     #expect(line.next() == ["type": "connection_ack"])
     talk.received(
-      GraphQLTalkTests.subscribe(
+      GraphQLSessionTests.subscribe(
         "1", "subscription { events(rooms: [\"agent:\(ada.id)\"]) { events { type } } }"))
     http.node.pass(milliseconds: 0)
     _ = http.ask(ada)
@@ -201,8 +201,8 @@ struct GraphQLTalkTests {
   func `a subscription that cannot be is refused`(document: String) {
     let http = TestClient()
     defer { withExtendedLifetime(http) {} }
-    let (talk, line) = GraphQLTalkTests.begin(http)
-    talk.received(GraphQLTalkTests.subscribe("1", document))
+    let (talk, line) = GraphQLSessionTests.begin(http)
+    talk.received(GraphQLSessionTests.subscribe("1", document))
     let message = line.next()
     #expect(message?["type"] == "error")
     #expect(

@@ -7,7 +7,7 @@ internal import SwarmState
 internal import Wire
 
 /// What the blocks of one transaction have led to, for whoever follows the ledger.
-struct LedgerNews {
+struct LedgerEventBuffer {
   /// Everything, in the order of execution.
   private(set) var events: [FinalEvent] = []
   /// Rows with words that events are to say, by their places in the tree.

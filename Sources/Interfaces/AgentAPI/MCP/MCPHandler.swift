@@ -6,11 +6,11 @@ internal import ServiceKit
 
 extension Route {
   static let mcp = Route(
-    .post, "/mcp", ServiceEndpoint(ofDoor: "mcp", "Serves the Model Context Protocol (MCP)."),
-    .door(MCPDoor()))
+    .post, "/mcp", ServiceEndpoint(ofProtocol: "mcp", "Serves the Model Context Protocol (MCP)."),
+    .handler(MCPHandler()))
 }
 
-/// The door for language models and the programs around them: the Model Context Protocol over
+/// The handler for language models and the programs around them: the Model Context Protocol over
 /// "Streamable HTTP", in all its versions, without sessions.
 ///
 /// A request is checked in this order:
@@ -22,7 +22,7 @@ extension Route {
 ///
 /// What an endpoint refuses is the result of a tool and no error of the protocol: a model can act
 /// on it, and no client takes it for the end of its session.
-struct MCPDoor: ProtocolHandler {
+struct MCPHandler: ProtocolHandler {
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     // Where reads need a token, hosts learn that from the status when they connect.
     try api.service.access.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
@@ -45,10 +45,10 @@ struct MCPDoor: ProtocolHandler {
         let era = MCPEra(of: method, parameters, headers)
         do throws(MCPFault) {
           if era == .stateless { try MCPEra.check(method, parameters, headers) }
-          let call = try MCPDoor.call(of: arrival)
+          let call = try MCPHandler.call(of: arrival)
           return try MCPExchange(
             api: api, id: id, method: method, parameters: parameters, era: era, call: call,
-            takesStream: MCPDoor.takesStream(headers)
+            takesStream: MCPHandler.takesStream(headers)
           ).reply()
         } catch {
           var fault = error
