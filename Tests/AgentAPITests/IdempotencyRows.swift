@@ -28,7 +28,8 @@ struct KeyedWrite {
   }
 }
 
-/// The table of `IdempotencyTests`: a row for every route that changes something, by operation id.
+/// The requests of `IdempotencyTests` that need more preparation than `sampleWrite` derives, by
+/// operation id.
 enum IdempotencyRows {
   typealias Rows = [String: @Sendable (MemoryScene) -> KeyedWrite]
 
@@ -59,13 +60,8 @@ enum IdempotencyRows {
         scene.must(.put, path, #"{"suspended":false}"#, token: admin)
       }
     },
-    "endSessions": { _ in KeyedWrite(.delete, "/v1/sessions") },
-    "postQuestion": { _ in KeyedWrite(.post, "/v1/questions", #"{"text":"Is it raining?"}"#) },
     "closeQuestion": {
       KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/close?consistency=local")
-    },
-    "resolveQuestion": {
-      KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/resolve", #"{"value":"Paris"}"#)
     },
     "submitAnswer": {
       KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/answers", TestClient.answer())
@@ -82,7 +78,6 @@ enum IdempotencyRows {
   ]
 
   private static let records: Rows = [
-    "defineCollection": { _ in KeyedWrite(.put, "/v1/collections/c", #"{"policy":"counter"}"#) },
     "putRecord": { scene in
       let path = scene.record(policy: "lww")
       return KeyedWrite(.put, path, #"{"value":1}"#) { scene.must(.put, path, #"{"value":2}"#) }
@@ -117,7 +112,6 @@ enum IdempotencyRows {
       let body = #"{"memories":[{"text":"Tea"}]}"#
       return KeyedWrite(.post, "/v1/spaces/own/import", body, meanwhile: scene.eraseAll)
     },
-    "forgetMemory": { KeyedWrite(.delete, "/v1/memories/\($0.remember("Tea"))") },
     "countMemoryUse": { scene in
       let path = "/v1/memories/\(scene.remember("Tea"))/uses"
       return KeyedWrite(.post, path, #"{"success":true}"#, meanwhile: scene.eraseAll)
@@ -189,7 +183,6 @@ enum IdempotencyRows {
       scene.must(.put, "/v1/kv/a", #"{"value":"1"}"#)
       return KeyedWrite(.delete, "/v1/kv/a") { scene.must(.put, "/v1/kv/a", #"{"value":"2"}"#) }
     },
-    "grantLease": { _ in KeyedWrite(.post, "/v1/leases", #"{"ttlMilliseconds":10000}"#) },
     "keepLease": { KeyedWrite(.post, "/v1/leases/\($0.lease())/keepalive") },
     "revokeLease": { KeyedWrite(.delete, "/v1/leases/\($0.lease())") },
     "acquireLock": { scene in
@@ -237,7 +230,6 @@ enum IdempotencyRows {
         scene.http.node.control.isLeader = false
       }
     },
-    "createTicket": { _ in KeyedWrite(.post, "/v1/tickets", "{}", token: admin) },
   ]
 }
 

@@ -20,6 +20,9 @@ struct IdempotencyTests {
     "submitAnswers": ["status", "accepted"], "putRecord": ["context"], "deleteRecord": ["context"],
   ]
 
+  private static let writes = TestClient.contract.operations.filter { $0.method != "get" }
+    .compactMap { $0.value["operationId"]?.string }.filter { readOnly[$0] == nil }
+
   /// Everything that a request can change.
   private func state(_ scene: MemoryScene) -> [Int] {
     let node = scene.http.node
@@ -30,7 +33,7 @@ struct IdempotencyTests {
     ]
   }
 
-  @Test func `every route but GET has a row, and takes the header if it stores anything`() {
+  @Test func `every route but GET takes the header if it stores anything`() {
     var names: Set<String> = []
     for operation in TestClient.contract.operations where operation.method != "get" {
       let name = operation.value["operationId"]?.string ?? ""
@@ -40,15 +43,13 @@ struct IdempotencyTests {
       #expect(takesKey == (Self.readOnly[name] == nil), "\(name)")
       names.insert(name)
     }
-    #expect(
-      names.symmetricDifference(Set(IdempotencyRows.all.keys).union(Self.readOnly.keys)) == [])
+    #expect(Set(IdempotencyRows.all.keys).union(Self.readOnly.keys).subtracting(names) == [])
   }
 
-  @Test(arguments: IdempotencyRows.all.keys.sorted())
+  @Test(arguments: writes)
   func `a late retry gets the first result and changes nothing`(name: String) throws {
     let scene = try MemoryScene()
-    let prepared = IdempotencyRows.all[name]?(scene)
-    let write = try #require(prepared)
+    let write = try IdempotencyRows.all[name]?(scene) ?? scene.sampleWrite(name)
     #expect(TestClient.contract.operation(write.method, write.path)?["operationId"]?.string == name)
     let before = state(scene)
     let first = scene.send(write.method, write.path, write.body, token: write.token, key: "one")
