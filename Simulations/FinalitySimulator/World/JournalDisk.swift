@@ -1,4 +1,5 @@
-package import BFTCore
+package import Records
+internal import BFTCore
 package import Primitives
 
 /// The moment at which a crash strikes a step of the journal.

@@ -227,7 +227,7 @@ struct SimulatedChain {
   mutating func store(_ ending: Certificate) {
     let epoch = ending.statement.epoch
     endings[epoch] = ending
-    if let place = stored.epochs.firstIndex(where: { $0.number == epoch + 1 }) {
+    if let place = stored.epochs.firstIndex(where: { $0.epoch == epoch + 1 }) {
       stored.epochs[place].handover = ending
     }
   }
@@ -282,7 +282,7 @@ struct SimulatedChain {
     guard let change = stored.change, let first = blocks.first?.block.header,
       let epoch = stored.epochs.last
     else { return false }
-    return change.epoch == epoch.number && change.height < first.height
+    return change.epoch == epoch.epoch && change.height < first.height
   }
 
   /// Loses everything but the mark beside the key.

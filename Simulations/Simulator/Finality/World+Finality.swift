@@ -60,7 +60,7 @@ extension World {
   func recoverFinality(_ index: Int) -> FinalityRecovery? {
     guard let stored = nodes[index].chain?.stored else { return nil }
     var epochs = EpochValidators(chain: chain)
-    for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.number) }
+    for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.epoch) }
     if let end = stored.unconfirmed { epochs.lack(end.validators, epoch: end.epoch) }
     nodes[index].epochs = epochs
     return nodes[index].chain?.recovery

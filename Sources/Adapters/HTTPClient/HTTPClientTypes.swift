@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 
 /// What a server answered.
 package struct HTTPClientResponse: Sendable {

@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 import CCurl
 
 /// A blocking HTTP/1.1 client that keeps its connections open between requests.

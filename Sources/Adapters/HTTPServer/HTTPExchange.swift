@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 
 /// One request under way and what has become of its answer.
 final class HTTPExchange {

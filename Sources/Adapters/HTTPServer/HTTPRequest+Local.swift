@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 
 extension HTTPRequest {
   /// Makes a request that came over no connection, as if it had; `nil` when the target breaks the

@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 import JSONText
 
 /// An answer as a value. The server adds `Date`, `Content-Length` and `Connection`.

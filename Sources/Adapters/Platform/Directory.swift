@@ -15,14 +15,6 @@ package struct Directory: Sendable {
   package func make() throws(IOError) {
     if unsafe mkdir(path, 0o700) == 0 {
       try Files.syncDirectory(Files.parent(of: path))
-
-      /// Waits for a lock on the directory itself, which lasts as long as the returned file.
-      package func lock() throws(IOError) -> DiskFile {
-        let directory = try DiskFile(path, name: path, flags: O_RDONLY | O_DIRECTORY)
-        // Network file systems may refuse to lock a directory, and must remain usable.
-        _ = try? directory.lock()
-        return directory
-      }
     } else if errno != EEXIST {
       throw IOError("create the directory", path, code: errno)
     }
@@ -79,5 +71,13 @@ package struct Directory: Sendable {
   package func sync() throws(IOError) {
     try interception?.check(.syncDirectory, "sync", path)
     try Files.syncDirectory(path)
+  }
+
+  /// Waits for a lock on the directory itself, which lasts as long as the returned file.
+  package func lock() throws(IOError) -> DiskFile {
+    let directory = try DiskFile(path, name: path, flags: O_RDONLY | O_DIRECTORY)
+    // Network file systems may refuse to lock a directory, and must remain usable.
+    _ = try? directory.lock()
+    return directory
   }
 }

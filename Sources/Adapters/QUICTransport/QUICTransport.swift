@@ -1,3 +1,4 @@
+internal import Telemetry
 import CPlatform
 import CQUIC
 package import Reactor

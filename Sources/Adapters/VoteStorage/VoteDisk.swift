@@ -1,3 +1,4 @@
+internal import Records
 internal import Crypto
 internal import Glibc
 internal import Journal

@@ -1,7 +1,7 @@
 package import Journal
 package import Platform
 package import Primitives
-package import Records
+internal import Records
 
 /// The limits and sizes of a vote journal.
 package struct VoteJournalOptions: Sendable {

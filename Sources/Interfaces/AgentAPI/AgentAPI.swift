@@ -2,7 +2,7 @@ package import AgentService
 internal import ControlService
 package import HTTPServer
 internal import JSONText
-internal import Primitives
+package import Primitives
 internal import Records
 internal import ServiceKit
 package import WebSockets

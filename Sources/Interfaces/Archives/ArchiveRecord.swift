@@ -1,4 +1,4 @@
-package import LedgerStorage
+internal import LedgerStorage
 internal import Primitives
 package import Records
 package import SnapshotCore

@@ -92,7 +92,7 @@ package enum SwarmStart {
     restored.withheld = recovery.content.withheld
     let ledger = try FinalityStart.beginOpening(setup, joined.ledger.take())
     do {
-      try restore(&restored.tables, from: recovery, joined.tables.load(), logger)
+      try restore(&restored.tables, from: recovery, joined.tables.take(), logger)
     } catch {
       ledger.abandon()
       throw error

@@ -79,6 +79,7 @@ extension AgentHandler {
   }
 
   fileprivate func getAnswerPattern() throws(APIProblem) -> Deferred<PatternView> {
-    try read(.pattern(of: try knownQuestion().question)).map(PatternView.init)
+    let known = try QuestionHandler(handle: handle, context: context).knownQuestion()
+    return try read(.pattern(of: known.question)).map(PatternView.init)
   }
 }

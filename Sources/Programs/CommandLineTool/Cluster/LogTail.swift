@@ -33,7 +33,10 @@ package struct LogTail {
   /// The lines that were completed since the last call.
   package mutating func next() throws -> [String] {
     let file: DiskFile
-    do { file = try DiskFile(reading: path) } catch  where error.code == ENOENT { return [] }
+    do { file = try DiskFile(reading: path) } catch {
+      guard error.code == ENOENT else { throw error }
+      return []
+    }
     let status = try file.status()
     if status.byteCount < offset || inode != 0 && inode != status.inode { offset = 0 }
     inode = status.inode

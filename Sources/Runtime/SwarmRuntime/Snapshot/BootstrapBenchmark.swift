@@ -130,7 +130,7 @@ package struct BootstrapBenchmark {
     try SnapshotInstall.finish(paths)
     result.installNanoseconds = clock - start
     start = clock
-    var node = try Started(source, paths, made.ledger.take(), made.tables.load())
+    var node = try Started(source, paths, made.ledger.take(), made.tables.take())
     result.openNanoseconds = clock - start
     let outcome = node.outcome
     try node.close()
