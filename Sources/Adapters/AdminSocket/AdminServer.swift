@@ -1,6 +1,5 @@
 internal import CPlatform
 internal import Glibc
-internal import Primitives
 package import Reactor
 package import Telemetry
 

@@ -1,6 +1,5 @@
 internal import Journal
 internal import Platform
-internal import Records
 
 /// The file with term, vote and incarnation: two slots, written in turn, so that a torn write
 /// leaves the one before. As soon as there is time the other slot is made to say the same: a slot

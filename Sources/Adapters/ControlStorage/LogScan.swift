@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Journal
-internal import Primitives
 internal import Records
 
 /// The recovery of a Raft log: reads the segments in order and finds the end of their one chain of

@@ -1,7 +1,5 @@
-internal import Crypto
 internal import Journal
 internal import Platform
-internal import Primitives
 internal import Records
 
 /// Appends frames to the newest segment and drops the oldest segments.

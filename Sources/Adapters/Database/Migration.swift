@@ -1,5 +1,4 @@
 internal import CSQLite
-internal import Records
 
 /// One step that brings a database file from one version of its tables to the next.
 package struct Migration: Sendable {

@@ -1,5 +1,4 @@
 internal import Primitives
-internal import Glibc
 package import Platform
 
 /// The quarantine of damaged databases: they are renamed with the time of the finding, not deleted.

@@ -1,5 +1,4 @@
 package import Database
-internal import Records
 
 /// Proofs of equivocation that a node keeps when its lanes are set aside.
 ///

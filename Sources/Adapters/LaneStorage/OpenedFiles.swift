@@ -1,4 +1,3 @@
-internal import Crypto
 internal import Database
 internal import Primitives
 internal import Records

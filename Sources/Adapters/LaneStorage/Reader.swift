@@ -1,5 +1,4 @@
 internal import Database
-internal import Merkle
 internal import Primitives
 package import Records
 

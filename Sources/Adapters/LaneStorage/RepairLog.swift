@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Database
-internal import Glibc
 package import Platform
 internal import Primitives
 package import Records

@@ -1,6 +1,5 @@
 internal import Database
 internal import Platform
-internal import Primitives
 internal import Records
 
 /// One reading of everything that a directory in use holds, with connections of its own, so that

@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Database
-internal import Primitives
 internal import Records
 
 /// Checks `state.db` of a directory: the hash over all rows, the seals of those that are not under

@@ -1,4 +1,3 @@
-internal import Crypto
 internal import Database
 internal import Platform
 internal import Primitives

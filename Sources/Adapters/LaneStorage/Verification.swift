@@ -1,4 +1,3 @@
-internal import Crypto
 internal import Database
 internal import Merkle
 internal import Platform

@@ -1,6 +1,5 @@
 internal import Database
 package import Platform
-internal import Records
 
 /// The limits of the ledger's database.
 package struct LedgerOptions: Sendable {

@@ -1,5 +1,4 @@
 internal import Database
-internal import Primitives
 internal import Records
 
 /// What executing a block led to, as whoever follows the ledger is told; the execution core knows

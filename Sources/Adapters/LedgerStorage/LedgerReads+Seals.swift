@@ -1,4 +1,3 @@
-internal import Primitives
 package import Records
 
 /// A block that a quorum vouches for, and what shows it to whom knows the first validators.

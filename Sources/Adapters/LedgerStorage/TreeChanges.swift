@@ -1,5 +1,4 @@
 internal import Merkle
-internal import Primitives
 internal import Wire
 
 /// How edits of the tree over the rows are stored: key, 1 and value, or key and 0.

@@ -1,6 +1,5 @@
 internal import Database
 internal import Platform
-internal import Records
 
 /// The online migration of a file that was made without auto-vacuum.
 ///

@@ -2,7 +2,6 @@ internal import Database
 internal import Glibc
 internal import Platform
 package import Primitives
-internal import Records
 
 /// The background work of a `MemoryStore`: rewriting old files, vacuuming and scrubbing.
 ///

@@ -1,5 +1,4 @@
 internal import CVectors
-internal import Retrieval
 
 /// Finds the vectors nearest to another one.
 ///

@@ -3,7 +3,6 @@ internal import Glibc
 internal import Platform
 internal import Primitives
 internal import Records
-internal import Wire
 
 /// A small file, apart from the journal, that says for which chains a key has signed: it tells a
 /// key whose journal is lost from one that never had any.

@@ -1,7 +1,6 @@
 package import Journal
 package import Platform
 package import Primitives
-internal import Records
 
 /// The limits and sizes of a vote journal.
 package struct VoteJournalOptions: Sendable {

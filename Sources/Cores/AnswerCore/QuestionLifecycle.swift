@@ -1,5 +1,3 @@
-internal import Primitives
-
 /// The lifecycle of a question: its deadlines for answers, and its phases.
 ///
 /// ```

@@ -1,5 +1,3 @@
-internal import CoreKit
-internal import Crypto
 internal import Primitives
 package import Records
 internal import Wire

@@ -1,6 +1,3 @@
-internal import CoreKit
-internal import Crypto
-internal import Primitives
 package import Records
 
 /// Consent to changes of the validators, and the transactions that carry it into blocks.

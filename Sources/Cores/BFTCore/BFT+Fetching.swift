@@ -1,5 +1,4 @@
 internal import CoreKit
-internal import Crypto
 internal import Primitives
 internal import Records
 

@@ -1,5 +1,3 @@
-internal import Crypto
-internal import Primitives
 internal import Records
 
 /// Consent to higher rules, which validators give by themselves once every member knows them.

@@ -1,4 +1,3 @@
-internal import CoreKit
 internal import Primitives
 internal import Records
 

@@ -1,5 +1,3 @@
-internal import Crypto
-internal import Primitives
 internal import Records
 package import Wire
 

@@ -1,4 +1,3 @@
-internal import Records
 package import Wire
 
 extension ControlEntry: ControlCoded {

@@ -1,5 +1,4 @@
 internal import Primitives
-internal import Records
 internal import Wire
 
 extension ControlQuery: ControlTagged {

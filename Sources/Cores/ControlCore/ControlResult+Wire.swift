@@ -1,5 +1,3 @@
-internal import Wire
-
 extension ControlResult: ControlCoded {
   static var blank: Self { Self(revision: 0, outcome: .blank) }
 

@@ -1,5 +1,4 @@
 internal import Primitives
-internal import Records
 
 extension ControlState {
   /// The first invariant, by number, that does not hold. Takes time in proportion to the state's

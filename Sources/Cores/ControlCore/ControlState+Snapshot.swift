@@ -1,6 +1,5 @@
 internal import Crypto
 package import Primitives
-internal import Records
 internal import Wire
 
 /// The state as bytes: the format, then its parts in the order in which they are written here.

@@ -1,6 +1,5 @@
 internal import AnswerCore
 internal import Operations
-internal import Primitives
 internal import Records
 package import Wire
 

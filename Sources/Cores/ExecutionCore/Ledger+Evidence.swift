@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import Primitives
 internal import Records
 internal import SwarmState
 

@@ -1,6 +1,5 @@
 internal import AnswerCore
 internal import Operations
-internal import Primitives
 package import Records
 package import SwarmState
 

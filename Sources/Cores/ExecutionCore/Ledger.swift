@@ -1,11 +1,9 @@
 internal import AnswerCore
-internal import Crypto
 package import Merkle
 internal import Operations
 package import Primitives
 package import Records
 package import SwarmState
-internal import Wire
 
 /// The finalized state of a swarm, and the deterministic execution of blocks on it.
 ///

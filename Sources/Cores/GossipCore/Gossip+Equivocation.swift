@@ -1,5 +1,4 @@
 package import CoreKit
-internal import Crypto
 internal import Primitives
 package import Records
 

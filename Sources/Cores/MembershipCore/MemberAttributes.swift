@@ -1,4 +1,3 @@
-internal import Primitives
 package import Wire
 
 /// What a member does in the cluster.

@@ -1,5 +1,4 @@
 package import Operations
-internal import Primitives
 package import Records
 
 /// The items that are exported with one memory: its history, and their uses, links and

@@ -1,5 +1,4 @@
 package import Operations
-internal import Primitives
 package import Records
 
 /// A link as it is shown.

@@ -1,5 +1,4 @@
 internal import ControlCore
-internal import CoreKit
 internal import GossipCore
 internal import MembershipCore
 package import Primitives

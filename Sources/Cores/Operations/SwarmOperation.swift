@@ -1,6 +1,5 @@
 internal import AnswerCore
 internal import Primitives
-internal import Records
 
 /// An operation on a swarm's replicated state: the unit that lanes carry.
 ///

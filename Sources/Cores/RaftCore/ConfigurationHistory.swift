@@ -1,5 +1,4 @@
 internal import Records
-internal import Wire
 
 /// The configurations that the log names, by the index of the entry that names each.
 ///

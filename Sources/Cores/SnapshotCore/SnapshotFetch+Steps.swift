@@ -1,7 +1,5 @@
 internal import CoreKit
-internal import Merkle
 package import Primitives
-internal import Records
 internal import Wire
 
 extension SnapshotFetch {

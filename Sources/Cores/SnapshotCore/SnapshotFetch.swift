@@ -1,8 +1,6 @@
 package import CoreKit
-internal import Merkle
 internal import Primitives
 package import Records
-internal import Wire
 
 /// A request under way, named by a number that is never used twice.
 package struct SnapshotRequestID: Hashable, Comparable, Sendable {

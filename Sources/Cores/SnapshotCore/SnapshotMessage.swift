@@ -1,4 +1,3 @@
-internal import Primitives
 package import Wire
 
 /// What a node that joins asks of a peer, one request per stream.

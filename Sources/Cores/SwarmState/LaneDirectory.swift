@@ -1,5 +1,4 @@
 internal import Operations
-internal import Primitives
 internal import Records
 
 /// A stamp with its lane as a dense index: 24 bytes instead of 56.

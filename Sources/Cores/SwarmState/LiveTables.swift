@@ -1,4 +1,3 @@
-internal import AnswerCore
 package import Crypto
 package import Operations
 package import Primitives

@@ -1,5 +1,4 @@
 internal import Operations
-internal import Primitives
 internal import Records
 
 /// How many operations each agent has written in the last minute, in whatever lane: by their

@@ -1,5 +1,4 @@
 package import ControlCore
-internal import Records
 
 /// The delivery queue of one webhook: events in order, one at a time, each retried until it is
 /// accepted or abandoned.

@@ -1,5 +1,3 @@
-internal import Primitives
-
 /// Comparing a tree with what others have of it, and with its own file.
 extension SparseMerkleTrie {
   /// Whether it has all of some leaves, which are in ascending order of key.

@@ -1,4 +1,3 @@
-internal import Crypto
 package import Primitives
 
 /// How a part of a trie stands in a file among the others: all leaves whose keys begin with the

@@ -3,7 +3,6 @@ internal import ControlService
 package import HTTPServer
 internal import JSONText
 package import Primitives
-internal import Records
 internal import ServiceKit
 package import WebSockets
 

@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 internal import Primitives
 
 /// The archives that are found in files and directories, as much of them as can be known without

@@ -7,7 +7,6 @@ internal import Merkle
 internal import Primitives
 internal import Records
 internal import SnapshotCore
-internal import Wire
 
 /// Checks archives offline, from nothing but a genesis.
 ///

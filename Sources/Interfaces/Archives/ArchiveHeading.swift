@@ -1,5 +1,4 @@
 package import Configuration
-internal import Crypto
 package import Primitives
 package import Records
 package import Wire

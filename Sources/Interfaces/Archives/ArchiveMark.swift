@@ -1,6 +1,5 @@
 package import Configuration
 internal import ControlCore
-internal import Primitives
 
 /// An archive that is there, as much of it as can be known without reading all of it.
 package struct ArchiveMark: Hashable, Sendable {

@@ -1,4 +1,3 @@
-internal import LedgerStorage
 internal import Records
 internal import SnapshotCore
 

@@ -1,5 +1,3 @@
-internal import LedgerStorage
-internal import Primitives
 package import Records
 package import SnapshotCore
 internal import Wire

@@ -1,6 +1,4 @@
 internal import Platform
-internal import Configuration
-internal import Glibc
 
 /// A file that has its name only once it is whole.
 ///

@@ -1,5 +1,3 @@
-internal import Platform
-
 /// Why a file, a value or a text of the configuration is refused: what it is and what would do.
 package struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The file, or the name of the text, that is refused.

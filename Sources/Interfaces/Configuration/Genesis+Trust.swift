@@ -1,5 +1,3 @@
-internal import Crypto
-internal import Primitives
 package import Records
 
 extension Genesis {

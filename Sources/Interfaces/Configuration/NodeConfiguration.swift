@@ -1,5 +1,4 @@
 internal import Platform
-internal import Crypto
 package import Primitives
 package import Records
 

@@ -1,5 +1,3 @@
-internal import JSONText
-
 /// Where a page in a browser comes from (RFC 6454), as `api.origins` lists it.
 enum PageOrigin {
   /// Origins that one node may be given.

@@ -1,5 +1,4 @@
 internal import Platform
-internal import Glibc
 
 /// Files and directories that appear in a directory together, or not at all, whenever their maker
 /// is interrupted.

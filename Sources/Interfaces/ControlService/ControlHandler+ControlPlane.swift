@@ -1,4 +1,3 @@
-internal import ControlCore
 package import JSONText
 internal import NodeCore
 internal import Primitives

@@ -1,9 +1,7 @@
 package import ControlCore
-internal import Crypto
 package import JSONText
 internal import NodeCore
 internal import Primitives
-internal import Records
 package import ServiceKit
 
 extension Endpoint<ControlHandler> {

@@ -1,5 +1,4 @@
 package import ControlCore
-internal import NodeCore
 package import ServiceKit
 
 extension Endpoint<ControlHandler> {

@@ -1,7 +1,6 @@
 package import ControlCore
 internal import NodeCore
 internal import Primitives
-internal import Records
 package import ServiceKit
 
 extension Endpoint<ControlHandler> {

@@ -1,5 +1,4 @@
 internal import ControlCore
-internal import NodeCore
 internal import Records
 package import ServiceKit
 

@@ -1,5 +1,4 @@
 package import ControlCore
-internal import JSONText
 package import NodeCore
 package import Primitives
 package import Records

@@ -1,8 +1,6 @@
 internal import Configuration
 package import ControlCore
 internal import JSONText
-internal import Primitives
-internal import Records
 internal import ServiceKit
 
 extension Endpoint<ControlHandler> {

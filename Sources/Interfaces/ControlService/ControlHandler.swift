@@ -1,4 +1,3 @@
-internal import Primitives
 package import ServiceKit
 
 /// The handler of one request to the control plane.

@@ -1,5 +1,4 @@
 package import Operations
-internal import Primitives
 package import Records
 
 /// What one request imports, under the ids of the space that it was exported from.

@@ -1,8 +1,6 @@
-internal import Crypto
 package import MemoryCore
 internal import MemoryStorage
 package import Operations
-internal import Primitives
 package import Records
 internal import Retrieval
 internal import SwarmState

@@ -1,6 +1,5 @@
 internal import Crypto
 internal import Database
-internal import MemoryCore
 internal import MemoryStorage
 internal import Primitives
 package import Records

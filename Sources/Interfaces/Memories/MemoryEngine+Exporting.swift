@@ -1,6 +1,5 @@
 package import MemoryCore
 internal import Operations
-internal import Primitives
 package import Records
 internal import SwarmState
 

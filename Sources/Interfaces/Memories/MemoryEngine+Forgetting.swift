@@ -1,6 +1,5 @@
 internal import MemoryCore
 package import Operations
-internal import Primitives
 package import Records
 
 /// Deleting memories.

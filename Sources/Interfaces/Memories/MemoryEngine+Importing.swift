@@ -1,7 +1,6 @@
 package import MemoryCore
 internal import MemoryStorage
 package import Operations
-internal import Primitives
 package import Records
 
 /// What a space has of the memories of an import.

@@ -1,7 +1,6 @@
 internal import MemoryCore
 internal import MemoryStorage
 internal import Operations
-internal import Primitives
 internal import Records
 
 /// Lists, sessions and keys, from the labels of the catalog.

@@ -3,7 +3,6 @@ internal import Crypto
 internal import Database
 package import MemoryCore
 internal import MemoryStorage
-internal import Primitives
 package import Records
 internal import SwarmState
 

@@ -1,6 +1,5 @@
 internal import MemoryCore
 internal import MemoryStorage
-internal import Primitives
 internal import Records
 internal import Retrieval
 

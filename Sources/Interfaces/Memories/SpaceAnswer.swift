@@ -1,5 +1,4 @@
 internal import Operations
-internal import Primitives
 package import Records
 internal import Retrieval
 package import Wire

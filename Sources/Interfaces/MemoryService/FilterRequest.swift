@@ -1,6 +1,5 @@
 internal import Memories
 internal import Operations
-internal import Primitives
 internal import ServiceKit
 
 /// The conditions on memories that recall and deletion take in their bodies.

@@ -2,7 +2,6 @@ package import JSONText
 internal import Memories
 package import Operations
 internal import Primitives
-internal import Records
 package import ServiceKit
 
 extension MemoryForm {

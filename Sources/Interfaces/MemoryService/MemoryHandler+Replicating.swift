@@ -1,7 +1,6 @@
 internal import Memories
 internal import MemoryCore
 internal import Operations
-internal import Primitives
 internal import Records
 internal import ServiceKit
 

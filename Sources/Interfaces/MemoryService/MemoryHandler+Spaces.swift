@@ -1,5 +1,3 @@
-internal import Crypto
-internal import JSONText
 internal import Memories
 internal import MemoryCore
 internal import Operations

@@ -1,6 +1,4 @@
 package import ControlService
-internal import Primitives
-internal import Records
 package import ServiceKit
 internal import SwarmState
 

@@ -1,4 +1,3 @@
-internal import JSONText
 internal import Memories
 internal import MemoryCore
 internal import Operations

@@ -1,6 +1,4 @@
-internal import MemoryCore
 internal import Operations
-internal import Records
 package import ServiceKit
 internal import SwarmState
 

@@ -1,4 +1,3 @@
-internal import Crypto
 package import JSONText
 internal import Primitives
 package import Records

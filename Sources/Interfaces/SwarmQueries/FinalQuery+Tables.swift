@@ -4,7 +4,6 @@ package import Operations
 internal import Primitives
 package import Records
 package import SwarmState
-internal import Wire
 
 /// The most answers to one question that a query reads.
 private let answersMax = 10_000

@@ -1,4 +1,3 @@
-internal import JSONText
 internal import ProgramKit
 
 /// How one agent fared.

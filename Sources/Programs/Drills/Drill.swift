@@ -1,7 +1,6 @@
 internal import Platform
 internal import Configuration
 internal import Glibc
-internal import JSONText
 internal import ProgramKit
 internal import Telemetry
 

@@ -1,5 +1,4 @@
 internal import Database
-internal import Glibc
 internal import LaneStorage
 internal import Platform
 internal import ProgramKit

@@ -1,5 +1,4 @@
 internal import Platform
-internal import ProgramKit
 internal import Reactor
 
 /// A server's address and the protocol that one connection speaks with it.

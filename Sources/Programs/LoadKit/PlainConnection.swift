@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Platform
-internal import ProgramKit
 
 /// A blocking connection to one server that knows whether a failed request can have had an effect.
 ///

@@ -1,4 +1,3 @@
-internal import Archives
 internal import Configuration
 internal import JSONText
 internal import Primitives

@@ -2,9 +2,7 @@ internal import CausalClocks
 internal import ControlCore
 internal import ControlStorage
 internal import CoordinatorCore
-internal import GossipCore
 internal import MembershipCore
-internal import MemoryStorage
 internal import NodeCore
 internal import Primitives
 internal import QUICTransport

@@ -7,7 +7,6 @@ internal import NodeCore
 internal import Primitives
 internal import QUICTransport
 internal import RaftCore
-internal import Reactor
 internal import Records
 internal import ServiceKit
 internal import SwarmRuntime

@@ -1,17 +1,9 @@
-internal import AdminSocket
-internal import AgentAPI
 package import Configuration
-internal import HTTPServer
-internal import NodeCore
 internal import Platform
-internal import Primitives
-internal import QUICTransport
 internal import Reactor
-internal import Records
 internal import ServiceNotices
 internal import SwarmRuntime
 internal import Telemetry
-internal import WebSockets
 
 /// One node's process: opens what is stored, starts its listeners and runs until it is told to stop.
 package enum NodeProgram {

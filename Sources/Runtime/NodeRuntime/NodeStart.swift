@@ -3,14 +3,11 @@ internal import BFTCore
 internal import Configuration
 internal import ControlCore
 internal import ControlStorage
-internal import CoreKit
 internal import Crypto
 internal import Glibc
-internal import GossipCore
 internal import HTTPServer
 internal import MembershipCore
 internal import NodeCore
-internal import Operations
 internal import Platform
 internal import Primitives
 internal import QUICTransport

@@ -1,6 +1,5 @@
 internal import Configuration
 internal import CoreKit
-internal import ExecutionCore
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
@@ -8,7 +7,6 @@ internal import Records
 internal import SnapshotCore
 internal import SwarmRuntime
 internal import Telemetry
-internal import Wire
 
 /// Fetches a snapshot before a fresh node starts, from the founders and the `KnownPeers`.
 ///

@@ -1,5 +1,4 @@
 package import AgentService
-internal import ControlCore
 package import ControlService
 package import CoreKit
 package import NodeCore

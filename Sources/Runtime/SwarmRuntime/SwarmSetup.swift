@@ -3,7 +3,6 @@ package import Telemetry
 package import Platform
 package import Records
 internal import LaneStorage
-internal import Primitives
 
 /// The identity and environment of one swarm at one node.
 package struct SwarmSetup: Sendable {

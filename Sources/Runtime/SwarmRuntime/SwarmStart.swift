@@ -2,7 +2,6 @@ internal import AgentService
 internal import Configuration
 package import CoreKit
 internal import Crypto
-internal import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
 package import NodeCore

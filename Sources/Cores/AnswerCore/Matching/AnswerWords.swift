@@ -1,5 +1,3 @@
-internal import Primitives
-
 /// The words of an answer to a lenient question for text. They follow from the answer alone, so
 /// they can be read from its row without its question.
 package struct AnswerWords: Hashable, Sendable {

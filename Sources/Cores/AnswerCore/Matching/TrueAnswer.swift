@@ -1,5 +1,3 @@
-internal import Primitives
-
 /// A declared true answer with its aliases, and which answers it makes right.
 package struct TrueAnswer: Sendable {
   private struct Wording {

@@ -1,6 +1,5 @@
 package import Crypto
 package import Operations
-internal import Primitives
 package import Records
 
 /// A memory together with its space.

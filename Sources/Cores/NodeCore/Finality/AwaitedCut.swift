@@ -1,5 +1,4 @@
 internal import GossipCore
-internal import Primitives
 internal import Records
 
 /// A block whose cut this node does not hold yet, with what is needed to judge it again.

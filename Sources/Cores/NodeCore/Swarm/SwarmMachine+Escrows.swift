@@ -1,7 +1,6 @@
 internal import BFTCore
 internal import CoreKit
 internal import Operations
-internal import Primitives
 internal import Records
 internal import SwarmState
 

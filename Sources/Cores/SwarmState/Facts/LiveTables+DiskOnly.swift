@@ -1,4 +1,3 @@
-internal import Crypto
 package import Operations
 internal import Primitives
 package import Records

@@ -1,7 +1,6 @@
 package import AnswerCore
 package import Operations
 internal import Primitives
-internal import Records
 
 /// What tells the texts of answers to a question apart, by the answers' keys.
 typealias AnswerTexts = ChunkedMap<AnswerKey, TextFeatures>

@@ -1,6 +1,5 @@
 package import AnswerCore
 package import Operations
-internal import Primitives
 package import Records
 
 /// An agent as the live tables know it.

@@ -1,6 +1,5 @@
 package import AnswerCore
 internal import DecisionCore
-internal import Primitives
 package import Records
 
 /// A second opinion on many questions at once, in which agreement teaches too: see `JointDecision`.

@@ -1,7 +1,6 @@
 internal import Operations
 internal import Primitives
 package import Records
-internal import Wire
 
 /// Shared records: changes merge by the policy of their collection (I7, I8).
 extension LiveTables {

@@ -1,4 +1,3 @@
-internal import AnswerCore
 internal import DecisionCore
 internal import Operations
 internal import Primitives

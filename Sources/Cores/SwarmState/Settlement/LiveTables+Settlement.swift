@@ -1,4 +1,3 @@
-internal import AnswerCore
 internal import Operations
 internal import Primitives
 package import Records

@@ -1,5 +1,4 @@
 internal import Operations
-internal import Primitives
 internal import Records
 
 /// Goes over the columns of a row in order: declares them, writes them, or reads them.

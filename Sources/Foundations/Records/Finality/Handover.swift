@@ -1,5 +1,4 @@
 internal import Crypto
-internal import Primitives
 
 /// What validators sign when their epoch ends: which block ends it and who follows.
 package enum Handover {

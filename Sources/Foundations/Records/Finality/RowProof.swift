@@ -1,7 +1,6 @@
 internal import Crypto
 package import Merkle
 package import Primitives
-internal import Wire
 
 extension Row {
   /// The row's place in the tree over rows: of its table's number and its key columns, written as

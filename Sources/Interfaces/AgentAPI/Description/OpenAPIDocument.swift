@@ -1,7 +1,6 @@
 internal import AgentService
 internal import ControlCore
 internal import ControlService
-internal import HTTPServer
 internal import JSONText
 internal import Operations
 internal import Records

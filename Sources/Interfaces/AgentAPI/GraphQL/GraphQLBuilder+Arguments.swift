@@ -1,5 +1,4 @@
 internal import GraphQLText
-internal import JSONText
 internal import ServiceKit
 
 /// What requests say, as arguments.

@@ -1,8 +1,5 @@
 internal import AgentService
-internal import HTTPServer
 internal import JSONText
-internal import Primitives
-internal import Records
 internal import ServiceKit
 
 extension MCPExchange {

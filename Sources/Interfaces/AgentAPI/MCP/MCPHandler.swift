@@ -1,6 +1,5 @@
 internal import AgentService
 internal import HTTPServer
-internal import JSONText
 internal import Records
 internal import ServiceKit
 

@@ -1,5 +1,4 @@
 internal import AgentService
-internal import HTTPServer
 internal import JSONText
 internal import Primitives
 internal import Records

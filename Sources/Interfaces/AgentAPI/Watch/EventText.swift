@@ -1,7 +1,6 @@
 internal import ControlCore
 internal import ControlService
 internal import JSONText
-internal import Records
 
 /// What a watch shows, as server-sent events (HTML, section 9.2).
 enum EventText {

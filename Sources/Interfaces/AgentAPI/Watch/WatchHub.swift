@@ -3,7 +3,6 @@ internal import ControlCore
 internal import ControlService
 internal import HTTPServer
 internal import Primitives
-internal import Records
 internal import ServiceKit
 
 /// The watches of the control state, and the streams of events, which share its places and its

@@ -1,5 +1,3 @@
-internal import Primitives
-internal import Records
 package import ServiceKit
 package import SwarmQueries
 internal import SwarmState

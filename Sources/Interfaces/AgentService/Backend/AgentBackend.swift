@@ -1,5 +1,4 @@
 package import ControlService
-internal import Crypto
 package import ExecutionCore
 package import MemoryService
 package import Operations

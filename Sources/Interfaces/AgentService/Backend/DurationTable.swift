@@ -1,4 +1,3 @@
-internal import Primitives
 internal import ServiceKit
 
 /// Durations by what tells them apart, which comes with requests: there is a limit to how many

@@ -5,7 +5,6 @@ package import MemoryService
 package import Primitives
 internal import Records
 package import ServiceKit
-internal import SwarmQueries
 internal import SwarmState
 
 /// The node's API, independent of any transport.

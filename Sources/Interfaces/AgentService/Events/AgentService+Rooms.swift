@@ -1,4 +1,3 @@
-internal import Records
 package import ServiceKit
 internal import SwarmState
 

@@ -1,6 +1,4 @@
-internal import AnswerCore
 internal import ControlService
-internal import Primitives
 internal import Records
 internal import ServiceKit
 internal import SwarmQueries

@@ -1,7 +1,6 @@
 package import ControlCore
 package import ExecutionCore
 internal import FeedCore
-internal import Primitives
 package import Records
 internal import ServiceKit
 

@@ -1,7 +1,6 @@
 internal import ControlService
 internal import FeedCore
 internal import Primitives
-internal import Records
 internal import ServiceKit
 internal import SwarmState
 

@@ -3,7 +3,6 @@ internal import ControlCore
 internal import ControlService
 internal import JSONText
 internal import Operations
-internal import Primitives
 internal import Records
 internal import ServiceKit
 

@@ -2,7 +2,6 @@ internal import ControlCore
 internal import ExecutionCore
 internal import MemoryService
 internal import Operations
-internal import Primitives
 internal import Records
 internal import SwarmState
 

@@ -1,6 +1,3 @@
-internal import Crypto
-internal import JSONText
-internal import Primitives
 internal import ProofFiles
 package import Records
 package import ServiceKit

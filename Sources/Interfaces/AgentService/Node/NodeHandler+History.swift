@@ -1,5 +1,4 @@
 internal import Primitives
-internal import Records
 package import ServiceKit
 
 extension Endpoint<NodeHandler> {

@@ -1,7 +1,5 @@
 internal import ControlService
 internal import Operations
-internal import Primitives
-internal import Records
 package import ServiceKit
 
 extension Endpoint<NodeHandler> {

@@ -1,5 +1,4 @@
 internal import ControlService
-internal import Crypto
 package import JSONText
 internal import Primitives
 internal import Records

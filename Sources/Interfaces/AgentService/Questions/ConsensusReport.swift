@@ -1,7 +1,6 @@
 internal import AnswerCore
 internal import ExecutionCore
 internal import Primitives
-internal import Records
 package import ServiceKit
 internal import SwarmQueries
 package import SwarmState

@@ -1,4 +1,3 @@
-internal import AnswerCore
 internal import ExecutionCore
 internal import Operations
 internal import Primitives

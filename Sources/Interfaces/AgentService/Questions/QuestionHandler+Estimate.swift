@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import ExecutionCore
 internal import Operations
 internal import Primitives
 internal import Records

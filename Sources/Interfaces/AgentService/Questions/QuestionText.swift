@@ -1,7 +1,6 @@
 package import AnswerCore
 package import JSONText
 internal import Operations
-internal import Primitives
 internal import Records
 package import ServiceKit
 internal import SwarmState

@@ -1,6 +1,5 @@
 package import JSONText
 package import Operations
-internal import Primitives
 internal import Records
 package import ServiceKit
 package import SwarmState

@@ -2,7 +2,6 @@ internal import Crypto
 internal import JSONText
 internal import Operations
 internal import Primitives
-internal import Records
 internal import ServiceKit
 internal import Wire
 

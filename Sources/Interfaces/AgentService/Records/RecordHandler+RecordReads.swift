@@ -1,6 +1,4 @@
 internal import Operations
-internal import Primitives
-internal import Records
 internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState

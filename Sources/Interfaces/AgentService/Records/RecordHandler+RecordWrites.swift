@@ -1,4 +1,3 @@
-internal import JSONText
 internal import Operations
 internal import Primitives
 internal import Records

@@ -1,6 +1,5 @@
 internal import JSONText
 internal import Operations
-internal import Primitives
 internal import Records
 internal import ServiceKit
 internal import SwarmQueries

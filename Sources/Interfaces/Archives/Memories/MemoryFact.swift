@@ -1,7 +1,6 @@
 internal import LedgerStorage
 internal import MemoryCore
 package import Operations
-internal import Primitives
 internal import Records
 internal import SnapshotCore
 package import SwarmState

@@ -1,5 +1,4 @@
 package import ControlCore
-internal import Primitives
 package import Records
 internal import SwarmState
 

@@ -1,7 +1,5 @@
 internal import Crypto
 internal import Operations
-internal import Primitives
-internal import Records
 
 /// Whose session it is, and whether it still is one.
 extension AccessControl {

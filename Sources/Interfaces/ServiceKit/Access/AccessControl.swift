@@ -1,7 +1,6 @@
 package import ControlCore
 internal import Crypto
 package import Primitives
-internal import Records
 internal import SwarmState
 
 /// Authentication of bearer tokens, and the operator's access policy, for every protocol.

@@ -1,6 +1,5 @@
 internal import AnswerCore
 package import JSONText
-internal import Primitives
 internal import Records
 internal import SwarmState
 

@@ -3,7 +3,6 @@ internal import Operations
 package import Primitives
 package import Records
 package import SwarmQueries
-internal import SwarmState
 
 /// What a request for a list says.
 package struct PageRequest: Request {

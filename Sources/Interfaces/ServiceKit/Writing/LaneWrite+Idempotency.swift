@@ -1,5 +1,4 @@
 internal import Crypto
-internal import JSONText
 package import Operations
 internal import Primitives
 internal import Records

@@ -1,6 +1,5 @@
 package import Operations
 package import Primitives
-internal import Records
 
 /// The state that all writes of a service share.
 package final class LaneWriter {

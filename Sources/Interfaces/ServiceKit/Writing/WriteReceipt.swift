@@ -1,4 +1,3 @@
-internal import Primitives
 package import Records
 
 /// A write that reached the level asked for.

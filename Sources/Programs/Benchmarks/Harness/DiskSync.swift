@@ -1,5 +1,3 @@
-internal import Configuration
-internal import Glibc
 internal import Platform
 package import ProgramKit
 

@@ -1,6 +1,5 @@
 internal import LoadKit
 internal import Platform
-internal import ProgramKit
 
 /// A minimal WebSocket subscriber: it classifies frames by their first bytes and answers pings.
 struct WebSocketDialect: Dialect {

@@ -1,8 +1,6 @@
 internal import Platform
-internal import Configuration
 internal import HTTPClient
 package import LoadKit
-internal import ProgramKit
 
 extension LoadTarget {
   /// Starts a cluster of etcd with its package's defaults, and waits until a server leads.

@@ -1,8 +1,6 @@
 internal import Platform
-internal import Configuration
 internal import JSONText
 package import LoadKit
-internal import ProgramKit
 
 extension LoadTarget {
   /// Starts a cluster of NATS with a stream that has a replica at each server and keeps the latest

@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 package import LoadKit
 internal import ProgramKit
 

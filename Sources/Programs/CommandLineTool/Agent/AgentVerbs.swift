@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 internal import HTTPClient
 internal import JSONText
 internal import ProgramKit

@@ -2,7 +2,6 @@ internal import Archives
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
-internal import Records
 
 /// Archives that were found, what each of them follows, and how far they lead together.
 struct ArchiveListing {

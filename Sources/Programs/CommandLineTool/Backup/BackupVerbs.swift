@@ -2,9 +2,7 @@ internal import Archives
 internal import Configuration
 internal import JSONText
 internal import Platform
-internal import Primitives
 internal import ProgramKit
-internal import Records
 
 /// `backup …`: archives of a cluster.
 enum BackupVerbs {

@@ -1,6 +1,4 @@
 internal import Archives
-internal import Primitives
-internal import Records
 
 /// What `backup verify` and a restore say about memories that archives do not bring back.
 struct MemoryFindings {

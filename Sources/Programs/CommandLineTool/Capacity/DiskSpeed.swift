@@ -1,7 +1,4 @@
-internal import Configuration
-internal import Glibc
 internal import Platform
-internal import ProgramKit
 
 /// How long a disk takes to keep what a node promises, measured by the writes that nodes make.
 struct DiskSpeed: Sendable {

@@ -2,7 +2,6 @@ internal import Configuration
 internal import Glibc
 internal import JSONText
 internal import Platform
-internal import ProgramKit
 
 /// How far away another host is: how long opening a TCP connection takes, which is one round trip.
 struct PeerDistance: Sendable {

@@ -2,7 +2,6 @@ internal import Crypto
 internal import Glibc
 internal import JSONText
 internal import Platform
-internal import Primitives
 internal import ProgramKit
 
 /// How fast one processor of this host does what nodes do most, by processor time, and how much of

@@ -1,5 +1,4 @@
 internal import JSONText
-internal import ProgramKit
 
 /// Something that a cluster comes to the end of when it is used for long, or at once.
 struct SizeLimit: Sendable {

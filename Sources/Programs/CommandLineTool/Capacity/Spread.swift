@@ -1,5 +1,3 @@
-internal import Benchmarks
-internal import Glibc
 internal import JSONText
 internal import ProgramKit
 

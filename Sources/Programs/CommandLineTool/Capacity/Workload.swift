@@ -1,4 +1,3 @@
-internal import JSONText
 internal import ProgramKit
 
 /// What a cluster is to be used for.

@@ -1,4 +1,3 @@
-internal import JSONText
 internal import ProgramKit
 
 /// How soon a cluster of hosts like this one confirms a write, and how many in a second.

@@ -5,8 +5,6 @@ internal import Journal
 internal import LaneStorage
 internal import LedgerStorage
 internal import Platform
-internal import ProgramKit
-internal import Records
 internal import SwarmRuntime
 internal import SwarmState
 internal import VoteStorage

@@ -3,7 +3,6 @@ internal import Configuration
 internal import JSONText
 internal import LaneStorage
 internal import ProgramKit
-internal import Records
 
 /// `verify`: checks stored data without a node.
 enum VerifyVerb {

@@ -2,7 +2,6 @@ internal import Configuration
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
 
 /// The verbs that disturb the packets between nodes.
 extension ClusterFaultVerbs {

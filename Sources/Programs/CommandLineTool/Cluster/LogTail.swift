@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 internal import Glibc
 
 /// Reads the complete lines at the end of a file that grows, and may be truncated or replaced.

@@ -1,7 +1,5 @@
 internal import Platform
 internal import Configuration
-internal import JSONText
-internal import Primitives
 internal import ProgramKit
 internal import Records
 

@@ -1,6 +1,5 @@
 internal import Platform
 internal import Configuration
-internal import Glibc
 internal import JSONText
 internal import ProofFiles
 internal import Records

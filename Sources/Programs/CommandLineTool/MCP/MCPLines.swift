@@ -1,5 +1,3 @@
-internal import Glibc
-
 /// The lines of a stream that arrives in pieces.
 package struct MCPLines {
   /// More than a node takes; of a longer line the rest is passed over.

@@ -1,6 +1,5 @@
 internal import JSONText
 internal import Platform
-internal import ProgramKit
 internal import Synchronization
 
 /// A request that a node is to answer.

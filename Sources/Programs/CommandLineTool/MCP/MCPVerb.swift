@@ -1,5 +1,4 @@
 internal import Platform
-internal import Glibc
 internal import ProgramKit
 
 /// `mcp`: a bridge for programs that start a server of the Model Context Protocol and speak with it

@@ -1,5 +1,4 @@
 internal import Configuration
-internal import Crypto
 internal import JSONText
 internal import Platform
 internal import Primitives

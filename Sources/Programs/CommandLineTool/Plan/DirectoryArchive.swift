@@ -1,7 +1,6 @@
 internal import Platform
 internal import ProgramKit
 internal import Configuration
-internal import Glibc
 
 /// A directory with all that is in it, as `tar` reads it: files of whoever unpacks them, which
 /// nobody else may read.

@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator

@@ -1,5 +1,4 @@
 internal import Platform
-internal import ProgramKit
 
 /// The outcomes that the `DrillClient`s of one consistency level have seen.
 struct WriteLedger: Sendable {

@@ -1,6 +1,5 @@
 internal import Configuration
 internal import Glibc
-internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit

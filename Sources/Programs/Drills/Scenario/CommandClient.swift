@@ -3,7 +3,6 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import Primitives
-internal import ProgramKit
 internal import Simulator
 
 /// A client of the control state: one operation after the other, through any node, each recorded.

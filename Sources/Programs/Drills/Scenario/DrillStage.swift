@@ -3,7 +3,6 @@ internal import Glibc
 internal import JSONText
 internal import LoadKit
 internal import Platform
-internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator

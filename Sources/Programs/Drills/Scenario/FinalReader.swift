@@ -1,8 +1,6 @@
 internal import Histories
 internal import LoadKit
 internal import Platform
-internal import Primitives
-internal import ProgramKit
 
 /// Reads every key of a history through every node, as operations of the history.
 struct FinalReader {

@@ -4,7 +4,6 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import Primitives
-internal import ProgramKit
 internal import Simulator
 
 /// A client that writes to lanes through any node, at the levels `local` and `quorum`: questions,

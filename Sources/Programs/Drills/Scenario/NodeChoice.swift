@@ -1,7 +1,6 @@
 internal import LoadKit
 internal import Platform
 internal import Primitives
-internal import ProgramKit
 
 /// A client's choice of a node for each request: any, but for a while none that has just failed.
 struct NodeChoice {

@@ -1,5 +1,4 @@
 package import JSONText
-internal import ProgramKit
 
 /// What a model is told.
 ///

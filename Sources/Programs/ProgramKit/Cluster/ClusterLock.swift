@@ -1,6 +1,5 @@
 internal import Platform
 internal import Configuration
-internal import Glibc
 
 /// The right to change a cluster: held by one command at a time.
 package final class ClusterLock {

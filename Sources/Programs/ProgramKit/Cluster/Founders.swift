@@ -1,5 +1,4 @@
 package import Configuration
-internal import Crypto
 internal import Platform
 internal import Primitives
 internal import Records

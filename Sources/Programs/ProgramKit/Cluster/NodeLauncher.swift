@@ -1,5 +1,4 @@
 internal import Platform
-internal import Configuration
 internal import Glibc
 
 /// How the processes of a local cluster's nodes are started.

@@ -1,7 +1,6 @@
 internal import Platform
 internal import AdminSocket
 internal import Configuration
-internal import Glibc
 internal import JSONText
 
 /// Where a node of a local cluster lies, and who is there already.

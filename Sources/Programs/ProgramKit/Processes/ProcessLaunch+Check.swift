@@ -1,5 +1,4 @@
 package import Platform
-internal import Configuration
 internal import Glibc
 
 extension ProcessLaunch {

@@ -1,6 +1,4 @@
 internal import Platform
-internal import Configuration
-internal import Glibc
 
 /// Directories that are made for one run.
 package enum TemporaryDirectory {

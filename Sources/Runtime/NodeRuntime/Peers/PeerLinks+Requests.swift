@@ -1,13 +1,9 @@
-internal import Archives
 internal import Configuration
 internal import CoreKit
-internal import GossipCore
-internal import MemoryCore
 internal import QUICTransport
 internal import Records
 internal import SwarmRuntime
 internal import Telemetry
-internal import Wire
 
 /// Questions to peers and their questions, and the answers to both.
 extension PeerLinks {

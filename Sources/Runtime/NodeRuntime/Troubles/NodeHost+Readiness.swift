@@ -1,8 +1,5 @@
 internal import CoreKit
-internal import MemoryCore
 internal import NodeCore
-internal import Primitives
-internal import Records
 internal import ServiceKit
 internal import SwarmRuntime
 

@@ -1,9 +1,7 @@
 internal import AgentService
-internal import BFTCore
 internal import CausalClocks
 internal import Configuration
 internal import CoreKit
-internal import GossipCore
 internal import MembershipCore
 internal import NodeCore
 internal import Primitives

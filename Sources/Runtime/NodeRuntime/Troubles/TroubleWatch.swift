@@ -2,8 +2,6 @@ internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import Reactor
-internal import Records
-internal import Telemetry
 
 /// What a host keeps to find out what keeps its node from serving as it should, and to tell it.
 struct TroubleWatch {

@@ -3,7 +3,6 @@ package import Configuration
 internal import ExecutionCore
 internal import LedgerStorage
 internal import Platform
-internal import Records
 internal import SnapshotCore
 package import Telemetry
 internal import Wire

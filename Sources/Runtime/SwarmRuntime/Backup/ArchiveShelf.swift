@@ -1,6 +1,5 @@
 internal import Platform
 internal import Archives
-internal import Configuration
 internal import Records
 internal import Telemetry
 

@@ -1,7 +1,6 @@
 internal import Archives
 internal import Configuration
 internal import ControlCore
-internal import Primitives
 internal import Records
 
 /// What making a backup needs to know of the cluster, and the way to its other members.

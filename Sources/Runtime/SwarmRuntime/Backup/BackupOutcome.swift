@@ -1,6 +1,5 @@
 package import Archives
 package import JSONText
-internal import Primitives
 package import Records
 
 /// The result of a `BackupRun`.

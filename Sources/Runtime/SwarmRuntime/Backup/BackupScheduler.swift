@@ -3,7 +3,6 @@ internal import Archives
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
-internal import JSONText
 internal import NodeCore
 internal import Platform
 internal import Primitives

@@ -1,6 +1,5 @@
 internal import ExecutionCore
 internal import LedgerStorage
-internal import Primitives
 internal import Records
 
 /// A state, and what shows that it is final.

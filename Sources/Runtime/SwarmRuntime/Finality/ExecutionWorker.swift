@@ -1,5 +1,4 @@
 internal import BFTCore
-internal import CoreKit
 internal import ExecutionCore
 internal import LaneStorage
 internal import NodeCore

@@ -1,6 +1,5 @@
 internal import BFTCore
 internal import Configuration
-internal import Crypto
 internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage

@@ -2,8 +2,6 @@ internal import Platform
 internal import BFTCore
 internal import CoreKit
 internal import Crypto
-internal import Primitives
-internal import Reactor
 internal import Records
 internal import Synchronization
 internal import Wire

@@ -1,4 +1,3 @@
-internal import ExecutionCore
 internal import LedgerStorage
 internal import Merkle
 internal import SwarmState

@@ -4,7 +4,6 @@ internal import Merkle
 internal import Primitives
 internal import Records
 internal import SwarmState
-internal import Wire
 
 /// What the blocks of one transaction have led to, for whoever follows the ledger.
 struct LedgerEventBuffer {

@@ -2,7 +2,6 @@ internal import CoreKit
 internal import Crypto
 internal import GossipCore
 internal import Platform
-internal import Reactor
 internal import Records
 internal import Synchronization
 internal import Wire

@@ -1,7 +1,5 @@
 internal import LaneStorage
 internal import NodeCore
-internal import Reactor
-internal import Records
 internal import ServiceKit
 internal import SwarmState
 

@@ -1,6 +1,4 @@
 package import AgentService
-internal import AnswerCore
-internal import CausalClocks
 internal import Configuration
 internal import CoreKit
 package import Crypto
@@ -11,13 +9,11 @@ internal import Merkle
 internal import NodeCore
 package import Operations
 package import Primitives
-internal import QUICTransport
 internal import Reactor
 package import Records
 package import ServiceKit
 package import SwarmQueries
 package import SwarmState
-internal import Wire
 
 extension SwarmHost: AgentBackend {
   package var now: Instant { Instant(nanoseconds: loop.now()) }

@@ -4,7 +4,6 @@ internal import Configuration
 internal import CoreKit
 internal import Crypto
 package import ExecutionCore
-internal import GossipCore
 internal import LaneStorage
 internal import LedgerStorage
 internal import NodeCore

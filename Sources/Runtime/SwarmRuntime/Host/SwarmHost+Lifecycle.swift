@@ -1,12 +1,7 @@
-internal import CoreKit
 internal import LaneStorage
-internal import NodeCore
 internal import Platform
-internal import Primitives
-internal import QUICTransport
 internal import Reactor
 internal import ServiceKit
-internal import SnapshotCore
 internal import Telemetry
 
 /// Closing a swarm, and opening it again in the running process.

@@ -1,10 +1,7 @@
 internal import BFTCore
-internal import JSONText
 internal import NodeCore
-internal import Primitives
 internal import Records
 internal import ServiceKit
-internal import Telemetry
 
 /// A lost vote journal as the operator sees it.
 extension SwarmHost {

@@ -1,6 +1,5 @@
 internal import GossipCore
 package import LaneStorage
-internal import MemoryStorage
 internal import NodeCore
 package import Primitives
 package import ServiceKit

@@ -1,10 +1,8 @@
 internal import Configuration
-internal import GossipCore
 internal import LaneStorage
 internal import NodeCore
 internal import Platform
 internal import Primitives
-internal import Reactor
 internal import Records
 
 /// Letting go of final bundles, as the machine asks for it.

@@ -8,7 +8,6 @@ internal import MemoryCore
 internal import GossipCore
 internal import LaneStorage
 internal import NodeCore
-internal import Reactor
 internal import Telemetry
 
 /// Pulls: what this swarm asks of peers, and what it gives them.

@@ -1,6 +1,5 @@
 internal import BFTCore
 internal import Configuration
-internal import CoreKit
 internal import GossipCore
 internal import LaneStorage
 internal import MemoryCore

@@ -1,5 +1,3 @@
-internal import ControlCore
-internal import CoreKit
 internal import LaneStorage
 internal import NodeCore
 internal import Platform

@@ -3,7 +3,6 @@ internal import LedgerStorage
 internal import Platform
 internal import Primitives
 internal import Reactor
-internal import Records
 internal import Synchronization
 internal import VoteStorage
 

@@ -1,6 +1,5 @@
 internal import Configuration
 internal import Crypto
-internal import MemoryStorage
 internal import Primitives
 
 /// The location of a node's memory store, and the secret that encrypts the keys in it.

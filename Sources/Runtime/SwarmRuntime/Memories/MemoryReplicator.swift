@@ -1,7 +1,5 @@
 internal import Configuration
-internal import ControlCore
 internal import CoreKit
-internal import Crypto
 internal import GossipCore
 internal import LaneStorage
 internal import Memories
@@ -16,7 +14,6 @@ internal import Reactor
 internal import Records
 internal import ServiceKit
 internal import SwarmState
-internal import Telemetry
 
 /// The part of a node that serves memories: it runs the engine and its replication core on their
 /// thread, and connects them to the other members.

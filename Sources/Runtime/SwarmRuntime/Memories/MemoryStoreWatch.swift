@@ -1,11 +1,8 @@
-internal import Configuration
-internal import CoreKit
 internal import Database
 internal import LaneStorage
 internal import MemoryStorage
 internal import Platform
 internal import Primitives
-internal import Reactor
 internal import ServiceKit
 internal import Telemetry
 

@@ -1,6 +1,5 @@
 internal import Configuration
 internal import Database
-internal import Glibc
 internal import LaneStorage
 internal import Platform
 internal import Telemetry

@@ -1,7 +1,6 @@
 internal import Configuration
 internal import Database
 internal import LaneStorage
-internal import MemoryStorage
 internal import Platform
 internal import ServiceKit
 internal import SwarmState

@@ -1,7 +1,6 @@
 internal import Platform
 package import Archives
 package import Configuration
-internal import Crypto
 internal import ExecutionCore
 internal import Primitives
 internal import Records

@@ -1,11 +1,9 @@
 internal import Platform
-internal import Archives
 internal import Configuration
 internal import Crypto
 internal import MemoryCore
 internal import MemoryStorage
 internal import Operations
-internal import Primitives
 internal import Records
 
 /// The memory stores of the founders of a restored cluster, while they are filled.

@@ -6,7 +6,6 @@ internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage
 internal import Primitives
-internal import Reactor
 internal import Records
 internal import SnapshotCore
 internal import SwarmState

@@ -5,8 +5,6 @@ internal import Crypto
 internal import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
-internal import LedgerStorage
-internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import Records

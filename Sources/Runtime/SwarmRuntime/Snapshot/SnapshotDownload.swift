@@ -1,5 +1,4 @@
 internal import Platform
-internal import BFTCore
 internal import Configuration
 internal import CoreKit
 internal import ExecutionCore

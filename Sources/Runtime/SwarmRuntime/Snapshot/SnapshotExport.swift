@@ -1,6 +1,4 @@
 internal import Platform
-internal import Configuration
-internal import ExecutionCore
 internal import LedgerStorage
 internal import Merkle
 internal import Primitives

@@ -1,5 +1,4 @@
 internal import Configuration
-internal import Crypto
 internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage

@@ -1,6 +1,5 @@
 package import QUICTransport
 package import SnapshotCore
-internal import CoreKit
 internal import Platform
 internal import Primitives
 internal import Wire

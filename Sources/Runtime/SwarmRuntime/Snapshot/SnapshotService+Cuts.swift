@@ -1,7 +1,6 @@
 internal import LedgerStorage
 internal import Records
 internal import Synchronization
-internal import Telemetry
 
 /// What others learn from snapshots. Whoever takes the oldest one finds at this node what follows
 /// it, so lanes are let go of up to its cut at most. Writing one reads all rows: that finds damage.

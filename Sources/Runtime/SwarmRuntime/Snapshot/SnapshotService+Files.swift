@@ -1,7 +1,6 @@
 internal import Configuration
 internal import LedgerStorage
 internal import Platform
-internal import Records
 internal import SnapshotCore
 internal import Synchronization
 internal import Telemetry

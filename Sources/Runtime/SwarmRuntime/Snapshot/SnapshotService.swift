@@ -6,7 +6,6 @@ internal import Records
 internal import SnapshotCore
 internal import Synchronization
 internal import Telemetry
-internal import Wire
 
 /// Makes snapshots of the ledger while it is executed, and answers those who fetch them.
 ///

@@ -1,4 +1,3 @@
-internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import LaneStorage

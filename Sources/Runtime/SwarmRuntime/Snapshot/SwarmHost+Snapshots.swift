@@ -1,6 +1,5 @@
 package import CoreKit
 internal import QUICTransport
-internal import Reactor
 internal import SnapshotCore
 internal import Wire
 
