@@ -28,7 +28,6 @@ package struct RepairLog: Sendable {
   /// The directory of the swarm.
   package let directory: String
 
-  /// Looks at the books of a directory.
   package init(directory: String) {
     self.directory = directory
   }

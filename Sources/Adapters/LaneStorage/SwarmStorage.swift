@@ -198,9 +198,6 @@ package final class SwarmStorage: Sendable {
     }
   }
 
-  /// Tells the owner of damage that was found in what was read.
-  package func report(_ damage: StorageDamage) { onDamage(damage) }
-
   /// A reader of its own for a thread that reads much; to be used by that thread alone.
   package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
     try Reader(directory: directory, cacheBytes: cacheBytes)

@@ -11,8 +11,6 @@ package struct LedgerScrubStep: Hashable, Sendable {
   package internal(set) var recordCount = 0
   /// What the rows among them are in the tree over all rows: only that tells which row is the last.
   package internal(set) var leaves: [TriePart.Leaf] = []
-  /// Whether the step ended a pass over everything.
-  package internal(set) var endsPass = false
 }
 
 /// Reads everything again while the ledger is in use, a little at a time, so that a disk that
@@ -66,19 +64,17 @@ package struct LedgerScrub: Sendable {
       result.findings += findings
       result.recordCount = 0
     }
-    if result.recordCount < limit { result.endsPass = advance() }
+    if result.recordCount < limit { advance() }
     return result
   }
 
-  /// Goes on to the next table; whether a pass has ended.
-  private mutating func advance() -> Bool {
+  /// Goes on to the next table.
+  private mutating func advance() {
     let tables = Table.allCases
     let next = (tables.firstIndex(of: table) ?? 0) + 1
     table = tables[next % tables.count]
     (scan, lastHash, lastHeight) = (table.scan, nil, nil)
-    guard next == tables.count else { return false }
-    passCount += 1
-    return true
+    if next == tables.count { passCount += 1 }
   }
 }
 

@@ -25,7 +25,6 @@ package struct MemoryRepair: Sendable {
   /// The directory of the databases.
   package let directory: String
 
-  /// Refers to the databases of a directory.
   package init(directory: String) {
     self.directory = directory
   }

@@ -45,22 +45,11 @@ package final class DiskReserve: Sendable {
   }
 
   /// Whether the disk is full, so that nothing new should be taken in.
-  package var isReleased: Bool {
-    phase.read { phase in
-      switch phase {
-      case .released: true
-      case .kept, .ended: false
-      }
-    }
-  }
+  package var isReleased: Bool { phase.read { $0 == .released } }
 
   /// Waits a moment for room; returns whether it is worth trying again.
   package func waitForRoom() -> Bool {
-    if release() { return true }
-    let isEnded = phase.wait(nanoseconds: DiskReserve.pauseNanoseconds) { phase -> Bool? in
-      if case .ended = phase { true } else { nil }
-    }
-    return isEnded == nil
+    release() || pause(DiskReserve.pauseNanoseconds)
   }
 
   /// Takes note that a write found no room, which its writer does not wait for.
@@ -69,6 +58,11 @@ package final class DiskReserve: Sendable {
   /// Lets writes that find no room fail from now on, because their owner stops.
   package func end() {
     phase.update { $0 = .ended }
+  }
+
+  /// Waits for a time; false as soon as the reserve has ended.
+  private func pause(_ nanoseconds: UInt64) -> Bool {
+    phase.wait(nanoseconds: nanoseconds) { $0 == .ended ? false : nil } ?? true
   }
 
   /// Gives the room free, once; returns whether this call did.
@@ -91,11 +85,7 @@ package final class DiskReserve: Sendable {
 
   /// Takes the room again as soon as there is enough.
   private func restore() {
-    while true {
-      let isOver = phase.wait(nanoseconds: 5 * DiskReserve.pauseNanoseconds) { phase -> Bool? in
-        if case .ended = phase { true } else { nil }
-      }
-      guard isOver == nil else { return }
+    while pause(5 * DiskReserve.pauseNanoseconds) {
       guard take() else { continue }
       let isKept = phase.update { phase in
         guard case .released = phase else { return false }

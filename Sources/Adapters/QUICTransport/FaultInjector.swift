@@ -1,3 +1,4 @@
+internal import Primitives
 import CPlatform
 import Reactor
 
@@ -28,7 +29,7 @@ struct FaultInjector {
   private var faults: [PeerKey: PeerFault] = [:]
   /// Where peers with faults were seen, for packets that belong to no connection.
   private var addresses: [SocketAddress: PeerKey] = [:]
-  private var random: Jitter
+  private var random: Xoshiro256
   /// By `due`; those before `head` have left.
   private var delayed: [Delayed] = []
   private var head = 0
@@ -41,7 +42,7 @@ struct FaultInjector {
   init(packetsMax: Int, bytesMax: Int) {
     self.packetsMax = packetsMax
     self.bytesMax = bytesMax
-    random = Jitter(seed: 0)
+    random = Xoshiro256(seed: 0)
   }
 
   /// Puts other faults in force; of several for one peer the last one counts.
@@ -49,7 +50,7 @@ struct FaultInjector {
     faults = [:]
     addresses = [:]
     for fault in list { faults[fault.key] = fault }
-    random = Jitter(seed: seed)
+    random = Xoshiro256(seed: seed)
   }
 
   func fault(for key: PeerKey) -> PeerFault? { faults[key] }

@@ -15,7 +15,6 @@ package struct PeerFault: Hashable, Sendable {
   /// How many of a million packets are lost, each way.
   package var lossMillionths: UInt32 = 0
 
-  /// Makes a fault that does nothing yet.
   package init(key: PeerKey) { self.key = key }
 
   /// A fault that cuts a peer off both ways.

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Telemetry
 import CPlatform
 import CQUIC
@@ -50,7 +51,7 @@ package final class QUICTransport {
   var targets: [PeerKey: DialTarget] = [:]
   /// Where a knock has led to this very node.
   var ownAddresses: Set<SocketAddress> = []
-  var jitter: Jitter
+  var jitter: Xoshiro256
   var nextConnectionNumber: UInt64 = 1
   var handshakesInbound = 0
   var dirty: [Connection] = []
@@ -82,7 +83,7 @@ package final class QUICTransport {
     self.loop = loop
     self.delegate = delegate
     self.log = log
-    jitter = Jitter(seed: configuration.jitterSeed)
+    jitter = Xoshiro256(seed: configuration.jitterSeed)
     injector = FaultInjector(
       packetsMax: configuration.delayedPacketsMax, bytesMax: configuration.delayedBytesMax)
     identity = try QUICTransport.makeIdentity(configuration)

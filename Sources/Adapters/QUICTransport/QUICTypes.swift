@@ -1,3 +1,4 @@
+package import Primitives
 package import Telemetry
 package import Reactor
 
@@ -225,3 +226,6 @@ extension QUICTransportDelegate {
     _ transport: QUICTransport, refusedBy id: PeerConnectionID, key: PeerKey
   ) {}
 }
+
+/// A node's raw Ed25519 public key (RFC 8032), by which connections know each other.
+package typealias PeerKey = Digest

@@ -17,7 +17,6 @@ package struct PreparedText: Sendable {
     meaning = TextVector(of: text)
   }
 
-  /// Takes what was stored.
   package init(terms: [UInt64], meaning: TextVector?) {
     self.terms = terms
     self.meaning = meaning

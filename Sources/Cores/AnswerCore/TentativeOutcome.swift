@@ -84,18 +84,6 @@ package struct AnswerGroup: Hashable, Sendable {
   package let count: Int
   /// Their part of the whole weight, or how likely they are right, in millionths, rounded down.
   package let shareMillionths: UInt32
-
-  package init(
-    key: AnswerKey, first: Int, representative: Int, weight: FixedPoint, count: Int,
-    shareMillionths: UInt32
-  ) {
-    self.key = key
-    self.first = first
-    self.representative = representative
-    self.weight = weight
-    self.count = count
-    self.shareMillionths = shareMillionths
-  }
 }
 
 /// What a set of answers amounts to: a pure function of them in integers.

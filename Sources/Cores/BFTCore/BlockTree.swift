@@ -20,7 +20,6 @@ struct BlockTree: Sendable {
   /// Blocks that are here, by the parent that they name.
   private var children = SortedMap<Digest, [Digest]>()
 
-  /// Holds nothing above the final block.
   init(above root: Digest) {
     self.root = root
   }

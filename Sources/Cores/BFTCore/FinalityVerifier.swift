@@ -42,7 +42,6 @@ package struct EpochValidators: Sendable {
   /// The validators of an earlier epoch of which this node lacks something.
   private var lacking: (epoch: UInt64, set: ValidatorSet)?
 
-  /// Knows nobody yet.
   package init(chain: ChainID) { self.chain = chain }
 
   /// The validators of an epoch, when it is one of the latest or something of it is lacking.

@@ -11,7 +11,6 @@ package struct SteadyClock: Hashable, Sendable {
   /// Whether it waits for the other clock.
   package private(set) var isAhead = false
 
-  /// Starts the clock.
   package init(milliseconds: UInt64, at instant: Instant) {
     self.milliseconds = milliseconds
     self.instant = instant

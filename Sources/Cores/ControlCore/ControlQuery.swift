@@ -56,11 +56,6 @@ package struct ControlAnswer: Hashable, Sendable {
     /// Webhooks, and whether there are more behind the last.
     case webhooks([Webhook], more: Bool)
   }
-
-  package init(revision: UInt64, content: Content) {
-    self.revision = revision
-    self.content = content
-  }
 }
 
 /// A key with its value.

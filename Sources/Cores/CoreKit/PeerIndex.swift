@@ -4,7 +4,6 @@ package struct PeerIndex: Hashable, Comparable, Sendable {
   /// The number.
   package let value: UInt16
 
-  /// Takes a number.
   package init(_ value: UInt16) {
     self.value = value
   }

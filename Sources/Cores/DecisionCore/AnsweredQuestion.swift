@@ -5,7 +5,6 @@ package struct ChosenAnswer: Hashable, Sendable {
   /// What it says.
   package let choice: Int
 
-  /// Notes an answer.
   package init(agent: Int, choice: Int) {
     self.agent = agent
     self.choice = choice

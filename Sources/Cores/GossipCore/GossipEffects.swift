@@ -8,7 +8,6 @@ package struct PullID: Hashable, Comparable, Sendable {
   /// The number.
   package let value: UInt64
 
-  /// Takes a number.
   package init(_ value: UInt64) {
     self.value = value
   }

@@ -30,7 +30,6 @@ package struct SpaceContents: Sendable {
   var observations: [CountKey: (stamp: OperationStamp, observation: MemoryObservation)] = [:]
   var effects: [MemoryPair: Effect] = [:]
 
-  /// Begins without memories.
   package init(space: SpaceID, owner: AgentID?) {
     self.space = space
     self.owner = owner

@@ -9,7 +9,6 @@ package struct SwarmIndex: Hashable, Sendable {
   /// The number.
   package let value: UInt8
 
-  /// Takes a number.
   package init(_ value: UInt8) {
     self.value = value
   }

@@ -59,7 +59,6 @@ package struct OperationFault: Error, Hashable, Sendable {
   /// What is wrong with it.
   package let rule: Rule
 
-  /// Names a field and the rule that it breaks.
   package init(_ field: Field, _ rule: Rule) {
     self.field = field
     self.rule = rule

@@ -13,7 +13,6 @@ package struct QuestionClosing: OperationBody {
 
   init() {}
 
-  /// Closes a question.
   package init(question: QuestionID, closer: AgentID?) {
     self.question = question
     self.closer = closer

@@ -26,7 +26,6 @@ package struct RequestRecord: OperationBody {
 
   package init() {}
 
-  /// Records a request.
   package init(
     agent: AgentID, request: KeyedRequestID, fingerprint: KeyedRequestID, operationCount: UInt32,
     result: String

@@ -13,7 +13,6 @@ package struct SessionsEnd: OperationBody {
 
   init() {}
 
-  /// Ends an agent's sessions.
   package init(agent: AgentID, beforeMilliseconds: UInt64) {
     self.agent = agent
     self.beforeMilliseconds = beforeMilliseconds

@@ -42,9 +42,6 @@ struct RaftDisk: Sendable {
   /// Whether a received snapshot is not yet durable: until then the log begins in the air.
   var isInstalling: Bool { installed != nil || inFlight.contains(where: \.isInstall) }
 
-  /// How many writes are under way.
-  var inFlightCount: Int { inFlight.count }
-
   /// Takes note that entries behind `index` are void.
   mutating func truncate(after index: UInt64) {
     persistedIndex = min(persistedIndex, index)

@@ -64,7 +64,6 @@ package struct RaftSettings: Hashable, Sendable {
   /// used: another one with every start.
   package var seed: UInt64
 
-  /// The defaults.
   package init(seed: UInt64) {
     self.seed = seed
   }

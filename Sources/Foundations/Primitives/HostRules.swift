@@ -27,7 +27,6 @@ package struct HostRules: Hashable, Sendable {
     }
   }
 
-  /// Allows nothing but what everybody reaches.
   package init(ownAddresses: [InternetAddress] = []) {
     self.ownAddresses = ownAddresses
   }

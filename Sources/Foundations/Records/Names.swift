@@ -31,7 +31,6 @@ public struct LaneID: Hashable, Comparable, Sendable {
   /// The name's bytes.
   public let digest: Digest
 
-  /// Takes a name as read from the wire.
   package init(digest: Digest) {
     self.digest = digest
   }
@@ -81,7 +80,6 @@ package struct SwarmID: Hashable, Sendable {
   /// The name's bytes.
   package let identifier: Identifier<SwarmKind>
 
-  /// Takes a name as read from the wire.
   package init(identifier: Identifier<SwarmKind>) {
     self.identifier = identifier
   }

@@ -79,7 +79,6 @@ package struct TableSchema: Hashable, Sendable {
     /// The type.
     package let type: ColumnType
 
-    /// Declares a column.
     package init(_ name: String, _ type: ColumnType) {
       self.name = name
       self.type = type

@@ -5,7 +5,6 @@ struct Tail<Element: Sendable>: Sendable {
   /// Elements at the front that are gone and still take room.
   private var goneCount = 0
 
-  /// Begins with what is there.
   init(_ elements: [Element] = []) {
     self.elements = elements
   }

@@ -86,7 +86,7 @@ package final class AgentAPI {
       }
     hub = WatchHub(service)
     subscriptions = MCPSubscriptions(service.backend)
-    service.backend.controlWatch = hub
+    service.backend.controlPlane.controlWatch = hub
   }
 
   /// Ends what would go on for ever, because the node is about to stop: watches and whatever
@@ -235,7 +235,7 @@ package final class AgentAPI {
       return .now(
         .stream(contentType: WatchHub.mediaType) { [self] sink in
           hub.watch(
-            watching.filter, after: watching.after ?? service.backend.controlRevision,
+            watching.filter, after: watching.after ?? service.backend.controlPlane.controlRevision,
             by: call.credentials, on: sink)
         })
     case .events(let asked): return .now(try follow(asked, arrival, call, values))

@@ -5,11 +5,6 @@ package struct ArchiveError: Error, Hashable, Sendable, CustomStringConvertible 
   /// What is wrong, and what would help where that is known.
   package let reason: String
 
-  package init(path: String, reason: String) {
-    self.path = path
-    self.reason = reason
-  }
-
   /// One line: `x.soar: it ends too early`.
   package var description: String { "\(path): \(reason)" }
 }

@@ -13,7 +13,6 @@ package struct NodeAccess: Hashable, Sendable {
   /// Both restrictions.
   package static let closed = NodeAccess(closesRegistration: true, closesReads: true)
 
-  /// Chooses the restrictions.
   package init(closesRegistration: Bool, closesReads: Bool) {
     self.closesRegistration = closesRegistration
     self.closesReads = closesReads

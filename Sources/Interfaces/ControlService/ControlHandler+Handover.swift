@@ -49,7 +49,7 @@ extension ControlHandler {
   private func askAgain(
     _ node: NodeID, isEdge: Bool, hasAnswered: Bool
   ) throws(APIProblem) -> Deferred<Void> {
-    let next = backend.now + Self.handoverPause
+    let next = clock.now + Self.handoverPause
     guard next + Self.handoverPause < context.deadline else {
       let state =
         hasAnswered
@@ -61,7 +61,7 @@ extension ControlHandler {
         pauseSeconds: 1)
     }
     let pause: Deferred<Void> = .later { done in
-      backend.wait(for: .control, until: next) {
+      clock.wait(for: .control, until: next) {
         Void?.none
       } completion: { _ in
         done(.success(()))

@@ -155,12 +155,12 @@ extension ControlHandler {
       name: try context.controlName(), lease: try Self.given(request.lease),
       end: context.start + .milliseconds(UInt64(milliseconds)))
     return try order(taking(claim, milliseconds)).then { result throws(APIProblem) in
-      guard context.options.idempotencyKey != nil, backend.rules >= 2,
+      guard context.options.idempotencyKey != nil, clock.rules >= 2,
         case .lockQueued = result.outcome
       else { return try take(result, claim) }
       // What a name stands for may have been done for a former client, which left, and whose wait
       // ends: this one makes a wait of its own.
-      let left = claim.end.since(min(backend.now, claim.end)).nanoseconds / 1_000_000
+      let left = claim.end.since(min(clock.now, claim.end)).nanoseconds / 1_000_000
       return try submit(taking(claim, UInt32(max(1, left))), named: nil, until: context.deadline)
         .then {
           result throws(APIProblem) in try take(result, claim)
@@ -170,7 +170,7 @@ extension ControlHandler {
 
   /// The command that takes a lock, or waits for it for so long.
   private func taking(_ claim: Claim, _ milliseconds: UInt32) -> ControlOperation {
-    guard backend.rules >= 2, milliseconds > 0 else {
+    guard clock.rules >= 2, milliseconds > 0 else {
       return .acquireLock(name: claim.name, lease: claim.lease, wait: milliseconds > 0)
     }
     return .awaitLock(name: claim.name, lease: claim.lease, milliseconds: milliseconds)
@@ -207,9 +207,9 @@ extension ControlHandler {
   /// Waits until the state here says that the lease has the lock, or is in line no more.
   private func waitInLine(_ claim: Claim) -> Deferred<WaitEnd?> {
     .later { done in
-      var due = backend.now + Self.lookSpan
+      var due = clock.now + Self.lookSpan
       var seen: UInt64?
-      backend.wait(for: .lock, until: claim.end) { () -> WaitEnd? in
+      clock.wait(for: .lock, until: claim.end) { () -> WaitEnd? in
         // The line can be long, and turns are many: it is looked at when something has changed.
         if seen != backend.controlRevision {
           seen = backend.controlRevision
@@ -217,8 +217,8 @@ extension ControlHandler {
           if let lock, lock.holder == claim.lease { return .held(token: lock.token) }
           if lock?.waiters.contains(claim.lease) != true { return .gone }
         }
-        guard due <= backend.now else { return nil }
-        due = backend.now + Self.lookSpan
+        guard due <= clock.now else { return nil }
+        due = clock.now + Self.lookSpan
         return context.hasLeft() || plane.access.refusal(of: context.credentials) != nil
           ? .left : nil
       } completion: {
@@ -232,9 +232,9 @@ extension ControlHandler {
   private func giveUp(
     _ claim: Claim, wait: UInt64, isAbandoned: Bool
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
-    let end = backend.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
+    let end = clock.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
     let leaving: ControlOperation =
-      if backend.rules >= 2 {
+      if clock.rules >= 2 {
         .endWait(name: claim.name, lease: claim.lease, wait: wait, isAbandoned: isAbandoned)
       } else {
         .cancelWait(name: claim.name, lease: claim.lease)

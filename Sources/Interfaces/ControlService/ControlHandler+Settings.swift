@@ -116,7 +116,7 @@ extension ControlHandler {
     let (operation, value) =
       name == RecipientSetting.name
       ? try Self.recipients(request) : try setting(request, named: name)
-    try backend.requireRules(operation.rules, "\(name) can be set")
+    try clock.requireRules(operation.rules, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }
 

@@ -13,12 +13,14 @@ package struct ControlHandler {
     self.context = context
   }
 
-  var backend: any ControlBackend & ClockBackend { plane.backend }
+  var backend: any ControlBackend { plane.backend }
+  var clock: any ClockBackend { plane.clock }
 }
 
 /// The state that the requests to the control plane share.
 package final class ControlPlaneState {
-  unowned let backend: any ControlBackend & ClockBackend
+  unowned let backend: any ControlBackend
+  unowned let clock: any ClockBackend
   let access: AccessControl
   /// Counts commands against the rate limits.
   let writer: LaneWriter
@@ -28,9 +30,10 @@ package final class ControlPlaneState {
   var transfers: [KeyedTransfer] = []
 
   package init(
-    backend: any ControlBackend & ClockBackend, access: AccessControl, writer: LaneWriter
+    backend: any ControlBackend, clock: any ClockBackend, access: AccessControl, writer: LaneWriter
   ) {
     self.backend = backend
+    self.clock = clock
     self.access = access
     self.writer = writer
   }

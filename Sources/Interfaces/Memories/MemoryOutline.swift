@@ -31,7 +31,6 @@ struct MemoryOutline: Sendable {
     self.value = value
   }
 
-  var session: String { value["session"]?.string ?? "" }
   var rewardMillionths: Int64? { value["reward"]?.fixedPoint(scale: 6) }
   var isSuccess: Bool? { value["success"]?.bool }
 

@@ -39,7 +39,6 @@ package struct SpaceQuery: Equatable, Sendable {
   /// position, and its places in a list are a time and the two halves of a memory's id.
   package var isExtended = true
 
-  /// Asks something of a space.
   package init(_ space: SpaceID, _ matter: Matter, atMilliseconds: UInt64) {
     self.space = space
     self.matter = matter

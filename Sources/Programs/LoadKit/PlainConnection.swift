@@ -23,7 +23,6 @@ package final class PlainConnection {
   private var reader = ResponseReader()
   private var buffer = [UInt8](repeating: 0, count: 64 << 10)
 
-  /// Connects only when a request is sent.
   package init(_ address: PlainAddress) { self.address = address }
 
   /// Sends an HTTP request and waits for its response.

@@ -118,11 +118,7 @@ package enum AdminCommand: Equatable, Sendable {
 
   private static func fault(_ object: AdminObject) throws(AdminCommandError) -> PeerFault {
     try object.expect(["peer", "block", "delayMilliseconds", "jitterMilliseconds", "lossPercent"])
-    let digest = try digest(object, "peer")
-    guard let key = PeerKey(digest.bytes) else {
-      throw AdminCommandError("\(object.name).peer is not a node key")
-    }
-    var fault = PeerFault(key: key)
+    var fault = PeerFault(key: try digest(object, "peer"))
     let (blocksIn, blocksOut) = try object.block()
     fault.blocksIn = blocksIn
     fault.blocksOut = blocksOut

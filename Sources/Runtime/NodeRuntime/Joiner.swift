@@ -48,15 +48,14 @@ final class Joiner: VisitingDelegate {
 
   private func run() throws {
     let any = ticket.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
-    guard let bind = SocketAddress(any), let target = SocketAddress(ticket.address.description),
-      let key = PeerKey(ticket.introducer.key.bytes)
+    guard let bind = SocketAddress(any), let target = SocketAddress(ticket.address.description)
     else { throw StartError("cannot connect to the address in the join token") }
     let quic = QUICConfiguration(
       identitySeed: ticket.guestSeed.bytes, bindAddresses: [bind], jitterSeed: loop.now())
     let transport = try QUICTransport(
       configuration: quic, loop: loop, delegate: self, log: TransportLog.sink(logger))
     loop.schedule(at: loop.now() + 30_000_000_000) { [loop] in loop.stop() }
-    transport.connect(to: target, expecting: key)
+    transport.connect(to: target, expecting: ticket.introducer.key)
     try loop.run()
     transport.shutdown { [loop] in loop.stop() }
     try loop.run()

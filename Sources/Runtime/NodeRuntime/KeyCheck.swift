@@ -28,7 +28,8 @@ final class KeyCheck: VisitingDelegate {
   /// Throws when the node's key is in use at another address that is known for it.
   static func run(_ configuration: NodeConfiguration) throws {
     let places = places(of: configuration).compactMap { SocketAddress($0) }
-    guard !places.isEmpty, let key = PeerKey(configuration.node.key.bytes) else { return }
+    guard !places.isEmpty else { return }
+    let key = configuration.node.key
     let loop = try EventLoop()
     let seed = Entropy.digest().bytes
     var checks: [(check: KeyCheck, transport: QUICTransport)] = []

@@ -37,7 +37,6 @@ extension NodeHost {
   var settings: ControlSettings { ask { $0.control.state.settings } }
   func isSuspended(_ agent: AgentID) -> Bool { ask { $0.control.state.isSuspended(agent) } }
   var controlRevision: UInt64 { ask { $0.control.state.revision } }
-  var rules: UInt16 { main.rules }
 
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
     ask { $0.control.state.events(after: revision, matching: filter, limit: limit) }

@@ -72,10 +72,10 @@ final class SnapshotClient: VisitingDelegate {
 
   private func dial(_ transport: QUICTransport) {
     var targets = configuration.genesis.voters.filter { $0.node != configuration.node }
-      .map { ($0.node.key.bytes, $0.transport.description) }
-    targets += KnownPeers.read(configuration).entries.map { ($0.key.key.bytes, $0.value) }
-    for (bytes, address) in targets where address != NetworkAddress.nowhere.description {
-      guard let key = PeerKey(bytes), let target = SocketAddress(address),
+      .map { ($0.node.key, $0.transport.description) }
+    targets += KnownPeers.read(configuration).entries.map { ($0.key.key, $0.value) }
+    for (key, address) in targets where address != NetworkAddress.nowhere.description {
+      guard let target = SocketAddress(address),
         !connections.contains(where: { $0.key == key })
       else { continue }
       connections.append((key, nil))

@@ -40,8 +40,6 @@ package protocol NodeFacts: ControlBackend {
   var status: NodeStatus { get }
   /// The node's troubles.
   var troubles: [TroubleReport] { get }
-  /// The members in ascending order.
-  var members: [MemberStatus] { get }
   /// The node's last hour.
   var history: NodeHistory { get }
   /// The version of the program.

@@ -41,7 +41,9 @@ final class ControlLog {
   }
 }
 
-extension TestNode {
+extension TestNode: ControlBackend {
+  var controlPlane: any ControlBackend { self }
+
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent,
     completion: @escaping (ControlReply) -> Void

@@ -48,7 +48,6 @@ package struct WebhookReason: Hashable, Sendable {
   /// The number.
   package let code: UInt16
 
-  /// Takes a status or another number.
   package init(code: UInt16) { self.code = code }
 
   /// Nobody could be connected to.
@@ -111,7 +110,6 @@ package struct WebhookProgress: Hashable, Sendable {
   /// The last wish to send again what has failed that was fulfilled.
   package var answered: UInt64 = 0
 
-  /// Begins behind a cursor.
   package init(cursor: String) { self.cursor = cursor }
 }
 

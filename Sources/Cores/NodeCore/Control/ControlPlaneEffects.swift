@@ -16,12 +16,6 @@ package struct ControlPlaneEffects: Sendable {
     package let message: ControlMessage
     /// Whether it may be lost and overtaken: it is small, and the next one makes it worthless.
     package let isDatagram: Bool
-
-    package init(peer: PeerIndex, message: ControlMessage, isDatagram: Bool) {
-      self.peer = peer
-      self.message = message
-      self.isDatagram = isDatagram
-    }
   }
 
   /// A state to be encoded, on whatever thread; it shares its memory with the live one.

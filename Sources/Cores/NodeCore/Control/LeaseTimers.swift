@@ -13,9 +13,6 @@ struct LeaseTimers: Sendable {
   /// When the first lease ends, or a void entry stands; `nil` when nothing is armed.
   var nextDue: Instant? { deadlines.nextDue }
 
-  /// How many leases are armed.
-  var count: Int { armed.count }
-
   /// Lets a lease end at an instant unless it is armed anew.
   mutating func arm(_ lease: LeaseID, renewals: UInt64, at due: Instant) {
     armed[lease] = renewals

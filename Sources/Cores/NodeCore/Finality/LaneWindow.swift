@@ -28,7 +28,6 @@ package struct CutRoom: Sendable {
   /// Bytes of bodies that are left.
   package private(set) var bytes: Int
 
-  /// Room for so much.
   package init(operations: Int, bytes: Int) {
     self.operations = operations
     self.bytes = bytes

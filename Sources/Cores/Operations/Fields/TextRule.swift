@@ -66,7 +66,7 @@ struct TextRule {
     switch form {
     case .line, .manyLines: break
     case .word:
-      guard text.utf8.allSatisfy(AddressRule.isWordByte) else {
+      guard text.utf8.allSatisfy(\.isPortableNameByte) else {
         throw OperationFault(field, .notAWord)
       }
     case .hostAndPort:

@@ -20,7 +20,6 @@ package struct MemoryRestoration: OperationBody {
 
   init() {}
 
-  /// Restores the text of a memory.
   package init(agent: AgentID, space: SpaceID, memory: MemoryID, copy: MemoryID) {
     self.agent = agent
     self.space = space

@@ -146,7 +146,6 @@ package struct SpaceErasure: OperationBody {
 
   init() {}
 
-  /// Confirms that nothing is left of a space.
   package init(space: SpaceID) {
     self.space = space
   }

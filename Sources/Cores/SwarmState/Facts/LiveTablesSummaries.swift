@@ -30,7 +30,6 @@ package struct Score: Hashable, Sendable {
   /// How many of those are right.
   package let correct: UInt32
 
-  /// Counts an agent's answers.
   package init(answersCounted: UInt32, resolvedAnswers: UInt32, correct: UInt32) {
     self.answersCounted = answersCounted
     self.resolvedAnswers = resolvedAnswers
@@ -171,7 +170,6 @@ package struct QuestionOutcome: Hashable, Sendable {
   /// the outcome's groups are indices into it.
   package let agents: [AgentID]
 
-  /// Puts an outcome and its agents together.
   package init(outcome: TentativeOutcome, agents: [AgentID]) {
     self.outcome = outcome
     self.agents = agents
@@ -231,20 +229,4 @@ package struct LiveCounts: Hashable, Sendable {
   package let operations: Int
   /// Those of them that broke a rule and changed nothing: not part of the state.
   package let ignored: Int
-
-  /// Counts what tables hold.
-  package init(
-    agents: Int, questions: Int, answers: Int, resolutions: Int, members: Int,
-    collections: Int, records: Int, operations: Int, ignored: Int
-  ) {
-    self.agents = agents
-    self.questions = questions
-    self.answers = answers
-    self.resolutions = resolutions
-    self.members = members
-    self.collections = collections
-    self.records = records
-    self.operations = operations
-    self.ignored = ignored
-  }
 }

@@ -146,9 +146,4 @@ package struct RecordRequestSummary: Hashable, Sendable {
   package let fingerprint: RecordRequestID
   /// The operation.
   package let stamp: OperationStamp
-
-  package init(fingerprint: RecordRequestID, stamp: OperationStamp) {
-    self.fingerprint = fingerprint
-    self.stamp = stamp
-  }
 }

@@ -14,7 +14,6 @@ package struct RulesInForce: Hashable, Sendable {
     /// What counts of the operations that they brought is stamped later.
     package let time: HybridTime
 
-    /// Notes a rise.
     package init(rules: UInt16, time: HybridTime) {
       self.rules = rules
       self.time = time

@@ -19,7 +19,6 @@ package struct ControlWrite: Sendable {
   /// Entries up to this index are not needed any more, and may stay.
   package var compactedThrough: UInt64?
 
-  /// An empty step.
   package init(sequence: UInt64) {
     self.sequence = sequence
   }

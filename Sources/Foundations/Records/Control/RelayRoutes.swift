@@ -40,11 +40,6 @@ package struct RelayRoutes: Hashable, Sendable {
   /// The duties by origin. An origin without an entry reaches everybody without help from here.
   package var duties: SortedMap<NodeID, RelayDuty>
 
-  package init(own: [RelayBranch]?, duties: SortedMap<NodeID, RelayDuty>) {
-    self.own = own
-    self.duties = duties
-  }
-
   /// Every node pushes to every other one, and nobody hands anything on.
   package static let direct = RelayRoutes(own: nil, duties: SortedMap())
 

@@ -6,7 +6,6 @@ package struct ChainID: Hashable, Sendable {
   /// The name's bytes.
   package let digest: Digest
 
-  /// Takes a name as read from the wire.
   package init(digest: Digest) {
     self.digest = digest
   }

@@ -29,7 +29,6 @@ package struct PageOrigins {
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 
-  /// Allows some origins beside the node's own.
   package init(allowed: [String]) {
     self.allowed = allowed
   }

@@ -88,7 +88,7 @@ package final class WatchHub: ControlWatching {
   private func wake(at instant: Instant) {
     if let wakeAt, wakeAt <= instant { return }
     wakeAt = instant
-    backend.wakeControlWatch(at: instant)
+    backend.controlPlane.wakeControlWatch(at: instant)
   }
 
   // MARK: Watches
@@ -159,7 +159,7 @@ package final class WatchHub: ControlWatching {
         return
       }
       watch.stalledSince = nil
-      let answer = backend.events(
+      let answer = backend.controlPlane.events(
         after: watch.position, watch.filter, limit: WatchHub.batchMax)
       guard case .events(let records, let through) = answer else {
         if case .compacted(let oldest) = answer { end(watch, compactedAt: oldest) }
@@ -172,7 +172,7 @@ package final class WatchHub: ControlWatching {
       }
       if !records.isEmpty { write(text, to: watch) }
       counters.events += UInt64(records.count)
-      if through >= backend.controlRevision { return }
+      if through >= backend.controlPlane.controlRevision { return }
     }
   }
 
@@ -187,7 +187,7 @@ package final class WatchHub: ControlWatching {
   /// Bookmarks from a partitioned node would keep its clients from failing over, so its watches
   /// end too. Two checks without a leader tell that from an election.
   private func showLife(at now: Instant) {
-    let isLeaderless = backend.controlStatus.leader == nil
+    let isLeaderless = backend.controlPlane.controlStatus.leader == nil
     let isCutOff = isLeaderless && wasLeaderless
     wasLeaderless = isLeaderless
     for watch in watches {

@@ -13,8 +13,11 @@ package import SwarmState
 /// Everything is called on the loop thread, and completions are called there too, once each, never
 /// before the call that takes them has returned.
 package protocol AgentBackend: AccessBackend, TableBackend, ReadBackend, FeedBackend, NodeBackend,
-  ControlBackend, MemoryLaneBackend
-{}
+  MemoryLaneBackend
+{
+  /// The control plane of the node, which all its swarms share.
+  var controlPlane: any ControlBackend { get }
+}
 
 /// Lookups of a swarm's state, answered from memory.
 package protocol TableBackend: AnyObject {
@@ -118,7 +121,6 @@ package struct TicketFault: Error, Sendable {
   /// The reason, to be shown to the operator.
   package var reason: String
 
-  /// Gives the reason.
   package init(reason: String) {
     self.reason = reason
   }

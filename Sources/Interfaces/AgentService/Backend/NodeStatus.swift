@@ -16,7 +16,6 @@ package struct NodeHealth: Sendable {
   /// How many bundles the connected peer that lacks most of them lacks.
   package var behindBundles: UInt64
 
-  /// Collects what waits.
   package init(
     version: String, pendingWrites: Int, pendingReads: Int, pendingBundles: Int,
     behindBundles: UInt64
@@ -74,7 +73,6 @@ package struct NodeStatus: Sendable {
   /// Bytes of the database and its log.
   package var storageBytes: UInt64
 
-  /// Collects a status.
   package init(
     node: NodeID, cluster: ClusterID, swarm: String, version: String, startedMilliseconds: UInt64,
     frontier: Frontier, syncedFrontier: Frontier, lanesRoot: Digest, rowsDigest: Digest,

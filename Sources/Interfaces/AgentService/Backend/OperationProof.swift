@@ -45,7 +45,6 @@ package struct OperationProof: Hashable, Sendable {
   /// The root over all lanes.
   package var lanesRoot: Digest
 
-  /// Collects the parts of a proof.
   package init(
     operation: [UInt8], index: Int, operationCount: Int, operationPath: [Digest], header: [UInt8],
     signature: Signature, node: NodeID, lane: LaneID, number: UInt64, laneCount: UInt64,

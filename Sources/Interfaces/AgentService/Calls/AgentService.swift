@@ -37,7 +37,7 @@ package final class AgentService {
   package let access: AccessControl
   private(set) lazy var writer = LaneWriter(backend: backend, history: reader, finality: finality)
   private(set) lazy var control = ControlPlaneState(
-    backend: backend, access: access, writer: writer)
+    backend: backend.controlPlane, clock: backend, access: access, writer: writer)
   let metrics = CompatibilityMetrics()
   let outcomes: OutcomeService
   let reader: RowReader
@@ -104,7 +104,8 @@ package final class AgentService {
     }
     if isReadOnly, endpoint.use == .lane || endpoint.use == .command {
       throw APIProblem(
-        readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.members)
+        readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.controlPlane.members
+      )
     }
     if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
     try call.checkSession(for: endpoint.name, values)

@@ -57,7 +57,7 @@ struct SessionHandler: TableHandler {
   var context: RequestContext
 
   var backend: any TableBackend & AccessBackend { handle.service.backend }
-  var members: [MemberStatus] { handle.service.backend.members }
+  var members: [MemberStatus] { handle.service.backend.controlPlane.members }
 }
 
 /// The handler of questions, answers and debates.
@@ -70,7 +70,7 @@ struct QuestionHandler: TableHandler {
   var finality: (any LedgerBackend)? { handle.service.finality }
   var feedPosition: SwarmPosition { handle.service.events.position }
   var metrics: CompatibilityMetrics { handle.service.metrics }
-  var members: [MemberStatus] { handle.service.backend.members }
+  var members: [MemberStatus] { handle.service.backend.controlPlane.members }
 
   /// The question, if this node knows it.
   func knownQuestion() throws(APIProblem) -> QuestionSummary {
@@ -102,7 +102,7 @@ struct NodeHandler: SwarmHandler {
   let context: RequestContext
 
   var backend: any NodeBackend & TableBackend & ClockBackend { handle.service.backend }
-  var controlStatus: ControlStatus { handle.service.backend.controlStatus }
+  var controlStatus: ControlStatus { handle.service.backend.controlPlane.controlStatus }
   var decisions: DecisionStatus { DecisionStatus(handle.service.outcomes.decisions) }
 }
 
@@ -111,7 +111,8 @@ struct WebhookHandler: SwarmHandler {
   let handle: ServiceHandle
   let context: RequestContext
 
-  var backend: any ControlBackend & ClockBackend { handle.service.backend }
+  var backend: any ControlBackend { handle.service.backend.controlPlane }
+  var clock: any ClockBackend { handle.service.backend }
   var control: ControlHandler { ControlHandler(handle.service.control, context) }
   var events: EventFeed { handle.service.events }
   var hosts: HostRules { handle.service.webhookHosts }

@@ -87,10 +87,10 @@ private struct ClusterNews: DescribedObject {
 
   init(_ service: AgentService) {
     let peers = service.backend.status.peers
-    members = service.backend.members.map { member in
+    members = service.backend.controlPlane.members.map { member in
       MemberNews(member: member, peer: peers.first { $0.node == member.node })
     }
-    leader = service.backend.controlStatus.leader
+    leader = service.backend.controlPlane.controlStatus.leader
     troubles = service.backend.troubles
     finalHeight = service.finality?.ledgerHead.finalized.height
   }

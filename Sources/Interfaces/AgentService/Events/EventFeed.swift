@@ -79,7 +79,7 @@ package final class EventFeed: FeedWatching {
 
   init(of service: AgentService) {
     self.service = service
-    let revision = service.backend.controlRevision
+    let revision = service.backend.controlPlane.controlRevision
     revisions = (revision, revision)
     arrivals = EventFeed.stored(at: service)
   }
@@ -93,7 +93,7 @@ package final class EventFeed: FeedWatching {
     let forked = service.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
     return Arrivals(
       holding: frontier, height: service.finality?.ledgerHead.executedHeight ?? 0,
-      revision: backend.controlRevision, forked: forked)
+      revision: backend.controlPlane.controlRevision, forked: forked)
   }
 
   var backend: any AgentBackend { service.backend }
@@ -184,7 +184,7 @@ package final class EventFeed: FeedWatching {
   /// Accepts subscriptions again after `close`, starting from what the disk holds now.
   func reopen() {
     precondition(followerCount == 0, "a feed with \(followerCount) followers was reopened")
-    revisions = (backend.controlRevision, backend.controlRevision)
+    revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
     arrivals = EventFeed.stored(at: service)
     (emptyBlockCount, look, isClosed) = (0, nil, false)
     (speaking, queue, ahead, readers) = ([], [], [], [])

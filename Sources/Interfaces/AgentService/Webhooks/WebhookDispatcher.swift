@@ -43,7 +43,6 @@ package final class WebhookDispatcher {
   private var latest:
     (batch: EventBatch, parcels: [(type: String, parcel: WebhookDeliveryQueue.Payload)])?
 
-  /// Begins without webhooks.
   package init(for service: AgentService, at backend: any WebhookBackend) {
     self.service = service
     self.backend = backend
@@ -132,7 +131,7 @@ package final class WebhookDispatcher {
 
   private func submit(_ news: [WebhookNews], at now: Instant) {
     isSaving = true
-    service.backend.request {
+    service.backend.controlPlane.request {
       .submit($0, .noteWebhooks(news), name: nil, deadline: now + WebhookDispatcher.saveSpan)
     } completion: { [weak self] _ in
       guard let self else { return }
@@ -145,7 +144,7 @@ package final class WebhookDispatcher {
 
   private func compare(_ id: WebhookID) {
     guard let errand = errands[id] else { return }
-    guard case .webhook(let webhook?) = service.backend.answer(.webhook(id)).content,
+    guard case .webhook(let webhook?) = service.backend.controlPlane.answer(.webhook(id)).content,
       webhook.isOpen
     else {
       errand.stop()

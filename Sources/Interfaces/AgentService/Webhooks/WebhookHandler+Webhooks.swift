@@ -189,7 +189,7 @@ extension WebhookHandler {
   fileprivate func createWebhook(
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
-    guard backend.rules >= WebhookTerms.rules else {
+    guard clock.rules >= WebhookTerms.rules else {
       throw APIProblem(
         .notReady,
         "webhooks are available only after all nodes run version"
@@ -199,7 +199,7 @@ extension WebhookHandler {
     try requireKeyForWebhooks()
     try check(url: request.url)
     if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
-      try backend.requireRules(MemoryMetadata.keyRules, "this request is available")
+      try clock.requireRules(MemoryMetadata.keyRules, "this request is available")
     }
     let rooms = try Self.rooms(request.rooms)
     let cursor = try events.present(of: rooms, for: context.credentials)

@@ -7,7 +7,6 @@ package struct Property<Root>: Sendable {
   package let members: [Shape.Member]
   package let write: @Sendable (Root, inout JSONWriter) -> Void
 
-  /// Members that something else writes.
   package init(
     _ members: [Shape.Member], write: @escaping @Sendable (Root, inout JSONWriter) -> Void
   ) {

@@ -40,7 +40,6 @@ package struct APIProblem: Error {
   /// Further members, each a key and a finished JSON value.
   private var members: [(key: String, json: [UInt8])] = []
 
-  /// Refuses a request.
   package init(
     _ kind: ProblemKind, _ detail: String, headers: [(name: String, value: String)] = [],
     pauseSeconds: Int? = nil, causes: [Trouble] = []

@@ -31,7 +31,6 @@ package struct RequestContext {
   /// Whether the answer shows the receipts of a write that became final and was accepted.
   package var showsReceipts = true
 
-  /// Takes a request that an API has read.
   package init(
     by credentials: Credentials, seeing position: SwarmPosition,
     _ options: CallOptions, about names: [String], bytes: [UInt8], since start: Instant,

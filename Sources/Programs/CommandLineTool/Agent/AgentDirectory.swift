@@ -11,7 +11,6 @@ final class AgentDirectory {
   // Without the list, nodes are shown by id.
   private lazy var nodes = client.flatMap { try? NodeNames(asking: $0) } ?? NodeNames()
 
-  /// Takes names that are known.
   init(_ names: [String: String]) { self.names = names }
 
   /// Asks a node for names.

@@ -11,7 +11,6 @@ package struct LogTail {
   private var offset = 0
   private var inode: UInt = 0
 
-  /// Starts at the beginning of a file.
   package init(_ path: String) { self.path = path }
 
   /// The last `count` lines.

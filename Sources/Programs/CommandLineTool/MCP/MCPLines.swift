@@ -6,7 +6,6 @@ package struct MCPLines {
   private let read: () -> [UInt8]
   private var buffer: ArraySlice<UInt8> = []
 
-  /// Reads pieces until one is empty.
   package init(_ read: @escaping () -> [UInt8]) { self.read = read }
 
   /// The next line that is not empty, without its end; `nil` behind the last.

@@ -9,7 +9,6 @@ package struct Misspelling: Hashable, Sendable {
   /// The word.
   package let right: String
 
-  /// Pairs two words.
   package init(wrong: String, right: String) {
     self.wrong = wrong
     self.right = right

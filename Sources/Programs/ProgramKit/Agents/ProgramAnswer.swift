@@ -12,7 +12,6 @@ package struct ProgramAnswer: Equatable, Sendable {
   /// How sure the author is, from 0 to 1.
   package var confidence: JSONValue?
 
-  /// Puts the parts together.
   package init(
     value: String?, content: String? = nil, reasoning: String? = nil, confidence: JSONValue? = nil
   ) {

@@ -14,7 +14,6 @@ package struct ReportField<Subject>: Sendable {
   /// Reads it from a subject.
   package let read: @Sendable (Subject) -> FigureValue
 
-  /// Names a figure and says how it is read.
   package init(
     _ key: String, _ label: String? = nil, _ alignment: Table.Alignment = .right,
     _ read: @escaping @Sendable (Subject) -> FigureValue

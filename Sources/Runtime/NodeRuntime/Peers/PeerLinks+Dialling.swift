@@ -20,7 +20,7 @@ extension PeerLinks {
     addresses[configuration.node] = nil
     for (member, _) in dialled.entries where addresses[member] == nil {
       dialled[member] = nil
-      if let key = PeerKey(member.key.bytes) { transport.forget(key) }
+      transport.forget(member.key)
     }
     let families = transport.boundAddresses.map(\.family)
     // Half of the connections are for those who dial this node.
@@ -33,9 +33,7 @@ extension PeerLinks {
       guard address != NetworkAddress.nowhere.description else { continue }
       // What a member announces was written by somebody else: a name, or a family of addresses that
       // this node has no socket for.
-      guard let key = PeerKey(member.key.bytes), let target = SocketAddress(address),
-        families.contains(target.family)
-      else {
+      guard let target = SocketAddress(address), families.contains(target.family) else {
         logger.log(
           .warning, "cannot dial a peer's address",
           [LogField("peer", member.key.hexadecimal), LogField("address", address)])
@@ -43,7 +41,7 @@ extension PeerLinks {
       }
       // A connection that is up stays up: any member can announce any address, and a new one is
       // needed only once the old one has led nowhere.
-      transport.connect(to: target, expecting: key)
+      transport.connect(to: target, expecting: member.key)
     }
   }
 
@@ -91,9 +89,7 @@ extension PeerLinks {
   /// Goes back and forth between a voter's address in the genesis document and the one that was
   /// announced since: any member can announce a wrong one, and a voter may have moved.
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
-    guard let digest = Digest(key.bytes),
-      let voter = configuration.genesis.voter(NodeID(key: digest))
-    else { return }
+    guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
     let announced = dialled[voter.node].flatMap { SocketAddress($0) }
     let founding = voter.isFoundByName ? announced : SocketAddress(voter.transport.description)
     guard let other = address == founding ? announced : founding, other != address,

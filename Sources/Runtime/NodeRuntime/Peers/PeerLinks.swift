@@ -289,8 +289,7 @@ extension PeerLinks: QUICTransportDelegate {
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool {
-    guard let digest = Digest(key.bytes) else { return false }
-    let member = NodeID(key: digest)
+    let member = NodeID(key: key)
     return isMember(member) || node.isGuest(member)
   }
 
@@ -298,8 +297,7 @@ extension PeerLinks: QUICTransportDelegate {
     _ transport: QUICTransport, connected id: PeerConnectionID, key: PeerKey,
     address: SocketAddress, role: ConnectionRole
   ) {
-    guard let digest = Digest(key.bytes) else { return }
-    let member = NodeID(key: digest)
+    let member = NodeID(key: key)
     guard isMember(member) else { return }
     let index: PeerIndex
     if let known = indexes[member] {

@@ -13,7 +13,6 @@ extension SwarmHost {
   var isDiskFull: Bool { setup.reserve?.isReleased == true }
   package var status: NodeStatus { node.status }
   package var troubles: [TroubleReport] { node.troubles }
-  package var members: [MemberStatus] { node.members }
   package var history: NodeHistory { node.history }
   package var backups: BackupStatus { backup?.status ?? BackupStatus() }
 
@@ -28,33 +27,7 @@ extension SwarmHost {
   // MARK: The control plane
 
   package var rules: UInt16 { ask { $0.rules } }
-  package var controlStatus: ControlStatus { node.controlStatus }
-  package func answer(_ query: ControlQuery) -> ControlAnswer { node.answer(query) }
+  package var controlPlane: any ControlBackend { node }
   package var settings: ControlSettings { node.settings }
   package func isSuspended(_ agent: AgentID) -> Bool { node.isSuspended(agent) }
-  package var controlRevision: UInt64 { node.controlRevision }
-
-  package var controlWatch: (any ControlWatching)? {
-    get { node.controlWatch }
-    set { node.controlWatch = newValue }
-  }
-
-  package func wakeControlWatch(at instant: Instant) { node.wakeControlWatch(at: instant) }
-
-  package func request(
-    _ make: (ControlRequestID) -> ControlPlaneEvent,
-    completion: @escaping (ControlReply) -> Void
-  ) {
-    node.request(make, completion: completion)
-  }
-
-  package func events(
-    after revision: UInt64, _ filter: ControlFilter, limit: Int
-  ) -> ControlWatchAnswer {
-    node.events(after: revision, filter, limit: limit)
-  }
-
-  package func transferLeadership(to heir: NodeID?) {
-    node.transferLeadership(to: heir)
-  }
 }

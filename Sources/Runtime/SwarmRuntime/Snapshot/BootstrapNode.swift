@@ -81,9 +81,6 @@ final class BootstrapNode {
   /// Waits for the disk.
   func flush() throws { try storage.flush() }
 
-  /// A reader of the lanes.
-  func reader() throws -> Reader { try storage.makeReader() }
-
   /// Closes both databases.
   func close() throws {
     try state.close()
