@@ -13,7 +13,7 @@ import Testing
 
     func endTurn() {
       seen = waiting.count
-      if seen == 1 { waiting[0].respond(HTTPResponse(status: 200, text: "one")) }
+      if seen == 1 { waiting[0].respond(HTTPResponse(status: 200, body: Array("one".utf8))) }
     }
   }
 

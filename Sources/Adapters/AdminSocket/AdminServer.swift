@@ -144,7 +144,7 @@ package final class AdminServer {
       guard descriptor >= 0 else { return rest() }
       guard connections.count < limits.connectionsMax else {
         counters.connectionsRefused += 1
-        logger.log(.warning, "rejected an admin connection", [LogField("path", path)])
+        logger.log(.warning, "rejected an admin connection", ["path": path])
         _ = cplatform_close(descriptor)
         continue
       }
@@ -178,7 +178,7 @@ package final class AdminServer {
 
   func refuseLine(_ what: StaticString) {
     counters.linesRefused += 1
-    logger.log(.warning, what, [LogField("path", path)])
+    logger.log(.warning, what, ["path": path])
   }
 }
 

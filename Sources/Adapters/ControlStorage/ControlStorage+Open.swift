@@ -51,7 +51,7 @@ extension ControlStorage {
       if let torn = log.torn {
         logger.log(
           .warning, "discarded a torn write at the end of the Raft log",
-          [LogField("file", torn.file), LogField("offset", String(torn.end))])
+          ["file": torn.file, "offset": String(torn.end)])
       }
       var shared = ControlDisk.Shared()
       shared.observe(disk)
@@ -59,8 +59,7 @@ extension ControlStorage {
         disk, shared: shared, stepsMax: options.queuedStepsMax, bytesMax: options.queuedBytesMax,
         onDurable: onDurable
       ) { failure in
-        logger.log(
-          .error, "Raft storage failed; stopping", [LogField("cause", failure.description)])
+        logger.log(.error, "Raft storage failed; stopping", ["cause": failure.description])
         onFailure(failure)
       }
       let storage = ControlStorage(files: directory, life: disk.life, lock: lock, writer: writer)

@@ -21,14 +21,6 @@ package struct HTTPResponse: Sendable {
     self.body = body
   }
 
-  /// Makes an answer from text, UTF-8 unless `contentType` says otherwise.
-  package init(
-    status: Int, contentType: String = "text/plain; charset=utf-8", headers: [HTTPField] = [],
-    text: String
-  ) {
-    self.init(status: status, contentType: contentType, headers: headers, body: Array(text.utf8))
-  }
-
   /// Makes an answer from a finished JSON text. It ends its line, as terminals like it.
   package static func json(
     _ text: [UInt8], status: Int = 200, contentType: String = "application/json",

@@ -86,7 +86,7 @@ final class LaneScrubber: Sendable {
     guard outcome.isComplete else {
       let reason = outcome.interruption ?? "storage is closing"
       statistics.withLock { $0.interruptions += 1 }
-      logger.log(.warning, "the database scrub could not finish", [LogField("reason", reason)])
+      logger.log(.warning, "the database scrub could not finish", ["reason": reason])
       return .interrupted(reason)
     }
     statistics.withLock { statistics in

@@ -36,27 +36,20 @@ extension SwarmStorage {
       readers: parts.readers, scrubber: scrubber, onDurable: onDurable
     ) { failure in
       let cause = failure.underlying?.description ?? "none"
-      logger.log(
-        .error, "storage failed; stopping",
-        [LogField("step", failure.description), LogField("cause", cause)])
+      logger.log(.error, "storage failed; stopping", ["step": failure.description, "cause": cause])
       if let damage = failure.damage { onDamage(damage) }
       onFailure(failure)
     }
     logger.log(
       .info, "opened storage",
       [
-        LogField("directory", directory),
-        LogField("lanes", "\(content.lanes.count)"),
-        LogField("closed", "\(content.wasClosed)"),
-        LogField("rows", content.stateOrigin.name),
+        "directory": directory, "lanes": "\(content.lanes.count)", "closed": "\(content.wasClosed)",
+        "rows": content.stateOrigin.name,
       ])
     if case .damaged(let findings) = content.stateOrigin {
       logger.log(
         .warning, "the state database was corrupt; rebuilding it from the lanes",
-        [
-          LogField("file", "\(directory)/\(StateSchema.file)"),
-          LogField("found", findings.joined(separator: "; ")),
-        ])
+        ["file": "\(directory)/\(StateSchema.file)", "found": findings.joined(separator: "; ")])
     }
     return (storage, parts.recovery)
   }

@@ -31,9 +31,6 @@ package struct VerificationReport: Hashable, Sendable {
   /// Whether nothing is wrong.
   package var isSound: Bool { findingCount == 0 }
 
-  /// Time taken, in seconds.
-  package var seconds: Double { Double(nanoseconds) / 1_000_000_000 }
-
   /// One thing that is wrong.
   package struct Finding: Hashable, Sendable, CustomStringConvertible {
     /// What kind of thing.

@@ -147,7 +147,7 @@ package struct TreeCheckpointer {
       pausedCommits = TreeCheckpointer.pause
       logger.log(
         .warning, "cannot write the ledger's Merkle tree; keeping it in memory",
-        [LogField("reason", "\(error)")])
+        ["reason": "\(error)"])
       return nil
     }
   }

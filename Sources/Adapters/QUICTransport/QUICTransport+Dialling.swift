@@ -1,3 +1,4 @@
+internal import Primitives
 import CPlatform
 import CQUIC
 package import Reactor

@@ -91,8 +91,7 @@ extension VoteJournal {
         bytesMax: options.queuedBytesMax, onDurable: onDurable
       ) { failure in
         logger.log(
-          .error, "the vote journal failed; signing has stopped",
-          [LogField("cause", failure.description)])
+          .error, "the vote journal failed; signing has stopped", ["cause": failure.description])
         onFailure(failure)
       }
       return (VoteJournal(lock: lock, writer: writer), recovery)

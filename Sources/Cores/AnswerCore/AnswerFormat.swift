@@ -112,7 +112,6 @@ package struct AnswerFormat: Hashable, Sendable {
   /// as they are.
   package var toleranceMillionths: UInt64
 
-  /// Describes a form.
   package init(_ kind: Kind, unit: String = "", toleranceMillionths: UInt64 = 0) {
     type = TypeCode(kind, isLenient: false)
     self.unit = unit

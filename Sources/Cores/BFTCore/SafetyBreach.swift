@@ -11,7 +11,6 @@ package struct SafetyBreach: Hashable, Sendable {
   /// The certificate that this node's chain rests on, if it has one, and the one against it.
   package let certificates: [Certificate]
 
-  /// Joins the parts.
   package init(certificates: [Certificate]) {
     precondition(
       (1...SafetyBreach.certificatesMax).contains(certificates.count),

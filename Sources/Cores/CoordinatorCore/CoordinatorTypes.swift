@@ -24,7 +24,6 @@ package struct CoordinatorMember: Hashable, Sendable {
   /// How much it is wanted as a partition coordinator: the greatest is taken.
   package let priority: UInt32
 
-  /// Describes a member.
   package init(
     node: NodeID, region: String = "", zone: String = "", role: Role = .voter,
     priority: UInt32 = 0

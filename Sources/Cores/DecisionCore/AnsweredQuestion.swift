@@ -30,7 +30,6 @@ package struct AnsweredQuestion: Sendable {
   /// What is known of its truth.
   package var truth: DeclaredTruth
 
-  /// Describes a question.
   package init(choiceCount: Int, answers: [ChosenAnswer], truth: DeclaredTruth = .unknown) {
     precondition(
       answers.allSatisfy { $0.choice >= 0 && $0.choice < choiceCount },

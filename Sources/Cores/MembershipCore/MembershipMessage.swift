@@ -51,7 +51,6 @@ package struct MembershipMessage: Hashable, Sendable {
   /// News of members.
   package let updates: [MembershipUpdate]
 
-  /// Joins the parts.
   package init(incarnation: UInt64, load: UInt16, body: Body, updates: [MembershipUpdate]) {
     precondition(
       incarnation > 0 && incarnation <= MembershipUpdate.incarnationMax,

@@ -25,7 +25,6 @@ package struct MembershipUpdate: Hashable, Sendable {
   /// What is said.
   package let claim: Claim
 
-  /// Joins the parts.
   package init(node: NodeID, incarnation: UInt64, claim: Claim) {
     precondition(
       incarnation > 0 && incarnation <= MembershipUpdate.incarnationMax,

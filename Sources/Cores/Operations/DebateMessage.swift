@@ -29,7 +29,6 @@ package struct DebateMessage: OperationBody {
   /// Who speaks on which question; the new answer, without a stake; or why, in its `reasoning`.
   package var said: AnswerPosting
 
-  /// Says nothing yet.
   init(_ kind: DebateWordKind) {
     self.kind = kind
     said = AnswerPosting(form: kind == .revision ? AnswerFormat(.short) : nil)

@@ -20,7 +20,6 @@ package struct Resolution: OperationBody {
     self.aliases = aliases
   }
 
-  /// Describes a resolution.
   package init(
     question: QuestionID, resolver: AgentID, form: AnswerFormat? = nil, value: String,
     aliases: [String] = []

@@ -111,7 +111,6 @@ package struct SnapshotCut: Sendable {
   /// keys.
   private var bytes: [Int]
 
-  /// Begins with nothing.
   package init() {
     bytes = Array(repeating: 0, count: 1 << SnapshotLimits.depthMax)
   }

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// What somebody may have meant who wrote a word that is not known.
 enum GraphQLHint {
   /// The most words that are offered.
@@ -25,22 +27,10 @@ enum GraphQLHint {
   /// one word of the other; `nil` beyond the bound. Another case of any letters counts as one.
   private static func distance(_ one: String, _ other: String, upTo bound: Int) -> Int? {
     if one == other { return 0 }
-    let (a, b) = (Array(one.lowercased().utf8), Array(other.lowercased().utf8))
-    if a == b { return 1 }
-    guard abs(a.count - b.count) <= bound else { return nil }
-    var beforeLast: [Int] = []
-    var last = Array(0...b.count)
-    for i in 1...max(a.count, 1) where !a.isEmpty {
-      var row = [i]
-      for j in 1...max(b.count, 1) where !b.isEmpty {
-        var least = min(last[j] + 1, row[j - 1] + 1, last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1))
-        if i > 1, j > 1, a[i - 1] == b[j - 2], a[i - 2] == b[j - 1] {
-          least = min(least, beforeLast[j - 2] + 1)
-        }
-        row.append(least)
-      }
-      (beforeLast, last) = (last, row)
-    }
-    return last[b.count] <= bound ? last[b.count] : nil
+    let (a, b) = (one.lowercased(), other.lowercased())
+    if a.utf8.elementsEqual(b.utf8) { return 1 }
+    guard abs(a.utf8.count - b.utf8.count) <= bound else { return nil }
+    let distance = a.editDistance(to: b)
+    return distance <= bound ? distance : nil
   }
 }

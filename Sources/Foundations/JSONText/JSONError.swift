@@ -58,7 +58,6 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
   /// What is wrong, in words about the text; `nil` until the text has been looked at.
   private var finding: String?
 
-  /// Makes an error.
   package init(offset: Int, reason: Reason) {
     self.init(offset: offset, reason: reason, wanted: nil)
   }

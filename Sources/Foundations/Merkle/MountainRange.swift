@@ -17,7 +17,6 @@ package struct MountainRange: Hashable, Sendable {
   /// The roots of the complete subtrees, tallest first.
   package private(set) var peaks: [Digest]
 
-  /// Makes an empty range.
   package init() {
     count = 0
     peaks = []

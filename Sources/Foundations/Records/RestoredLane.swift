@@ -13,7 +13,6 @@ package struct RestoredLane: Sendable {
   /// What is known of the bundles after the base without a look at the disk.
   package let outline: LaneOutline
 
-  /// Joins the parts.
   package init(head: LaneHead, base: LaneHead? = nil, outline: LaneOutline) {
     let first = base?.number ?? 0
     precondition(

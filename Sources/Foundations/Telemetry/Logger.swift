@@ -79,6 +79,14 @@ package struct Logger: Sendable {
     sink(LogLine(level: .info, message: "audit", fields: fields))
   }
 
+  /// Writes a line with fields given by name.
+  package func log(
+    _ level: LogLevel, _ message: StaticString,
+    _ fields: @autoclosure () -> KeyValuePairs<String, String>
+  ) {
+    log(level, message, fields().map { LogField($0.key, $0.value) })
+  }
+
   /// Writes a line when its level is high enough; the fields are not evaluated otherwise.
   package func log(
     _ level: LogLevel, _ message: StaticString, _ fields: @autoclosure () -> [LogField] = []

@@ -21,7 +21,6 @@ package struct Responder {
   /// there are none.
   package let upgrade: ((WebSocketUpgrade) -> Int)?
 
-  /// Joins the ways.
   package init(
     park: @escaping () -> Bool, respond: @escaping (HTTPResponse) -> Void,
     stream: @escaping (String, [HTTPField]) -> any EventSink,

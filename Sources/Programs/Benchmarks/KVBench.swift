@@ -31,7 +31,6 @@ package struct KVBench: ClusterBenchmark {
   private let peer: PeerProgram?
   private let isSpread: Bool
 
-  /// Reads the options.
   package init(_ options: inout OptionReader) {
     nodes = options.nodes(default: 3)
     clientCounts =

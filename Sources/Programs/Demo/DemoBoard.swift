@@ -21,7 +21,6 @@ struct DemoBoard: Sendable {
   /// Whether the user wants no more.
   var isCancelled = false
 
-  /// Makes an empty board.
   init(questions: Int, agents: Int) {
     replies = Array(repeating: Array(repeating: nil, count: agents), count: questions)
   }

@@ -42,7 +42,6 @@ package struct FinalityDrill: Drill {
   private let downMilliseconds: Int
   private let gapMillisecondsMax: Int
 
-  /// Reads the options.
   package init(_ options: inout OptionReader) {
     nodes = options.nodes(
       "number of nodes, at least 4; the first ten validate", atLeast: 4, default: 4)

@@ -43,7 +43,7 @@ final class Joiner: VisitingDelegate {
         "node \(ticket.introducer.key.short) at \(ticket.address) did not admit this node: "
           + joiner.lastReason)
     }
-    logger.log(.info, "admitted", [LogField("by", ticket.introducer.key.hexadecimal)])
+    logger.log(.info, "admitted", ["by": ticket.introducer.key.hexadecimal])
   }
 
   private func run() throws {

@@ -119,12 +119,9 @@ extension NodeHost {
     case .member(let change):
       logger.log(
         .info, "member state changed",
-        [
-          LogField("node", change.node.key.short), LogField("was", "\(change.old)"),
-          LogField("is", "\(change.new)"),
-        ])
+        ["node": change.node.key.short, "was": "\(change.old)", "is": "\(change.new)"])
     case .coordination(let notice):
-      logger.log(.info, "coordination changed", [LogField("news", "\(notice)")])
+      logger.log(.info, "coordination changed", ["news": "\(notice)"])
     case .unusable(let reason):
       fail(reason)
     }
@@ -133,35 +130,27 @@ extension NodeHost {
   private func hear(_ notice: RaftNotice) {
     switch notice {
     case .role(let role, let term):
-      logger.log(
-        .info, "Raft role changed",
-        [
-          LogField("role", "\(role)"), LogField("term", "\(term)"),
-        ])
+      logger.log(.info, "Raft role changed", ["role": "\(role)", "term": "\(term)"])
     case .leader(let leader, let term):
       ledSince = leader == nil ? nil : moment.instant
       let member = leader.flatMap(core.control.node)
       history.note(leader: member, term: term, at: moment.instant)
       let name = member?.key.short ?? "none"
-      logger.log(
-        .info, "Raft leader changed",
-        [LogField("leader", name), LogField("term", "\(term)")])
+      logger.log(.info, "Raft leader changed", ["leader": name, "term": "\(term)"])
     case .breach(let breach, let from):
       controlBreaches += 1
       logger.log(
-        .warning, "a peer violated the Raft protocol",
-        [LogField("member", "\(from)"), LogField("breach", "\(breach)")])
+        .warning, "a peer violated the Raft protocol", ["member": "\(from)", "breach": "\(breach)"])
     case .stalled(let nanoseconds):
       logger.log(
-        .debug, "this process was not scheduled",
-        [LogField("milliseconds", "\(nanoseconds / 1_000_000)")])
+        .debug, "this process was not scheduled", ["milliseconds": "\(nanoseconds / 1_000_000)"])
     case .configuration, .configurationCommitted:
       // A removed member is dialled for as long as the Raft configuration has it.
       links.followMembers()
       fallthrough
     case .leaderForgotten, .quorumLost, .snapshotInstalled, .snapshotOffered, .transferAborted,
       .transferred:
-      logger.log(.info, "Raft event", [LogField("news", "\(notice)")])
+      logger.log(.info, "Raft event", ["news": "\(notice)"])
     }
   }
 

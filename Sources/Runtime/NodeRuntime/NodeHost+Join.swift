@@ -121,10 +121,7 @@ extension NodeHost {
       }
       logger.log(
         .info, "admitted a node",
-        [
-          LogField("node", verified.node.key.hexadecimal),
-          LogField("address", verified.transportAddress),
-        ])
+        ["node": verified.node.key.hexadecimal, "address": verified.transportAddress])
       grantRole(of: verified.guest, to: verified.node, id)
     }
   }

@@ -46,10 +46,7 @@ extension NodeHost {
     main.step(.finality(.proposeChange(added: change.added, removed: change.removed)))
     logger.log(
       .info, "consented to a validator change",
-      [
-        LogField("added", NodeHost.keys(change.added)),
-        LogField("removed", NodeHost.keys(change.removed)),
-      ])
+      ["added": NodeHost.keys(change.added), "removed": NodeHost.keys(change.removed)])
     let deadline = moment.instant + .seconds(5)
     main.wait(for: .level, until: deadline) { [unowned self] in
       consents(to: change, in: engine.epoch)
@@ -118,7 +115,7 @@ extension NodeHost {
       main.step(.finality(.resumeVoting))
       logger.log(
         .warning, "nullifying views in which this node may have voted, at the operator's request",
-        [LogField("epoch", "\(engine.epoch)"), LogField("from", "\(engine.view)")])
+        ["epoch": "\(engine.epoch)", "from": "\(engine.view)"])
     }
     return NodeHost.object { writer in
       writer.key("resumed")

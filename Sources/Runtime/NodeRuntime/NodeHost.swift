@@ -237,8 +237,7 @@ extension NodeHost: SwarmNode {
     guard swarm.index == .main else {
       guard case .fail(let reason) = change else { return onSwarmChange(swarm) }
       return logger.log(
-        .error, "a swarm has stopped",
-        [LogField("swarm", swarm.setup.name), LogField("reason", reason)])
+        .error, "a swarm has stopped", ["swarm": swarm.setup.name, "reason": reason])
     }
     switch change {
     case .changeMembers: return links.followMembers()

@@ -152,7 +152,7 @@ package final class NodeProcess {
     } catch {
       fault = "\(error)"
     }
-    logger.log(.error, "certificate not reloaded", [LogField("reason", fault)])
+    logger.log(.error, "certificate not reloaded", ["reason": fault])
   }
 
   /// Lets the node reach what outlives it.
@@ -176,17 +176,16 @@ package final class NodeProcess {
     logger.log(
       .info, "the node is up",
       [
-        LogField("node", configuration.node.key.hexadecimal),
-        LogField("cluster", configuration.cluster.digest.short),
-        LogField("quic", "\(node.links.transport.boundAddresses.map(\.description))"),
-        LogField("api", "\(configuration.settings.apiListen.host):\(http.port)"),
+        "node": configuration.node.key.hexadecimal, "cluster": configuration.cluster.digest.short,
+        "quic": "\(node.links.transport.boundAddresses.map(\.description))",
+        "api": "\(configuration.settings.apiListen.host):\(http.port)",
       ])
     let reload = configuration.settings.apiTLS.map { _ in { [unowned self] in reloadCertificate() }
     }
     _ = try TerminationSignals.watch(on: loop, reload: reload) {
       [loop, logger, service = node.service] signal in
 
-      logger.log(.info, "shutting down", [LogField("signal", "\(signal)")])
+      logger.log(.info, "shutting down", ["signal": "\(signal)"])
       service?.end()
       loop.stop()
     }

@@ -61,15 +61,14 @@ package enum NodeProgram {
         .error,
         isUp ? "the node is exiting: its disk is full" : "the node cannot start: its disk is full",
         [
-          LogField("directory", configuration.directory),
-          LogField("remedy", "free some disk space, then start the node again"),
-          LogField("reason", "\(error)"),
+          "directory": configuration.directory,
+          "remedy": "free some disk space, then start the node again", "reason": "\(error)",
         ])
       return 1
     }
     logger.log(
       .error, isUp ? "the node did not shut down cleanly" : "the node could not start",
-      [LogField("reason", "\(error)")])
+      ["reason": "\(error)"])
     return 1
   }
 }

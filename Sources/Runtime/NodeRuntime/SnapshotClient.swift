@@ -45,7 +45,7 @@ final class SnapshotClient: VisitingDelegate {
     timer = loop.makeTimer { [unowned self] in give(.deadline) }
     give(.deadline)
     let signals = try TerminationSignals.watch(on: loop) { [unowned self] signal in
-      logger.log(.info, "shutting down", [LogField("signal", "\(signal)")])
+      logger.log(.info, "shutting down", ["signal": "\(signal)"])
       failure = SnapshotDownload.Stopped()
       loop.stop()
     }
@@ -110,7 +110,7 @@ final class SnapshotClient: VisitingDelegate {
       let peer = connections[Int(ban.peer.value)]
       logger.log(
         .warning, "a peer sent an invalid snapshot",
-        [LogField("peer", peer.key.description), LogField("how", "\(ban.lie)")])
+        ["peer": peer.key.description, "how": "\(ban.lie)"])
       if let id = peer.id { transport?.disconnect(id) }
     }
   }

@@ -266,9 +266,8 @@ package final class SwarmHost {
       logger.log(
         .error, "a lane forked: its node signed two bundles with the same number",
         [
-          LogField("lane", proof.lane.digest.hexadecimal),
-          LogField("node", proof.first.header.node.key.hexadecimal),
-          LogField("number", "\(proof.number)"),
+          "lane": proof.lane.digest.hexadecimal, "node": proof.first.header.node.key.hexadecimal,
+          "number": "\(proof.number)",
         ])
       if proof.lane == machine.gossip.ownLane {
         fail(

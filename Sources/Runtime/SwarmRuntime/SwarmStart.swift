@@ -204,7 +204,7 @@ package enum SwarmStart {
     try write(&tables)
     try storage.flush()
     if total > 0 {
-      logger.log(.info, "replayed bundles into the tables", [LogField("bundles", "\(total)")])
+      logger.log(.info, "replayed bundles into the tables", ["bundles": "\(total)"])
     }
     return batch.sequence
   }

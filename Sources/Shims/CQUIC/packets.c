@@ -116,6 +116,4 @@ int64_t cquic_write_refusal(uint8_t *destination, size_t capacity, const cquic_h
                                               code, NULL, 0);
 }
 
-const char *cquic_library_version(void) { return ngtcp2_version(0)->version_str; }
-
 const char *cquic_error_text(int64_t error) { return ngtcp2_strerror((int)error); }

@@ -209,10 +209,6 @@ size_t cquic_connection_send_quantum(cquic_connection *connection) {
   return ngtcp2_conn_get_send_quantum(connection->library);
 }
 
-size_t cquic_connection_packet_bytes_max(cquic_connection *connection) {
-  return ngtcp2_conn_get_max_tx_udp_payload_size(connection->library);
-}
-
 size_t cquic_connection_stream_losses(cquic_connection *connection, int64_t stream) {
   return ngtcp2_conn_get_stream_loss_count(connection->library, stream);
 }

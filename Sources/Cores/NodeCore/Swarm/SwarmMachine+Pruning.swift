@@ -14,7 +14,6 @@ package struct PruningConfiguration: Hashable, Sendable {
   /// How long other writes have the disk for themselves between two steps.
   package var pause = TimeSpan.milliseconds(100)
 
-  /// Describes when.
   package init(keepMilliseconds: UInt64, absenceMilliseconds: UInt64, period: TimeSpan) {
     precondition(period > .zero, "a node that looks all the time what it can let go of")
     self.keepMilliseconds = keepMilliseconds

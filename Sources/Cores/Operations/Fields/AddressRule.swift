@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Rules for addresses of members: ASCII, with a port.
 enum AddressRule {
 

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// The rule for a text: its length, its control characters, its form, and that it says something.
 struct TextRule {
   /// What a text must be beyond its length.

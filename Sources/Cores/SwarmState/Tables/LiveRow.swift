@@ -8,7 +8,6 @@ internal import Records
 protocol LiveRow: Sendable {
   static var schema: TableSchema { get }
 
-  /// Says nothing yet.
   init()
 
   /// Visits the columns in order, those of the key first.

@@ -28,7 +28,6 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
     precondition(problem == nil, "a control configuration: \(problem ?? "")")
   }
 
-  /// Nobody.
   package init() {
     members = []
     voters = []

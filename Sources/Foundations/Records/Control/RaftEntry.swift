@@ -26,7 +26,6 @@ package struct RaftEntry: Hashable, Sendable, WireCodable {
   /// The bytes, as the kind defines them.
   package let payload: [UInt8]
 
-  /// Joins the parts.
   package init(term: UInt64, index: UInt64, kind: Kind, payload: [UInt8]) {
     precondition(index > 0, "an entry at index 0")
     precondition(

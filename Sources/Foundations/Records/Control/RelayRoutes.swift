@@ -11,7 +11,6 @@ package struct RelayBranch: Hashable, Sendable {
   /// What lies behind it.
   package let children: [RelayBranch]
 
-  /// Joins the parts.
   package init(node: NodeID, standIn: NodeID? = nil, children: [RelayBranch] = []) {
     precondition(standIn != node, "a node stands in for itself")
     self.node = node

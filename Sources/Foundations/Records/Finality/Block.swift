@@ -136,7 +136,6 @@ package struct Block: Hashable, Sendable {
   /// The header's digest.
   package let hash: Digest
 
-  /// Joins a header and a body.
   package init(header: BlockHeader, body: BlockBody) {
     self.header = header
     self.body = body

@@ -7,7 +7,6 @@ package struct FinalBlock: Hashable, Sendable {
   /// A quorum's `finalize` for exactly this block; `nil` when it is final through a descendant.
   package let certificate: Certificate?
 
-  /// Joins a block and its certificate.
   package init(block: Block, certificate: Certificate?) {
     if let statement = certificate?.statement {
       precondition(

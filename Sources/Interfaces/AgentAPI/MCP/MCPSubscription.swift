@@ -95,11 +95,11 @@ final class MCPSubscriptions {
   /// Subscriptions of one node; more are refused.
   static let countMax = 512
 
-  private unowned let backend: any AgentBackend
+  private unowned let backend: any ClockBackend
   private let alarm: MCPAlarm
   private var open: [MCPSubscription] = []
 
-  init(_ backend: any AgentBackend) {
+  init(_ backend: any ClockBackend) {
     self.backend = backend
     alarm = MCPAlarm(backend.requestWaits)
   }

@@ -17,13 +17,13 @@ final class Admission {
   let budget: ByteBudget
   /// Paces the serialization of what it has admitted.
   let pacer: Pacer
-  private unowned let backend: any AgentBackend
+  private unowned let backend: any ClockBackend
   private var waiting: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
   private var lastNumber: UInt64 = 0
   private var isLookDue = false
   private var refusedCount: UInt64 = 0
 
-  init(_ budget: ByteBudget, at backend: any AgentBackend) {
+  init(_ budget: ByteBudget, at backend: any ClockBackend) {
     self.budget = budget
     self.backend = backend
     pacer = Pacer(backend)

@@ -8,13 +8,13 @@ final class Pacer {
   /// The cost from which on further work waits for a later turn.
   private static let slice = 8_000
 
-  private unowned let backend: any AgentBackend
+  private unowned let backend: any ClockBackend
   /// Bounded by the requests that may be under way.
   private var waiting: [(cost: Int, work: () -> Void)] = []
   private var turn = Instant.origin
   private var spent = 0
 
-  init(_ backend: any AgentBackend) { self.backend = backend }
+  init(_ backend: any ClockBackend) { self.backend = backend }
 
   /// The cost of parsing and validating a GraphQL request.
   static func cost(ofRequestBytes count: Int) -> Int { 200 + min(count, 64 << 10) }

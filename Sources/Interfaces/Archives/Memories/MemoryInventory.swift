@@ -18,7 +18,6 @@ package struct MemoryInventory: Hashable, Sendable {
   /// The spaces that are incomplete in the chain that ends with this archive.
   package internal(set) var incompleteSpaces: UInt64 = 0
 
-  /// Counts nothing yet.
   package init(keyRecipients: [ArchiveRecipient]) {
     self.keyRecipients = Set(keyRecipients).sorted()
   }
@@ -57,7 +56,6 @@ package struct MemoryTrailer: Hashable, Sendable {
   /// The revision of the archive's control state, which the writer of the next one cannot decrypt.
   package var controlRevision: UInt64 = 0
 
-  /// Joins both.
   package init(_ inventory: MemoryInventory, _ gaps: MemoryGaps) {
     self.inventory = inventory
     self.inventory.incompleteSpaces = UInt64(gaps.spaces.count)

@@ -35,7 +35,6 @@ package struct MetricsText: Sendable {
   private var family = ""
   private var families: Set<String> = []
 
-  /// Makes an empty text.
   package init() {
     bytes.reserveCapacity(16_384)
   }

@@ -12,7 +12,6 @@ struct AgentCrowd: Sendable {
   /// Who was registered so far.
   private(set) var agents: [AgentRegistration] = []
 
-  /// Nobody yet.
   init(_ cluster: LocalCluster) {
     addresses = cluster.endpoints.compactMap(PlainAddress.init)
   }

@@ -59,7 +59,6 @@ package struct EtcdDialect: Dialect {
   private var arrived: [UInt8] = []
   private var hasMessage = false
 
-  /// Repeats requests in turn.
   package init(_ messages: [[UInt8]], to host: String) {
     self.messages = RequestCycle(messages)
     // Fields without any table: `:method POST`, `:scheme http`, then literals (RFC 7541).

@@ -66,7 +66,6 @@ package struct NATSDialect: Dialect {
   private let inbox: String
   private var arrived: [UInt8] = []
 
-  /// Repeats requests in turn.
   package init(_ requests: [[UInt8]], inbox: String) {
     self.requests = RequestCycle(requests)
     self.inbox = inbox

@@ -51,7 +51,6 @@ package struct RedisDialect: Dialect {
   private let replicas: Int
   private var arrived: [UInt8] = []
 
-  /// Repeats requests in turn.
   package init(_ requests: [[UInt8]], replicas: Int) {
     self.requests = RequestCycle(requests)
     self.replicas = replicas

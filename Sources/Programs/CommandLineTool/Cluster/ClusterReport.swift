@@ -17,7 +17,6 @@ package struct ClusterReport: Sendable {
     /// Its answer to `GET /v1/control`, if it gave one.
     package let control: JSONValue?
 
-    /// Describes a node.
     package init(
       node: ClusterFile.Node, isAlive: Bool, status: JSONValue?, control: JSONValue? = nil,
       name: String? = nil

@@ -25,7 +25,6 @@ package struct Agenda: Sendable {
   private var waiting: [Item] = []
   private var asked: [Item] = []
 
-  /// Makes an empty one.
   package init(_ plan: RetryPlan, seed: UInt64) {
     self.plan = plan
     generator = Xoshiro256(seed: seed)

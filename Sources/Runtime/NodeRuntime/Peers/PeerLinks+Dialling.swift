@@ -36,7 +36,7 @@ extension PeerLinks {
       guard let target = SocketAddress(address), families.contains(target.family) else {
         logger.log(
           .warning, "cannot dial a peer's address",
-          [LogField("peer", member.key.hexadecimal), LogField("address", address)])
+          ["peer": member.key.hexadecimal, "address": address])
         continue
       }
       // A connection that is up stays up: any member can announce any address, and a new one is
@@ -74,9 +74,7 @@ extension PeerLinks {
       do throws(IOError) {
         try KnownPeers.write(contents, configuration)
       } catch {
-        logger.log(
-          .warning, "cannot save the peer addresses",
-          [LogField("reason", "\(error)")])
+        logger.log(.warning, "cannot save the peer addresses", ["reason": "\(error)"])
       }
       _ = handle.post { _ in
         links.value?.peersWriter?.join()

@@ -54,7 +54,7 @@ extension PeerLinks {
 
   func refuseRequest(_ id: RequestID, _ reason: String) {
     counters.requestsRefused += 1
-    logger.log(.warning, "rejected a request", [LogField("reason", reason)])
+    logger.log(.warning, "rejected a request", ["reason": reason])
     transport.cancel(id)
   }
 

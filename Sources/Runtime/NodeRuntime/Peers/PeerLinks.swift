@@ -225,7 +225,7 @@ final class PeerLinks: PeerNetwork {
 
   private func refuse(_ message: StaticString, _ id: PeerConnectionID, _ reason: String) {
     let peer = peer(of: id).map { peers[Int($0.value)].node.key.hexadecimal } ?? "guest"
-    logger.log(.warning, message, [LogField("peer", peer), LogField("reason", reason)])
+    logger.log(.warning, message, ["peer": peer, "reason": reason])
     transport.disconnect(id)
   }
 
@@ -245,10 +245,7 @@ final class PeerLinks: PeerNetwork {
       peers[place].outdatedAt = now
       logger.log(
         .warning, "a peer's version is too old for this cluster",
-        [
-          LogField("peer", peers[place].node.key.hexadecimal), LogField("rules", "\(rules)"),
-          LogField("needs", version),
-        ])
+        ["peer": peers[place].node.key.hexadecimal, "rules": "\(rules)", "needs": version])
     }
     transport.disconnect(
       connection, because: "this cluster requires swarmoracle \(version) or later")
@@ -316,9 +313,7 @@ extension PeerLinks: QUICTransportDelegate {
     peers[Int(index.value)].isDeaf = false
     unnamed.insert(member)
     if arePaused { transport.pauseBundles(id) }
-    logger.log(
-      .info, "connected",
-      [LogField("peer", member.key.short), LogField("address", address.description)])
+    logger.log(.info, "connected", ["peer": member.key.short, "address": address.description])
     // Where a member was met it is looked for again, whatever it has announced.
     if role == .dialler { transport.connect(to: address, expecting: key) }
     changedAt = moment.instant
@@ -335,9 +330,7 @@ extension PeerLinks: QUICTransportDelegate {
     guard let index = peer(of: id) else { return }
     let member = peers[Int(index.value)].node
     peers[Int(index.value)].connection = nil
-    logger.log(
-      .info, "disconnected",
-      [LogField("peer", member.key.short), LogField("reason", reason.description)])
+    logger.log(.info, "disconnected", ["peer": member.key.short, "reason": reason.description])
     changedAt = moment.instant
     node.step(.disconnected(index))
     swarm.peerChanged(index, isConnected: false)
@@ -361,8 +354,7 @@ extension PeerLinks: QUICTransportDelegate {
     reason: DisconnectReason
   ) {
     logger.log(
-      .debug, "could not connect",
-      [LogField("peer", key.description), LogField("reason", reason.description)])
+      .debug, "could not connect", ["peer": key.description, "reason": reason.description])
     tryOtherAddress(of: key, than: address)
   }
 

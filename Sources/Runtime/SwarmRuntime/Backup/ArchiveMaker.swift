@@ -118,7 +118,7 @@ package struct ArchiveMaker {
       } catch let gap as ArchiveSource.Gap {
         logger.log(
           .info, "the next backup will be full: history since the last one was pruned",
-          [LogField("missing", "\(gap)")])
+          ["missing": "\(gap)"])
       }
     }
     var gap: ArchiveSource.Gap?
@@ -153,7 +153,7 @@ package struct ArchiveMaker {
       } catch let error as SnapshotError {
         logger.log(
           .warning, "skipping a snapshot that is unusable for a backup",
-          [LogField("height", "\(height)"), LogField("reason", "\(error)")])
+          ["height": "\(height)", "reason": "\(error)"])
       }
     }
     guard try source.hasBeginning() else {

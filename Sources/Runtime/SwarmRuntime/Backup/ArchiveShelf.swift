@@ -15,7 +15,7 @@ struct ArchiveShelf {
     try Files.makeDirectory(directory, mode: 0o700)
     let catalog = try ArchiveCatalog([directory])
     for error in catalog.refused {
-      logger.log(.warning, "cannot read a backup", [LogField("reason", "\(error)")])
+      logger.log(.warning, "cannot read a backup", ["reason": "\(error)"])
     }
     hasUnread = catalog.hasUnread
     marks = catalog.marks.filter { $0.heading.chain == chain }
@@ -35,8 +35,7 @@ struct ArchiveShelf {
         try Files.remove(mark.path)
         marks.removeAll { $0.path == mark.path }
       } catch {
-        logger.log(
-          .warning, "cannot delete an old backup", [LogField("reason", "\(error)")])
+        logger.log(.warning, "cannot delete an old backup", ["reason": "\(error)"])
       }
     }
   }

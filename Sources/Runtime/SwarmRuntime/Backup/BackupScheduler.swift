@@ -196,7 +196,7 @@ final class BackupScheduler {
     case .failure(let error):
       counters.failed += 1
       if !isOrdered { book?.note(failure: "\(error)", at: begun.milliseconds) }
-      swarm.logger.log(.error, "backup failed", [LogField("reason", "\(error)")])
+      swarm.logger.log(.error, "backup failed", ["reason": "\(error)"])
     }
     if isOrdered { errands.removeFirst().reply(result) }
     look()
@@ -212,13 +212,12 @@ final class BackupScheduler {
     swarm.logger.log(
       .info, "backup completed",
       [
-        LogField("file", made.path), LogField("height", "\(made.link.height)"),
-        LogField("bytes", "\(made.bytes)"),
-        LogField("milliseconds", "\(nanoseconds / 1_000_000)"),
-        LogField(
-          "memories",
-          made.inventory.map { "\($0.texts) texts, \($0.keys) keys, \($0.lostTexts) texts lost" }
-            ?? "omitted: the backup is not encrypted; set backupRecipients"),
+        "file": made.path, "height": "\(made.link.height)", "bytes": "\(made.bytes)",
+        "milliseconds": "\(nanoseconds / 1_000_000)",
+        "memories": made.inventory.map {
+          "\($0.texts) texts, \($0.keys) keys, \($0.lostTexts) texts lost"
+        }
+          ?? "omitted: the backup is not encrypted; set backupRecipients",
       ])
   }
 
@@ -262,8 +261,7 @@ final class BackupScheduler {
     case .failure(let error):
       counters.copyFailures += 1
       book?.copyFailure = "\(error)"
-      swarm.logger.log(
-        .error, "the backup copy command failed", [LogField("reason", "\(error)")])
+      swarm.logger.log(.error, "the backup copy command failed", ["reason": "\(error)"])
     }
   }
 }

@@ -79,9 +79,7 @@ final class StoredMemories: MemorySource {
       self.store = store
       return try BackupShare(for: request, from: store, to: keyRecipients)
     } catch {
-      logger.log(
-        .warning, "cannot read this node's memories for a backup",
-        [LogField("reason", "\(error)")])
+      logger.log(.warning, "cannot read this node's memories for a backup", ["reason": "\(error)"])
       return nil
     }
   }

@@ -52,8 +52,7 @@ final class LedgerScrubber: Sendable {
       } catch {
         damage = LedgerDamage(error)
         if damage == nil {
-          logger.log(
-            .warning, "the ledger scrub could not finish", [LogField("reason", "\(error)")])
+          logger.log(.warning, "the ledger scrub could not finish", ["reason": "\(error)"])
         }
       }
       guard let damage else { return }

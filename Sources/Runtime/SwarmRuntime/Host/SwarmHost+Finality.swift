@@ -194,8 +194,7 @@ extension SwarmHost {
             + "the join token specifies: get a new join token and start with an empty directory")
       }
       logger.log(
-        .info, "a new validator epoch began",
-        [LogField("epoch", "\(epoch)"), LogField("validators", "\(set.count)")])
+        .info, "a new validator epoch began", ["epoch": "\(epoch)", "validators": "\(set.count)"])
     case .handover(let certificate):
       _ = stores?.worker.submit(.handover(certificate))
     case .halted(let breach):
@@ -206,18 +205,15 @@ extension SwarmHost {
     case .diverged(let height, let own, let theirs):
       logger.log(
         .error, "this node's state root differs from the certified one",
-        [
-          LogField("height", "\(height)"), LogField("own", own.hexadecimal),
-          LogField("theirs", theirs.hexadecimal),
-        ])
+        ["height": "\(height)", "own": own.hexadecimal, "theirs": theirs.hexadecimal])
       node.swarm(self, did: .findTrouble)
     case .evidence(let evidence):
       counters.finalityEvidence += 1
       logger.log(
         .error, "a validator signed two conflicting votes",
-        [LogField("validator", "\(evidence.first.signer)")])
+        ["validator": "\(evidence.first.signer)"])
     case .amnesiaOver(let view):
-      logger.log(.info, "resumed voting", [LogField("above", "\(view)")])
+      logger.log(.info, "resumed voting", ["above": "\(view)"])
     }
   }
 

@@ -88,7 +88,7 @@ extension SwarmHost {
     do {
       try closing.run()
     } catch {
-      setup.logger.log(.warning, "storage did not close", [LogField("reason", "\(error)")])
+      setup.logger.log(.warning, "storage did not close", ["reason": "\(error)"])
     }
     if let damage = closing.stores.inbox.damage {
       try SwarmRepair.record(damage, setup)
@@ -110,7 +110,7 @@ extension SwarmHost {
       let opened = try result.get()
       node.host(try opened.makeMachine(at: moment), as: index)
       try start(opened)
-      logger.log(.info, "the swarm is open again", [LogField("swarm", setup.name)])
+      logger.log(.info, "the swarm is open again", ["swarm": setup.name])
       node.swarm(self, did: .reopen)
     } catch {
       fail("\(error)")

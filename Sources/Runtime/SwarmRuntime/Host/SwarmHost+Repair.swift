@@ -27,15 +27,15 @@ extension SwarmHost {
     logger.log(
       .error, "a database is corrupt",
       [
-        LogField("file", "\(setup.paths.swarm.own)/\(damage.file.name)"),
-        LogField("found", damage.findings.joined(separator: "; ")),
+        "file": "\(setup.paths.swarm.own)/\(damage.file.name)",
+        "found": damage.findings.joined(separator: "; "),
       ])
     close(because: damage)
   }
 
   /// Closes the swarm to rebuild its ledger.
   func repairLedger(_ damage: LedgerDamage) {
-    logger.log(.error, "the ledger is corrupt", [LogField("found", damage.finding)])
+    logger.log(.error, "the ledger is corrupt", ["found": damage.finding])
     close(because: damage)
   }
 
@@ -44,7 +44,7 @@ extension SwarmHost {
     guard isRunning else { return }
     logger.log(
       .error, "a node equivocated, and the bundle stored here is not the one that became final",
-      [LogField("lane", place.lane.digest.hexadecimal), LogField("after", "\(place.number)")])
+      ["lane": place.lane.digest.hexadecimal, "after": "\(place.number)"])
     close(because: ForkLost(after: place))
   }
 
@@ -78,11 +78,9 @@ extension SwarmHost {
     logger.log(
       .warning, "restarting with a new lane",
       [
-        LogField(
-          "reason",
-          "writes made while its clock was \(TimeSpan.text(milliseconds: milliseconds)) "
-            + "ahead replicate once their timestamps have passed; a new lane keeps new writes "
-            + "from waiting for them")
+        "reason": "writes made while its clock was \(TimeSpan.text(milliseconds: milliseconds)) "
+          + "ahead replicate once their timestamps have passed; a new lane keeps new writes "
+          + "from waiting for them"
       ])
     close(because: LaneLeft())
   }
@@ -95,7 +93,7 @@ extension SwarmHost {
     stores?.storage.scrub { [logger] outcome in
       switch outcome {
       case .sound(let bytes):
-        logger.log(.info, "database scrub found no corruption", [LogField("bytes", "\(bytes)")])
+        logger.log(.info, "database scrub found no corruption", ["bytes": "\(bytes)"])
       // Told by whoever takes note of it.
       case .damaged, .interrupted: break
       }
@@ -109,14 +107,13 @@ extension SwarmHost {
       let count = try bundles.count()
       logger.log(
         .info, "salvaged bundles are waiting for predecessors lost in a repair",
-        [LogField("bundles", "\(count)")])
+        ["bundles": "\(count)"])
       let timer = loop.makeTimer { [unowned self] in takeRescued() }
       rescue = Rescue(bundles: bundles, timer: timer)
       loop.arm(timer, at: loop.now() + Rescue.nanosecondsMin)
     } catch {
       logger.log(
-        .error, "cannot read salvaged bundles; fetching them from peers",
-        [LogField("reason", "\(error)")])
+        .error, "cannot read salvaged bundles; fetching them from peers", ["reason": "\(error)"])
     }
   }
 
@@ -145,8 +142,7 @@ extension SwarmHost {
     } catch {
       self.rescue = nil
       logger.log(
-        .error, "cannot read salvaged bundles; fetching them from peers",
-        [LogField("reason", "\(error)")])
+        .error, "cannot read salvaged bundles; fetching them from peers", ["reason": "\(error)"])
     }
   }
 }

@@ -132,7 +132,7 @@ extension SwarmHost {
       if links.finishAnswer(id, frames), isPull { counters.pullsServed += 1 }
     case .failure(let error):
       guard links.cancelAnswer(id) else { return }
-      logger.log(.error, "could not read bundles for a peer", [LogField("error", "\(error)")])
+      logger.log(.error, "could not read bundles for a peer", ["error": "\(error)"])
     }
   }
 

@@ -147,8 +147,7 @@ extension MemoryReplicator {
     case .success(let batch):
       change { ($0.batchFailure, $0.pause) = (nil, EmbeddingState.pauses.lowerBound) }
       if let reason = batch.refusal {
-        swarm.logger.log(
-          .warning, "the embedding server rejected a memory", [LogField("reason", reason)])
+        swarm.logger.log(.warning, "the embedding server rejected a memory", ["reason": reason])
       }
       guard let model = observe(batch) else { return }
       consult { engine -> Void in

@@ -61,25 +61,22 @@ extension SwarmHost {
     switch event {
     case .damaged(let file, let finding):
       logger.log(
-        .error, "a database is corrupt",
-        [LogField("file", file.path(in: directory)), LogField("found", finding)])
+        .error, "a database is corrupt", ["file": file.path(in: directory), "found": finding])
       close(because: MemoryDamage(file: file, finding: finding))
     case .corruptRows(let count):
       let path = MemoryFile.texts.path(in: directory)
       logger.log(
-        .error, "found corrupt memories; fetching them again",
-        [LogField("file", path), LogField("texts", "\(count)")])
+        .error, "found corrupt memories; fetching them again", ["file": path, "texts": "\(count)"])
       memoryStore.noteDamage(
         "\(memoryStore.statistics.corruptRows) memories in \(path) failed their checksum", at: now)
     case .scrubbed(let bytes):
       guard memoryStore.isScrubRequested else { return }
       memoryStore.isScrubRequested = false
-      logger.log(.info, "scrubbed the memory databases", [LogField("bytes", "\(bytes)")])
+      logger.log(.info, "scrubbed the memory databases", ["bytes": "\(bytes)"])
     case .failed(let reason):
       guard reason != memoryStore.lastFailure else { return }
       memoryStore.lastFailure = reason
-      logger.log(
-        .warning, "maintenance of the memory databases failed", [LogField("reason", reason)])
+      logger.log(.warning, "maintenance of the memory databases failed", ["reason": reason])
     }
   }
 
@@ -115,8 +112,8 @@ extension MemoryStoreWatch {
         setup.logger.log(
           .warning, "repaired the database; fetching missing data from peers",
           [
-            LogField("setAside", salvage.path), LogField("kept", "\(salvage.keptCount)"),
-            LogField("lost", "\(salvage.corruptCount)"),
+            "setAside": salvage.path, "kept": "\(salvage.keptCount)",
+            "lost": "\(salvage.corruptCount)",
           ])
       }
     }

@@ -59,13 +59,13 @@ struct LedgerRepair {
       try Files.remove(marker)
       logger.log(
         .warning, "the ledger's Merkle tree is corrupt; rebuilding it from the rows",
-        [LogField("found", String(finding.dropFirst(LedgerRepair.treeWord.count).dropLast()))])
+        ["found": String(finding.dropFirst(LedgerRepair.treeWord.count).dropLast())])
       return
     }
     let path = try LedgerDatabase.setAside(directory)
     try Files.remove(marker)
     logger.log(
       .warning, "set the corrupt ledger aside; rebuilding it from peers' blocks",
-      [LogField("found", String(finding.dropLast())), LogField("setAside", path)])
+      ["found": String(finding.dropLast()), "setAside": path])
   }
 }

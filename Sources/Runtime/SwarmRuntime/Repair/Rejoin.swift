@@ -52,8 +52,7 @@ package enum Rejoin {
   static func note(
     _ needed: RejoinNeeded, _ setup: SwarmSetup
   ) throws {
-    setup.logger.log(
-      .error, "this node must rejoin from a snapshot", [LogField("reason", "\(needed)")])
+    setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(needed)"])
     var book = try book(setup)
     if book.stage == .none, needed.isFault { book.times.append(SystemClock.wallMilliseconds) }
     if book.stage == .none || book.stage == .wanted {
@@ -89,8 +88,7 @@ package enum Rejoin {
     guard case .aside(let mark) = book.stage else { return false }
     try book.scope.setAside(paths, mark: mark)
     setup.logger.log(
-      .warning, "set aside the data to be replaced",
-      [LogField("what", book.scope.rawValue), LogField("mark", mark)])
+      .warning, "set aside the data to be replaced", ["what": book.scope.rawValue, "mark": mark])
     try Files.syncDirectory(setup.paths.root)
     try Files.syncDirectory(paths.finality)
     return true
@@ -108,8 +106,7 @@ package enum Rejoin {
       try RescuedBundles.carry(from: aside, into: directory)
       _ = try CarriedProofs.copy(from: log, into: directory)
       let count = try RescuedBundles.collect(from: log, into: directory)
-      setup.logger.log(
-        .info, "kept the bundles newer than the snapshot", [LogField("bundles", "\(count)")])
+      setup.logger.log(.info, "kept the bundles newer than the snapshot", ["bundles": "\(count)"])
     }
     book.stage = .none
     book.scope = .all

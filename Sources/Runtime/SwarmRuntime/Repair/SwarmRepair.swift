@@ -53,7 +53,7 @@ enum SwarmRepair {
   /// Announces the repair of what was recorded; throws the error when the disk has no room for it.
   static func begin(after error: any Error, _ setup: SwarmSetup) throws {
     if !(error is LaneLeft), DiskSpace.isFull(setup.paths.root) { throw error }
-    setup.logger.log(.warning, "restarting to repair the node", [LogField("swarm", setup.name)])
+    setup.logger.log(.warning, "restarting to repair the node", ["swarm": setup.name])
   }
 
   /// Does what a marker asks for, unless that was so often lately that something else is wrong.

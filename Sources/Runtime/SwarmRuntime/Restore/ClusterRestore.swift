@@ -57,7 +57,7 @@ package enum ClusterRestore {
     defer { chain?.abandon() }
     var known = trust
     var control: [UInt8]?
-    logger.log(.info, "reading the backup", [LogField("height", "\(archives.height)")])
+    logger.log(.info, "reading the backup", ["height": "\(archives.height)"])
     let memories = try ArchivedMemories(archives, scratch: directory)
     try archives.read { record in
       try memories.take(record)
@@ -85,13 +85,11 @@ package enum ClusterRestore {
     defer { executed.abandon() }
     let ledger = try executed.finish()
     logger.log(
-      .info, "replayed the backup",
-      [LogField("height", "\(ledger.height)"), LogField("rows", "\(ledger.rowCount)")])
+      .info, "replayed the backup", ["height": "\(ledger.height)", "rows": "\(ledger.rowCount)"])
     let founding = ClusterFounding(plan: plan, directory: directory)
     let genesis = try founding.make(after: executed, ledger, control: control)
     try executed.remove()
-    logger.log(
-      .info, "created the data of the initial members", [LogField("directory", founding.data)])
+    logger.log(.info, "created the data of the initial members", ["directory": founding.data])
     return RestoredCluster(genesis: genesis, data: founding.data, memories: memories)
   }
 }

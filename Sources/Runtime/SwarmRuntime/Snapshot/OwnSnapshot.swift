@@ -20,13 +20,12 @@ enum OwnSnapshot {
       try copy(from: paths.served(height), to: paths.incoming) {
         $0.check(chain: setup.chain, genesis: genesis) == nil
       }
-      setup.logger.log(
-        .info, "restoring from this node's own snapshot", [LogField("height", "\(height)")])
+      setup.logger.log(.info, "restoring from this node's own snapshot", ["height": "\(height)"])
       return true
     } catch {
       setup.logger.log(
         .warning, "this node's own snapshot is unusable; asking peers",
-        [LogField("height", "\(height)"), LogField("reason", "\(error)")])
+        ["height": "\(height)", "reason": "\(error)"])
       return false
     }
   }

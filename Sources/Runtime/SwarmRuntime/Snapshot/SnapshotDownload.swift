@@ -118,9 +118,8 @@ package final class SnapshotDownload {
     setup.logger.log(
       .info, "joined by a snapshot",
       [
-        LogField("height", "\(manifest.height)"), LogField("rows", "\(manifest.rowCount)"),
-        LogField("bytes", "\(client.fetch.counters.bytes)"),
-        LogField("liars", "\(client.fetch.counters.liars)"),
+        "height": "\(manifest.height)", "rows": "\(manifest.rowCount)",
+        "bytes": "\(client.fetch.counters.bytes)", "liars": "\(client.fetch.counters.liars)",
       ])
     outcome.height = manifest.height
     return outcome
@@ -167,10 +166,7 @@ package final class SnapshotDownload {
     isOver = fetch.isComplete
     setup.logger.log(
       .info, "resuming a snapshot download",
-      [
-        LogField("height", "\(stored.height)"),
-        LogField("parts", "\(whole.count) of \(stored.parts.count)"),
-      ])
+      ["height": "\(stored.height)", "parts": "\(whole.count) of \(stored.parts.count)"])
   }
 
   private var manifestPath: String { "\(paths.incoming)/\(SwarmPaths.manifestName)" }

@@ -18,10 +18,7 @@ extension SnapshotService {
       tellCut()
       logger.log(
         .info, "wrote a snapshot",
-        [
-          LogField("height", "\(height)"), LogField("rows", "\(manifest.rowCount)"),
-          LogField("parts", "\(manifest.parts.count)"),
-        ])
+        ["height": "\(height)", "rows": "\(manifest.rowCount)", "parts": "\(manifest.parts.count)"])
     } catch is SnapshotExport.GivenUp {
       // The node is about to end.
     } catch {
@@ -29,9 +26,7 @@ extension SnapshotService {
         state.statistics.noteFailure(error)
         state.hasFailed = true
       }
-      logger.log(
-        .error, "cannot write a snapshot",
-        [LogField("height", "\(height)"), LogField("reason", "\(error)")])
+      logger.log(.error, "cannot write a snapshot", ["height": "\(height)", "reason": "\(error)"])
       tellDamage(error)
     }
   }
@@ -74,7 +69,7 @@ extension SnapshotService {
     } catch {
       logger.log(
         .warning, "cannot delete obsolete snapshot files",
-        [LogField("directory", paths.served), LogField("reason", "\(error)")])
+        ["directory": paths.served, "reason": "\(error)"])
     }
   }
 

@@ -91,8 +91,7 @@ final class SnapshotService: Sendable {
         state.withLock { $0.served.append(served) }
       } catch {
         logger.log(
-          .warning, "cannot serve a snapshot",
-          [LogField("height", "\(height)"), LogField("reason", "\(error)")])
+          .warning, "cannot serve a snapshot", ["height": "\(height)", "reason": "\(error)"])
       }
     }
   }
@@ -149,7 +148,7 @@ final class SnapshotService: Sendable {
     } catch {
       candidates = Candidates()
       state.withLock { $0.statistics.noteFailure(error) }
-      logger.log(.error, "cannot create a snapshot", [LogField("reason", "\(error)")])
+      logger.log(.error, "cannot create a snapshot", ["reason": "\(error)"])
     }
   }
 

@@ -124,7 +124,6 @@ typedef struct cquic_vector {
   size_t length;
 } cquic_vector;
 
-const char *cquic_library_version(void);
 const char *cquic_error_text(int64_t error);
 void cquic_random(uint8_t *destination, size_t length);
 
@@ -208,7 +207,6 @@ uint64_t cquic_connection_expiry(cquic_connection *connection);
 int64_t cquic_connection_handle_expiry(cquic_connection *connection, uint64_t now);
 uint64_t cquic_connection_probe_timeout(cquic_connection *connection);
 size_t cquic_connection_send_quantum(cquic_connection *connection);
-size_t cquic_connection_packet_bytes_max(cquic_connection *connection);
 // How many packets with bytes of a stream were found lost so far. The library sends those bytes
 // again when it next writes.
 size_t cquic_connection_stream_losses(cquic_connection *connection, int64_t stream);
