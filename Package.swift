@@ -87,7 +87,7 @@ let foundations: [Target] = [
   module("Merkle", in: "Foundations", ["Primitives", "Crypto"]),
   module("Telemetry", in: "Foundations", []),
   module("JSONText", in: "Foundations", ["Primitives"]),
-  module("GraphQLText", in: "Foundations", ["JSONText"]),
+  module("GraphQLText", in: "Foundations", ["JSONText", "Primitives"]),
   module("Records", in: "Foundations", ["Primitives", "Wire", "Crypto", "Merkle"]),
   module("Retrieval", in: "Foundations", ["Primitives"]),
 ]
@@ -144,7 +144,7 @@ let adapters: [Target] = [
     ]),
   module(
     "QUICTransport", in: "Adapters",
-    ["Primitives", "Reactor", "CPlatform", "CQUIC"]),
+    ["Primitives", "Reactor", "CPlatform", "CQUIC", "Telemetry"]),
   module(
     "ControlStorage", in: "Adapters",
     ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "Journal"]),
@@ -152,7 +152,7 @@ let adapters: [Target] = [
     "MemoryStorage", in: "Adapters",
     ["Platform", "Primitives", "Crypto", "Records", "Database"]),
   module(
-    "AdminSocket", in: "Adapters", ["Primitives", "Telemetry", "Reactor", "CPlatform", "Platform"]),
+    "AdminSocket", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
   module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
   module("HTTPServer", in: "Adapters", ["Primitives", "JSONText", "CMicroHTTPD", "Platform"]),
   module("HTTPClient", in: "Adapters", ["Primitives", "Platform", "CCurl"]),
@@ -161,7 +161,8 @@ let adapters: [Target] = [
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
-  module("Database", in: "Adapters", ["CPlatform", "CSQLite", "Platform", "Records"]),
+  module(
+    "Database", in: "Adapters", ["CPlatform", "CSQLite", "Platform", "Records", "Primitives"]),
   module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire"]),
   module(
     "LedgerStorage", in: "Adapters",
@@ -183,7 +184,7 @@ let interfaces: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
       "SnapshotCore", "Compression", "Configuration", "SwarmState", "MemoryCore", "MemoryStorage",
-      "Database", "LedgerStorage", "Operations",
+      "Database", "LedgerStorage", "Operations", "Platform",
     ]),
   module(
     "Memories", in: "Interfaces",
@@ -207,8 +208,8 @@ let interfaces: [Target] = [
   module(
     "ControlService", in: "Interfaces",
     [
-      "Configuration", "ControlCore", "Crypto", "JSONText", "NodeCore", "Operations", "Primitives",
-      "Records", "ServiceKit", "SwarmState",
+      "Configuration", "ControlCore", "JSONText", "NodeCore", "Operations", "Primitives", "Records",
+      "ServiceKit", "SwarmState",
     ]),
   module(
     "MemoryService", in: "Interfaces",
@@ -229,7 +230,7 @@ let interfaces: [Target] = [
 
 /// What other packages may take as a library: it needs no C library but libcurl.
 let clients: [Target] = [
-  module("SwarmOracleClient", in: "Clients", ["JSONText", "HTTPClient", "Platform"])
+  module("SwarmOracleClient", in: "Clients", ["JSONText", "HTTPClient", "Platform", "Primitives"])
 ]
 
 let runtime: [Target] = [
@@ -240,20 +241,18 @@ let runtime: [Target] = [
       "GossipCore", "NodeCore", "Reactor", "QUICTransport", "HTTPServer", "WebSockets",
       "Configuration", "AgentService", "AgentAPI", "ControlCore", "MembershipCore", "RaftCore",
       "CoordinatorCore", "Platform", "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore",
-      "SnapshotCore", "HTTPClient", "WebhookCore", "Archives", "ServiceNotices", "MemoryCore",
-      "MemoryStorage", "ControlService", "Operations", "ServiceKit", "SwarmRuntime", "LaneStorage",
-      "SwarmState",
+      "SnapshotCore", "HTTPClient", "WebhookCore", "ServiceNotices", "ControlService", "Operations",
+      "ServiceKit", "SwarmRuntime", "LaneStorage", "SwarmState",
     ]),
   module(
     "SwarmRuntime", in: "Runtime",
     [
-      "AgentService", "AnswerCore", "Archives", "BFTCore", "CausalClocks", "Configuration",
-      "ControlCore", "ControlService", "ControlStorage", "CoreKit", "Crypto", "Database",
-      "ExecutionCore", "GossipCore", "HTTPClient", "JSONText", "LaneStorage", "LedgerStorage",
-      "MembershipCore", "Memories", "MemoryCore", "MemoryService", "MemoryStorage", "Merkle",
-      "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "Reactor", "Records",
-      "ServiceKit", "SnapshotCore", "SwarmQueries", "SwarmState", "Telemetry", "TextSearch",
-      "VoteStorage", "Wire",
+      "AgentService", "Archives", "BFTCore", "Configuration", "ControlCore", "ControlService",
+      "ControlStorage", "CoreKit", "Crypto", "Database", "ExecutionCore", "GossipCore",
+      "HTTPClient", "JSONText", "LaneStorage", "LedgerStorage", "MembershipCore", "Memories",
+      "MemoryCore", "MemoryService", "MemoryStorage", "Merkle", "NodeCore", "Operations",
+      "Platform", "Primitives", "QUICTransport", "Reactor", "Records", "ServiceKit", "SnapshotCore",
+      "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire",
     ]),
 ]
 
@@ -281,20 +280,21 @@ let programs: [Target] = [
     "ProgramKit", in: "Programs",
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
-      "Platform", "LaneStorage", "AdminSocket", "Reactor", "HTTPClient", "Configuration",
-      "Database", "Operations",
+      "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
+      "Operations",
     ]),
   module(
     "LoadKit", in: "Programs",
-    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration", "Reactor"]),
+    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration", "Reactor", "Primitives"]),
   module(
     "ScenarioKit", in: "Programs",
-    ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets"]),
+    ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets", "Platform"]),
   module(
     "Benchmarks", in: "Programs",
     [
       "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage", "Reactor",
       "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit", "Database", "Records",
+      "Wire",
     ]),
   module(
     "Drills", in: "Programs",
@@ -328,7 +328,8 @@ let programs: [Target] = [
       "Journal", "ServiceKit",
     ]),
   .executableTarget(
-    name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
+    name: "swarmoracle",
+    dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime", "Platform"],
     path: "Sources/Programs/swarmoracle", swiftSettings: settings),
 ]
 
@@ -375,13 +376,13 @@ let testTargets: [Target] = [
   tests("ReactorTests", ["Reactor"]),
   tests("LaneStorageTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
     "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit"]),
-  tests("QUICTransportTests", ["Reactor", "QUICTransport"]),
+  tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry"]),
   tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Reactor", "WebSockets"]),
   tests("ConfigurationTests", ["Primitives", "Wire", "Crypto", "Records", "Telemetry",
-    "Configuration"]),
+    "Configuration", "Platform"]),
   tests("AgentAPITests", ["GraphQLText", "Primitives", "Crypto", "Records", "JSONText",
     "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore",
     "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
@@ -396,7 +397,7 @@ let testTargets: [Target] = [
     "MemoryStorage", "Memories", "CoreKit", "Database", "Operations"]),
   tests("ArchivesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore",
     "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
-    "LedgerStorage", "Operations"], exclude: ["Golden"]),
+    "LedgerStorage", "Operations", "Platform"], exclude: ["Golden"]),
   tests("SimulatorTests", ["Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
     "MembershipCore", "NodeCore", "Simulator"]),
   tests("NodeCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore",
@@ -414,14 +415,15 @@ let testTargets: [Target] = [
     name: "ProgramTestKit", dependencies: ["ProgramKit", "ServerTestKit"],
     path: "Tests/ProgramTestKit", swiftSettings: settings + unoptimized),
   tests("ProgramKitTests", ["ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry",
-    "JSONText", "Configuration"]),
+    "JSONText", "Configuration", "Platform"]),
   tests("LoadKitTests", ["LoadKit", "ServerTestKit"]),
   tests("ScenarioKitTests", ["ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records",
-    "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime"]),
+    "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
+    "Platform"]),
   tests("BenchmarksTests", ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
     "Simulator", "Database", "ProgramTestKit"]),
   tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
-  tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration"]),
+  tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
   tests("ModelAgentsTests", ["ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
     "JSONText", "Primitives", "Platform"]),
   tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),

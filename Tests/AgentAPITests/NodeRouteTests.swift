@@ -1,3 +1,5 @@
+import GossipCore
+import NodeCore
 import AgentService
 import Crypto
 import HTTPServer
@@ -113,17 +115,16 @@ struct NodeRouteTests {
   }
 
   @Test func `a proof is given in hexadecimal`() throws {
-    let signature = try #require(Signature(Array(repeating: 0xab, count: 64)))
+    _ = http.register("Ada")
     let digest = Digest(words: 1, 2, 3, 4)
     let id = OperationID(bundle: LanePosition(lane: http.node.lane, number: 9), index: 3)
     let path = "/v1/operations/\(id)/proof"
     #expect(http.get(path).status == 404)
+    let parts = OperationProofParts(
+      operation: [1, 0xff], place: id, operationCount: 4, operationPath: [digest, digest],
+      header: [2], signature: Array(repeating: 0xab, count: 64), headCount: 12, lanePath: [digest])
     http.node.host.proofResult = .success(
-      OperationProof(
-        operation: [1, 0xff], index: 3, operationCount: 4, operationPath: [digest, digest],
-        header: [2], signature: signature, node: http.node.node, lane: http.node.lane, number: 9,
-        laneCount: 12, lanePath: [digest], laneRoot: digest, laneHead: [3], laneIndex: 0,
-        lanesCount: 1, lanesPath: [], lanesRoot: digest))
+      OperationProof(parts, laneIndex: 0, heads: http.node.machine.gossip.heads))
     let reply = http.get(path)
     #expect(reply.status == 200)
     #expect(reply.json["id"]?.string == id.description)

@@ -95,15 +95,6 @@ struct BaseTests {
           through: try #require(proof).lanePath)
         #expect(root == hashes[head - 1], "bundle \(number) at \(head)")
       }
-      for old in Set([base, base + 1, head, 256, 512]) where old >= base && old <= head {
-        let path = try await storage.reading {
-          try $0.consistencyPath(of: lane, from: UInt64(old), to: UInt64(head))
-        }
-        #expect(
-          BaseTests.tree.isConsistent(
-            oldRoot: hashes[old - 1], old: UInt64(old), root: hashes[head - 1],
-            count: UInt64(head), path: try #require(path)), "\(old) to \(head)")
-      }
     }
     let refused = HistoryNotHeld.self
     await #expect(throws: refused) {
@@ -111,13 +102,6 @@ struct BaseTests {
         try $0.operationProof(
           OperationID(bundle: LanePosition(lane: lane, number: UInt64(base)), index: 0),
           at: UInt64(count))
-      }
-    }
-    if base > 1 {
-      await #expect(throws: refused) {
-        try await storage.reading {
-          try $0.consistencyPath(of: lane, from: UInt64(base - 1), to: UInt64(count))
-        }
       }
     }
     #expect(try await storage.reading { try $0.base(of: lane) } == UInt64(base))

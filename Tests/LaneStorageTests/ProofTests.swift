@@ -71,38 +71,6 @@ struct ProofTests {
     withExtendedLifetime(directory) {}
   }
 
-  @Test(arguments: [1, 255, 256, 257, 700])
-  func `every head is proven to continue every earlier one`(count: Int) async throws {
-    let (directory, storage, author) = try lane(count)
-    let lane = author.lane
-    var hashes: [Digest] = []
-    let digests = try await storage.reading { reader in
-      try (1...count).map {
-        try reader.bundle(at: LanePosition(lane: lane, number: UInt64($0)))?.digest
-      }
-    }
-    var range = MountainRange()
-    for digest in digests {
-      range.append(try #require(digest))
-      hashes.append(range.treeHash)
-    }
-    var random = Xoshiro256(seed: UInt64(count), purpose: "places")
-    let borders: [UInt64] = [1, 255, 256, 257, 512, UInt64(count)]
-    for head in Set(borders + [1 + random.next(below: UInt64(count))]) where head <= count {
-      for old in Set(borders + [1 + random.next(below: head)]) where old <= head {
-        let path = try await storage.reading {
-          try $0.consistencyPath(of: lane, from: old, to: head)
-        }
-        #expect(
-          ProofTests.tree.isConsistent(
-            oldRoot: hashes[Int(old) - 1], old: old, root: hashes[Int(head) - 1], count: head,
-            path: try #require(path)))
-      }
-    }
-    try storage.close()
-    withExtendedLifetime(directory) {}
-  }
-
   @Test func `what is not held is not proven`() async throws {
     let (directory, storage, author) = try lane(3)
     let lane = author.lane
@@ -112,10 +80,6 @@ struct ProofTests {
     for (number, index, head) in cases {
       let place = OperationID(bundle: LanePosition(lane: lane, number: number), index: index)
       #expect(try await storage.reading { try $0.operationProof(place, at: head) } == nil)
-    }
-    for (old, head) in [(0, 3), (2, 4), (3, 2)] as [(UInt64, UInt64)] {
-      #expect(
-        try await storage.reading { try $0.consistencyPath(of: lane, from: old, to: head) } == nil)
     }
     try storage.close()
     withExtendedLifetime(directory) {}

@@ -1,3 +1,5 @@
+import Primitives
+import Telemetry
 import QUICTransport
 import Reactor
 import Testing

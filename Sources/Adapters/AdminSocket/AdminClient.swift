@@ -58,7 +58,7 @@ private struct Call {
       case 0...: return descriptor
       case -EAGAIN:
         // The backlog is full; there is nothing to wait on but time.
-        try pause()
+        try wait(for: -1, writing: false, atMost: 5_000_000)
       case -EINTR: continue
       case -ENAMETOOLONG: throw .pathTooLong(path)
       case -ENOENT, -ECONNREFUSED:
@@ -113,22 +113,13 @@ private struct Call {
     }
   }
 
-  private var left: UInt64 {
-    let now = SystemClock.nanoseconds
-    return deadline > now ? deadline - now : 0
-  }
-
-  private func wait(for descriptor: Int32, writing: Bool) throws(AdminSocketError) {
-    let left = left
+  private func wait(for descriptor: Int32, writing: Bool, atMost nanoseconds: UInt64 = .max)
+    throws(AdminSocketError)
+  {
+    let left = min(deadline - min(deadline, SystemClock.nanoseconds), nanoseconds)
     guard left > 0 else { throw .timedOut(path, milliseconds: timeoutMilliseconds) }
     let result = cplatform_wait(descriptor, writing, Int64(clamping: left))
     guard result >= 0 else { throw failure(Int64(result), "ppoll") }
   }
 
-  private func pause() throws(AdminSocketError) {
-    let left = left
-    guard left > 0 else { throw .timedOut(path, milliseconds: timeoutMilliseconds) }
-    // No descriptor is ready ever: waits for the time alone.
-    _ = cplatform_wait(-1, false, Int64(clamping: min(left, 5_000_000)))
-  }
 }

@@ -1,27 +1,7 @@
 internal import Crypto
 internal import Merkle
-package import Primitives
+internal import Primitives
 package import Records
-
-/// What shows that one operation is part of a lane whose root is known, without the rest of either.
-package struct OperationProofParts: Hashable, Sendable {
-  /// The operation.
-  package let operation: [UInt8]
-  /// Its place.
-  package let place: OperationID
-  /// The number of operations in its bundle.
-  package let operationCount: Int
-  /// The path from the operation's leaf to the root in the header.
-  package let operationPath: [Digest]
-  /// The bundle's header in its wire form; its digest is the leaf of the lane's tree.
-  package let header: [UInt8]
-  /// The signature over the header's digest.
-  package let signature: [UInt8]
-  /// The number of bundles of the lane's tree, which the path leads to the root of.
-  package let headCount: UInt64
-  /// The path from the header's digest to the lane's tree hash over `headCount` bundles.
-  package let lanePath: [Digest]
-}
 
 /// A proof would need bundles that are final and not held here any more, or never were: nodes that
 /// hold the lane further back can give it.
@@ -85,26 +65,4 @@ extension Reader {
       headCount: headCount, lanePath: lanePath)
   }
 
-  /// The hashes that show that the tree over the first `old` bundles of a lane is a prefix of that
-  /// over `count`, or `nil` when the lane is not held that far. Throws `HistoryNotHeld` when `old`
-  /// lies below the lane's base.
-  package func consistencyPath(
-    of lane: LaneID, from old: UInt64, to count: UInt64
-  ) throws -> [Digest]? {
-    try withLanesOfOneMoment { try path(of: lane, from: old, to: count) }
-  }
-
-  private func path(
-    of lane: LaneID, from old: UInt64, to count: UInt64
-  ) throws -> [Digest]? {
-    guard old > 0, old <= count, count <= (try head(of: lane)),
-      let index = try laneIndex(of: lane)
-    else { return nil }
-    let base = try LogReader.base(ofRow: index, log)?.range ?? MountainRange()
-    guard old >= base.count else { throw HistoryNotHeld(lane: lane, base: base.count) }
-    let source = LaneTreeSource(
-      log: log, laneIndex: index, base: base, position: LanePosition(lane: lane, number: count))
-    return try MerkleTree(TaggedHasher(.rangeNode)).consistencyPath(
-      from: old, to: count, from: source.hash(of:))
-  }
 }

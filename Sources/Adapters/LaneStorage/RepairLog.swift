@@ -71,11 +71,6 @@ package struct RepairLog: Sendable {
     try write([damage.file.name, mark] + findings, to: RepairLog.markerName)
   }
 
-  /// Adds durably to the history that damage of the final ledger was found.
-  package func countLedger(atMilliseconds now: UInt64) throws(Failure) {
-    try count(RepairLog.ledgerName, atMilliseconds: now)
-  }
-
   /// Adds durably to the history that damage of a database with this name was found.
   package func count(_ name: String, atMilliseconds now: UInt64) throws(Failure) {
     precondition(RepairLog.names.contains(name), "\(name) is no database")
@@ -145,9 +140,8 @@ package struct RepairLog: Sendable {
   /// Forgets marker and history: an operator takes it from here.
   package func clear() throws(Failure) {
     do throws(IOError) {
-      try Files.removeIfPresent("\(directory)/\(RepairLog.markerName)")
       try Files.removeIfPresent("\(directory)/\(RepairLog.historyName)")
-      try Files.syncDirectory(directory)
+      try settle()
     } catch {
       throw Failure(description: "\(directory): \(error)")
     }

@@ -131,8 +131,9 @@ extension FinalityMessage: WireCodable {
       }
     case 12:
       return .consent(
-        try Vote(from: span, at: &cursor), added: try Reconfiguration.readNodes(span, at: &cursor),
-        removed: try Reconfiguration.readNodes(span, at: &cursor))
+        try Vote(from: span, at: &cursor),
+        added: try cursor.readNodes(span, limit: Reconfiguration.nodesMax),
+        removed: try cursor.readNodes(span, limit: Reconfiguration.nodesMax))
     case 13: return .handover(try Vote(from: span, at: &cursor))
     case 14: return .ending(try Certificate(from: span, at: &cursor))
     case 15: return .rulesConsent(try Vote(from: span, at: &cursor))

@@ -1,3 +1,4 @@
+internal import Wire
 package import Configuration
 internal import ControlCore
 internal import Crypto

@@ -1,3 +1,4 @@
+internal import Wire
 internal import AnswerCore
 package import ExecutionCore
 package import Operations

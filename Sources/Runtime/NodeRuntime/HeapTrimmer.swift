@@ -1,5 +1,3 @@
-internal import Configuration
-internal import Glibc
 internal import Platform
 internal import Reactor
 
@@ -59,11 +57,12 @@ final class HeapTrimmer: Sendable {
         nanoseconds: HeapTrimmer.pauseNanoseconds, { $0.isStopping ? true : nil }) == nil
       {
         let mayPause = state.read { $0.mayPause }
-        guard let bytes = HeapTrimmer.bytes, watch.look(at: bytes, mayPause: mayPause) else {
+        guard let bytes = ProcessUsage.memory?.anonymous, watch.look(at: bytes, mayPause: mayPause)
+        else {
           continue
         }
         FreedMemory.giveBack()
-        watch.gaveBack(leaving: HeapTrimmer.bytes ?? bytes)
+        watch.gaveBack(leaving: ProcessUsage.memory?.anonymous ?? bytes)
       }
     }
   }
@@ -77,14 +76,4 @@ final class HeapTrimmer: Sendable {
     thread.join()
   }
 
-  /// How much memory the process holds that no file backs; `nil` when the system does not say.
-  private static var bytes: Int? {
-    // Who does not know gives nothing back.
-    guard let text = try? Files.read("/proc/self/statm") else { return nil }
-    let pages = text.split(separator: UInt8(ascii: " ")).map {
-      Int(String(decoding: $0, as: UTF8.self))
-    }
-    guard pages.count > 2, let resident = pages[1], let shared = pages[2] else { return nil }
-    return (resident - shared) * Int(sysconf(Int32(_SC_PAGESIZE)))
-  }
 }

@@ -10,7 +10,7 @@ internal import SwarmState
 extension NodeHost {
   func writeCompatibilityMetrics(into text: inout MetricsText) {
     usage.look(at: moment.instant)
-    let memory = ProcessUsage.memoryBytes
+    let memory = UInt64(ProcessUsage.memory?.resident ?? 0)
     text.family("process_cpu_seconds_total", .counter, "CPU time used by the node.")
     text.sample(millionths: SystemClock.processCPUNanoseconds / 1_000)
     let gauges: [(name: String, help: String, value: UInt64)] = [

@@ -13,13 +13,12 @@ struct ProcessUsage {
   /// How many hundredths of one processor were used when last looked.
   private(set) var processorPercent: UInt64 = 0
 
-  /// The memory that the process holds, in bytes; 0 when the system does not say.
-  static var memoryBytes: UInt64 {
+  /// The resident bytes of the process, and those of them that no file backs.
+  static var memory: (resident: Int, anonymous: Int)? {
     // Without /proc nothing is known.
-    let text = (try? Files.read("/proc/self/statm")) ?? []
-    let fields = String(decoding: text, as: UTF8.self).split(separator: " ")
-    let pages = fields.count > 1 ? UInt64(fields[1]) ?? 0 : 0
-    return pages * UInt64(sysconf(Int32(_SC_PAGESIZE)))
+    let text = String(decoding: (try? Files.read("/proc/self/statm")) ?? [], as: UTF8.self)
+    let bytes = text.split(separator: " ").compactMap { Int($0) }.map { $0 * Int(getpagesize()) }
+    return bytes.count > 2 ? (bytes[1], bytes[1] - bytes[2]) : nil
   }
 
   /// The memory that it may hold: what its control group allows, or the host has.

@@ -50,9 +50,7 @@ struct Disk {
     return recovery.entries[Int(index - first.index)].term == term
   }
 
-  private static func carryOut(_ write: ControlWrite, on recovery: inout ControlRecovery) {
-    var step = ControlWrite(sequence: write.sequence)
-    write.fill(&step)
+  private static func carryOut(_ step: ControlWrite, on recovery: inout ControlRecovery) {
     if let hardState = step.hardState { recovery.hardState = hardState }
     if let installed = step.installedSnapshot {
       recovery.snapshot = installed

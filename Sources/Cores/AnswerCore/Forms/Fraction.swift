@@ -9,9 +9,9 @@ struct Fraction {
   /// Reads the fraction that a whole number begins; `nil` when none comes next.
   init?(_ whole: WrittenNumber, isApart: Bool, _ rest: inout ArraySlice<UInt8>) {
     var next = rest
-    let parts = isApart ? Fraction.takeDigits(&next) : []
+    let parts = isApart ? WrittenNumber.takeDigits(&next) : []
     guard whole.fraction.isEmpty, whole.whole.count <= 6, isApart != parts.isEmpty,
-      next.popFirst() == 0x2f, case let last = Fraction.takeDigits(&next),
+      next.popFirst() == 0x2f, case let last = WrittenNumber.takeDigits(&next),
       (1...6).contains(last.count), parts.count <= 6, Fraction.number(last) > 0
     else { return nil }
     isNegative = whole.isNegative
@@ -19,12 +19,6 @@ struct Fraction {
     let first = Fraction.number(whole.whole[...])
     above = isApart ? first * below + Fraction.number(parts) : first
     rest = next
-  }
-
-  private static func takeDigits(_ text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    let digits = text.prefix(while: ASCII.isDigit)
-    text = text.dropFirst(digits.count)
-    return digits
   }
 
   private static func number(_ digits: ArraySlice<UInt8>) -> UInt64 {

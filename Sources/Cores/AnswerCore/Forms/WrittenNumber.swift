@@ -44,7 +44,7 @@ struct WrittenNumber: Equatable {
     }
   }
 
-  private static func takeDigits(_ text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+  static func takeDigits(_ text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     let digits = text.prefix(while: ASCII.isDigit)
     text = text.dropFirst(digits.count)
     return digits

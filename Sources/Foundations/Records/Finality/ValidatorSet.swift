@@ -47,14 +47,24 @@ extension ValidatorSet: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    let count = try cursor.readCount(span, limit: ValidatorSet.countMax, bytesEach: 32)
-    var members: [NodeID] = []
-    for _ in 0..<count {
-      let node = NodeID(key: try cursor.readDigest(span))
-      if let last = members.last, node <= last { throw .notCanonical }
-      members.append(node)
-    }
+    let members = try cursor.readNodes(span, limit: ValidatorSet.countMax)
     guard !members.isEmpty else { throw .invalid("a set without validators") }
     self.members = members
+  }
+}
+
+extension WireCursor {
+  /// Decodes a strictly ascending list of nodes.
+  package mutating func readNodes(
+    _ span: borrowing RawSpan, limit: Int
+  ) throws(WireError) -> [NodeID] {
+    let count = try readCount(span, limit: limit, bytesEach: 32)
+    var nodes: [NodeID] = []
+    for _ in 0..<count {
+      let node = NodeID(key: try readDigest(span))
+      if let last = nodes.last, node <= last { throw .notCanonical }
+      nodes.append(node)
+    }
+    return nodes
   }
 }

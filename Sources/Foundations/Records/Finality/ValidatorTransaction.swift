@@ -84,25 +84,12 @@ package struct Reconfiguration: Hashable, Sendable {
   }
 
   fileprivate init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    added = try Reconfiguration.readNodes(span, at: &cursor)
-    removed = try Reconfiguration.readNodes(span, at: &cursor)
+    added = try cursor.readNodes(span, limit: Reconfiguration.nodesMax)
+    removed = try cursor.readNodes(span, limit: Reconfiguration.nodesMax)
     consent = try Certificate(from: span, at: &cursor)
     guard !(added.isEmpty && removed.isEmpty) else { throw .invalid("a change of nothing") }
   }
 
-  /// Decodes a strictly ascending list of nodes.
-  package static func readNodes(
-    _ span: borrowing RawSpan, at cursor: inout WireCursor
-  ) throws(WireError) -> [NodeID] {
-    let count = try cursor.readCount(span, limit: nodesMax, bytesEach: 32)
-    var nodes: [NodeID] = []
-    for _ in 0..<count {
-      let node = NodeID(key: try cursor.readDigest(span))
-      if let last = nodes.last, node <= last { throw .notCanonical }
-      nodes.append(node)
-    }
-    return nodes
-  }
 }
 
 /// A change of validators that some of them consent to.

@@ -1,3 +1,4 @@
+internal import Merkle
 internal import ControlService
 package import JSONText
 internal import Primitives
@@ -188,25 +189,25 @@ struct ProofView: DescribedObject {
 
 extension OperationProof {
   fileprivate static let ofBundle: [Property<OperationProof>] = [
-    Property("operation", note: "The operation's encoded bytes.") { Digits($0.operation) },
-    Property("index", note: "The operation's index in its bundle.") { $0.index },
-    Property("operationCount") { $0.operationCount },
+    Property("operation", note: "The operation's encoded bytes.") { Digits($0.parts.operation) },
+    Property("index", note: "The operation's index in its bundle.") { $0.parts.place.index },
+    Property("operationCount") { $0.parts.operationCount },
     Property("operationPath", note: "The Merkle path from the operation to the bundle's root.") {
-      $0.operationPath
+      $0.parts.operationPath
     },
-    Property("header", note: "The encoded bundle header.") { Digits($0.header) },
+    Property("header", note: "The encoded bundle header.") { Digits($0.parts.header) },
     Property("signature", note: "The node's signature of the header's digest.") { $0.signature },
-    Property("node") { $0.node },
+    Property("node") { $0.head.node },
   ]
 
   fileprivate static let ofLane: [Property<OperationProof>] = [
-    Property("lane") { $0.lane },
-    Property("number", note: "The bundle's number in its lane.") { $0.number },
-    Property("laneCount", note: "The number of bundles in the lane.") { $0.laneCount },
+    Property("lane") { $0.head.lane },
+    Property("number", note: "The bundle's number in its lane.") { $0.parts.place.bundle.number },
+    Property("laneCount", note: "The number of bundles in the lane.") { $0.head.number },
     Property("lanePath", note: "The Merkle path from the header to the lane's tree hash.") {
-      $0.lanePath
+      $0.parts.lanePath
     },
-    Property("laneRoot") { $0.laneRoot },
+    Property("laneRoot") { $0.head.range.root },
     Property("laneHead", note: "The bytes that hash to the lane's leaf under lanesRoot.") {
       Digits($0.laneHead)
     },

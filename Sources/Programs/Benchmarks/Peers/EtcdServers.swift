@@ -1,3 +1,4 @@
+internal import Wire
 internal import Platform
 internal import HTTPClient
 package import LoadKit
@@ -72,10 +73,13 @@ package struct EtcdDialect: Dialect {
 
   /// A `PutRequest` with its gRPC prefix.
   package static func put(_ key: String, _ value: String) -> [UInt8] {
-    let body =
-      [0x0A] + length(key.utf8.count) + key.utf8 + [0x12] + length(value.utf8.count)
-      + value.utf8
-    return [0] + big(UInt32(body.count)) + body
+    // Protocol Buffers prefix a length in LEB128, as `Wire` does.
+    var body = WireWriter()
+    for (tag, text) in [(UInt8(0x0A), key), (0x12, value)] {
+      body.write(tag)
+      body.writeText(text)
+    }
+    return [0] + big(UInt32(body.bytes.count)) + body.bytes
   }
 
   /// No table for header fields, no limits worth mentioning on what the server sends.
@@ -134,10 +138,7 @@ package struct EtcdDialect: Dialect {
   }
 
   private static func big(_ number: UInt32) -> [UInt8] {
-    [
-      UInt8(number >> 24), UInt8(number >> 16 & 0xFF), UInt8(number >> 8 & 0xFF),
-      UInt8(number & 0xFF),
-    ]
+    withUnsafeBytes(of: number.bigEndian, Array.init)
   }
 
   /// A short text of HPACK, not compressed.
@@ -146,14 +147,4 @@ package struct EtcdDialect: Dialect {
     return [UInt8(text.utf8.count)] + text.utf8
   }
 
-  /// A length of Protocol Buffers.
-  private static func length(_ count: Int) -> [UInt8] {
-    var bytes: [UInt8] = []
-    var rest = count
-    while rest >= 0x80 {
-      bytes.append(UInt8(rest & 0x7F) | 0x80)
-      rest >>= 7
-    }
-    return bytes + [UInt8(rest)]
-  }
 }

@@ -1,3 +1,4 @@
+internal import Wire
 internal import Configuration
 internal import CoreKit
 internal import QUICTransport

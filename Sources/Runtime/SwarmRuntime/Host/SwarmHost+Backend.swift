@@ -209,7 +209,8 @@ extension SwarmHost: AgentBackend {
     }
     let head = heads[laneIndex]
     read(completion) { reader in
-      try ProofMaker.proof(of: operation, head, laneIndex, heads, from: reader)
+      try reader.operationProof(operation, at: head.number)
+        .flatMap { OperationProof($0, laneIndex: laneIndex, heads: heads) }
     }
   }
 

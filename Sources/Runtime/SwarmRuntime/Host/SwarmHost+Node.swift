@@ -1,9 +1,9 @@
 package import AgentService
 package import ControlCore
 package import ControlService
-package import NodeCore
+internal import NodeCore
 internal import Platform
-package import Primitives
+internal import Primitives
 package import Records
 package import ServiceKit
 

@@ -1,3 +1,4 @@
+internal import ControlService
 internal import LaneStorage
 internal import NodeCore
 internal import Platform
@@ -92,7 +93,7 @@ extension SwarmHost {
     // Without a final ledger nobody reads here what is final; an edge without the log answers
     // nothing about the control state from its own.
     return (finality.executed.height >= position.height || !ask { $0.hasFinality })
-      && (controlRevision >= position.revision || node.ask { $0.control.isEdgeWithoutLog })
+      && (node.controlRevision >= position.revision || node.ask { $0.control.isEdgeWithoutLog })
   }
 
   /// Whether every lane whose name begins so is on this disk up to a bundle, and there is one.

@@ -37,7 +37,7 @@ struct LedgerRepair {
   /// Writes down durably what was found, once until it is repaired.
   func note(_ damage: LedgerDamage) throws {
     guard !Files.exists(marker) else { return }
-    try books.countLedger(atMilliseconds: SystemClock.wallMilliseconds)
+    try books.count(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
     let word = damage.isOfTree ? LedgerRepair.treeWord : ""
     try Files.create(marker, Array("\(word)\(damage.finding)\n".utf8))
   }

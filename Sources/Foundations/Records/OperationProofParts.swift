@@ -1,0 +1,35 @@
+package import Primitives
+
+/// The Merkle inclusion proof of one operation under its lane's root.
+package struct OperationProofParts: Hashable, Sendable {
+  /// The operation.
+  package let operation: [UInt8]
+  /// Its place.
+  package let place: OperationID
+  /// The number of operations in its bundle.
+  package let operationCount: Int
+  /// The path from the operation's leaf to the root in the header.
+  package let operationPath: [Digest]
+  /// The bundle's header in its wire form; its digest is the leaf of the lane's tree.
+  package let header: [UInt8]
+  /// The signature over the header's digest.
+  package let signature: [UInt8]
+  /// The number of bundles of the lane's tree, which the path leads to the root of.
+  package let headCount: UInt64
+  /// The path from the header's digest to the lane's tree hash over `headCount` bundles.
+  package let lanePath: [Digest]
+
+  package init(
+    operation: [UInt8], place: OperationID, operationCount: Int, operationPath: [Digest],
+    header: [UInt8], signature: [UInt8], headCount: UInt64, lanePath: [Digest]
+  ) {
+    self.operation = operation
+    self.place = place
+    self.operationCount = operationCount
+    self.operationPath = operationPath
+    self.header = header
+    self.signature = signature
+    self.headCount = headCount
+    self.lanePath = lanePath
+  }
+}
