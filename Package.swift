@@ -197,7 +197,7 @@ let interfaces: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "SwarmState",
       "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles", "FeedCore", "WebhookCore",
-      "ControlService", "MemoryService", "Operations", "ServiceKit", "SwarmQueries",
+      "ControlService", "MemoryService", "Operations", "ServiceKit", "SwarmQueries", "Merkle",
     ]),
   module(
     "AgentAPI", in: "Interfaces",
@@ -376,7 +376,7 @@ let testTargets: [Target] = [
   tests("ReactorTests", ["Reactor"]),
   tests("LaneStorageTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
     "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit"]),
-  tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry"]),
+  tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry", "Primitives"]),
   tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),

@@ -60,7 +60,8 @@ package struct FinalityObserver: Sendable {
   package private(set) var evidenceCount = 0
   /// Whether some dishonest key signed a contradiction.
   package private(set) var sawContradiction = false
-  /// Whether nobody in the run forges, so that no signature needs a second look after the verifier's.
+  /// Whether nobody in the run forges, so that no signature needs a second look after the
+  /// verifier's.
   package var trustsSignatures = false
   /// Rules that may be broken in this run.
   var excused: [FinalityRule] = []

@@ -32,6 +32,7 @@ package final class DirectoryLock: Sendable {
 
   /// The message for an operator whose directory is locked.
   package static func advice(_ directory: String, holder: Int32?) -> String {
-    "\(directory) is in use by \(holder.map { "process \($0)" } ?? "another process"); stop it first"
+    let name = holder.map { "process \($0)" } ?? "another process"
+    return "\(directory) is in use by \(name); stop it first"
   }
 }

@@ -5,7 +5,8 @@ internal import ServiceNotices
 internal import SwarmRuntime
 internal import Telemetry
 
-/// One node's process: opens what is stored, starts its listeners and runs until it is told to stop.
+/// One node's process: opens what is stored, starts its listeners and runs until it is told to
+/// stop.
 package enum NodeProgram {
   /// The version of the program.
   package static let version = "0.8.0"

@@ -86,7 +86,9 @@ import Testing
     #expect(manifest.dependencies.count > 20)
     #expect(manifest.dependencies["Crypto"]?.contains("CSodium") == true)
     #expect(
-      manifest.dependencies["swarmoracle"] == ["CommandLineTool", "NodeRuntime", "ProgramKit"])
+      manifest.dependencies["swarmoracle"] == [
+        "CommandLineTool", "NodeRuntime", "Platform", "ProgramKit",
+      ])
     #expect(manifest.dependencies["TidyTests"] == [])
     #expect(manifest.dependencies["CMicroHTTPD"] == [])
   }

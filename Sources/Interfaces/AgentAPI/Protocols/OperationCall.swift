@@ -4,7 +4,8 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A request for an endpoint that a handler has read from a message of its own, and not from a path.
+/// A request for an endpoint that a handler has read from a message of its own, and not from a
+/// path.
 struct OperationCall {
   /// The endpoint's name.
   var operation: String
@@ -33,8 +34,8 @@ struct OperationResult {
 }
 
 extension AgentAPI {
-  /// Runs an endpoint that has a route for JSON. A refusal is a result, too: each handler tells it in
-  /// its own way.
+  /// Runs an endpoint that has a route for JSON. A refusal is a result, too: each handler tells it
+  /// in its own way.
   func run(_ call: OperationCall) -> Deferred<Result<OperationResult, APIProblem>> {
     let start = service.backend.now
     guard let place = Route.places[call.operation] else {

@@ -3,8 +3,8 @@ internal import ServiceKit
 
 /// What serves the requests of a route in a form of its own.
 ///
-/// Path and method fit; everything else is for the handler to check, since clients of another protocol
-/// want refusals in its form.
+/// Path and method fit; everything else is for the handler to check, since clients of another
+/// protocol want refusals in its form.
 protocol ProtocolHandler: Sendable {
   /// Answers a request, at once or later. A problem that is thrown goes out as the routes for JSON
   /// give it.

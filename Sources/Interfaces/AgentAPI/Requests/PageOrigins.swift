@@ -61,8 +61,8 @@ package struct PageOrigins {
 
   // MARK: Other protocols
 
-  /// Refuses a request that a page of others has sent to a handler of another protocol: there browsers
-  /// may not ask before they send.
+  /// Refuses a request that a page of others has sent to a handler of another protocol: there
+  /// browsers may not ask before they send.
   package func check(_ headers: HTTPHeaders) throws(APIProblem) {
     guard let origin = headers["Origin"], !isOwn(origin, headers), allowedOrigin(headers) == nil
     else { return }

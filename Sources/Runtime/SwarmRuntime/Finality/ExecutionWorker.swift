@@ -60,8 +60,8 @@ final class ExecutionWorker: Sendable {
   /// Queues a job; false after `stop`, and for a read when too many wait.
   func submit(_ job: Job) -> Bool { queue.submit(job, isEssential: !job.isRead) == .accepted }
 
-  /// Waits until the queued jobs are done, but for blocks: the next start executes them, and they may
-  /// take longer than a shutdown may.
+  /// Waits until the queued jobs are done, but for blocks: the next start executes them, and they
+  /// may take longer than a shutdown may.
   func stop() { queue.finish() }
 
   /// Closes the database, after `stop`.
