@@ -261,6 +261,20 @@ struct EventRouteTests {
     #expect(http.get("/v1/events?rooms=questions").status == 503)
   }
 
+  @Test func `a repair ends event streams, and keeps the watches of keys`() throws {
+    let events = try stream("/v1/events?rooms=questions")
+    let watch = try #require(http.start(.get, "/v1/watch", token: ada.token).sink)
+    http.api.service.suspend()
+    #expect(events.end == .finished && watch.isOpen)
+    #expect(http.get("/v1/events?rooms=questions").status == 503)
+    #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 503)
+    http.api.service.resume()
+    let resumed = try stream("/v1/events?rooms=questions")
+    let question = http.ask(ada)
+    http.node.pass(milliseconds: 1_000)
+    #expect(resumed.takeEvents().contains { "\($0)".contains(question) })
+  }
+
   @Test func `a list names the cursor from before it was read`() throws {
     let question = http.ask(ada)
     let sent = http.start(.get, "/v1/questions/\(question)/answers")

@@ -157,7 +157,12 @@ package final class SocketServer {
     guard !hasEnded else { return }
     quiesce()
     hasEnded = true
-    tell(.closeAll(code: CloseCode.goingAway, reason: SocketServer.farewell))
+    closeAll(reason: SocketServer.farewell)
+  }
+
+  /// Closes the open sockets with 1001, behind what was sent. New ones are still accepted.
+  package func closeAll(reason: String) {
+    tell(.closeAll(code: CloseCode.goingAway, reason: reason))
   }
 
   /// Closes every socket and ends the thread.

@@ -86,6 +86,16 @@ package final class AgentAPI {
     hub = WatchHub(service)
     subscriptions = MCPSubscriptions(service.backend)
     service.backend.controlPlane.controlWatch = hub
+    service.onSuspend = { [weak self] in self?.disconnectSubscribers() }
+  }
+
+  /// Closes the connections that carry events, so that their clients resume from their cursors.
+  /// Watches of keys stay, since they need no swarm.
+  private func disconnectSubscribers() {
+    for stream in hub.streams { stream.close() }
+    subscriptions.close()
+    rooms?.detachAudiences()
+    sockets?.closeAll(reason: "the swarm is closed for a repair")
   }
 
   /// Ends what would go on for ever, because the node is about to stop: watches and whatever

@@ -73,6 +73,7 @@ extension NodeHost {
       }
     case .resumeVoting: return try resumeVoting()
     case .scrub:
+      guard main.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
       for swarm in swarms { swarm.beginScrub() }
       return NodeHost.object { writer in
         writer.key("scrubbing")

@@ -44,7 +44,7 @@ final class RoomAudience: EventFollower {
     following?.cancel()
     following = nil
     crowd.end()
-    hall.close(room)
+    hall.close(self, of: room)
   }
 
   /// Notes that somebody comes by a subscription of its own.

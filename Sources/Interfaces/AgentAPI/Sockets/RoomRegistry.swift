@@ -77,8 +77,13 @@ package final class RoomRegistry {
     return audience
   }
 
-  /// Ends a room that nobody follows any more.
-  func close(_ room: Room) { audiences[room] = nil }
+  /// Removes an audience that has no subscribers left.
+  func close(_ audience: RoomAudience, of room: Room) {
+    if audiences[room] === audience { audiences[room] = nil }
+  }
+
+  /// Keeps new clients out of audiences whose feed has ended while their sockets are still closing.
+  func detachAudiences() { audiences = [:] }
 
   func later(_ work: @escaping () -> Void) { later(work) }
 

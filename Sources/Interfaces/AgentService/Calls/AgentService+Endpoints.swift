@@ -15,7 +15,9 @@ extension ServiceEndpoint {
     ].joined())
 
   /// The names of the endpoints that need no swarm.
-  static let ofNode = Set((control + webhooks + node).map(\.name)).subtracting(["listLanes"])
+  static let ofNode = Set((control + webhooks + node).map(\.name)).subtracting([
+    "listLanes", "createTicket",
+  ])
 
   private static let memories: [ServiceEndpoint] = Endpoint<MemoryHandler>.all.map {
     $0.served {

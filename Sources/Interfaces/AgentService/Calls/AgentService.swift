@@ -52,6 +52,8 @@ package final class AgentService {
   }
   /// Told of every change that the operator asks for, once it has an outcome.
   package var onOperatorAction: (OperatorAction) -> Void = { _ in }
+  /// Called by `suspend`, to close the connections that waited for events.
+  package var onSuspend: () -> Void = {}
   /// Where webhooks may lead.
   package var webhookHosts = HostRules()
   /// Delivers webhooks, where a node does that.
@@ -76,6 +78,7 @@ package final class AgentService {
   /// Ends all event subscriptions, and refuses requests for the swarm's data until `resume`.
   package func suspend() {
     isSuspended = true
+    onSuspend()
     events.close()
   }
 
