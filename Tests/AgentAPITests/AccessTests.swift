@@ -68,6 +68,16 @@ struct AccessTests {
     #expect(http.get("/v1/agents/me", token: ada.token).json["suspended"] == nil)
   }
 
+  @Test func `keys stay owned while a rebuilt ledger is at an old protocol version`() {
+    let bob = http.register("Bo").token
+    scene.set("keys", "owned")
+    http.node.replayedRules = 1
+    scene.put("/v1/kv/a", #"{"value":"secret"}"#, token: ada.token)
+    #expect(scene.put("/v1/kv/a", #"{"value":"x"}"#, token: bob).status == 403)
+    http.node.replayedRules = nil
+    #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "secret")
+  }
+
   @Test func `owned keys and leases are their creator's, also those from before the setting`() {
     let bob = http.register("Bo").token
     let lease = http.post("/v1/leases", token: ada.token, #"{"ttlMilliseconds":9000}"#).json[

@@ -21,6 +21,8 @@ package protocol ControlBackend: AnyObject {
   /// What a watch is to show of the history after a revision, at most so many events besides those
   /// that share the last one's revision.
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer
+  /// The protocol version for commands. A swarm's is lower while it replays its ledger.
+  var commandRules: UInt16 { get }
   /// The latest revision of the control state here.
   var controlRevision: UInt64 { get }
   /// Who is told when the control state moves; held weakly.

@@ -155,7 +155,7 @@ extension ControlHandler {
       name: try context.controlName(), lease: try Self.given(request.lease),
       end: context.start + .milliseconds(UInt64(milliseconds)))
     return try order(taking(claim, milliseconds)).then { result throws(APIProblem) in
-      guard context.options.idempotencyKey != nil, clock.rules >= 2,
+      guard context.options.idempotencyKey != nil, backend.commandRules >= 2,
         case .lockQueued = result.outcome
       else { return try take(result, claim) }
       // What a name stands for may have been done for a former client, which left, and whose wait
@@ -170,7 +170,7 @@ extension ControlHandler {
 
   /// The command that takes a lock, or waits for it for so long.
   private func taking(_ claim: Claim, _ milliseconds: UInt32) -> ControlOperation {
-    guard clock.rules >= 2, milliseconds > 0 else {
+    guard backend.commandRules >= 2, milliseconds > 0 else {
       return .acquireLock(name: claim.name, lease: claim.lease, wait: milliseconds > 0)
     }
     return .awaitLock(name: claim.name, lease: claim.lease, milliseconds: milliseconds)
@@ -234,7 +234,7 @@ extension ControlHandler {
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
     let end = clock.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
     let leaving: ControlOperation =
-      if clock.rules >= 2 {
+      if backend.commandRules >= 2 {
         .endWait(name: claim.name, lease: claim.lease, wait: wait, isAbandoned: isAbandoned)
       } else {
         .cancelWait(name: claim.name, lease: claim.lease)

@@ -116,7 +116,7 @@ extension ControlHandler {
   ) throws(APIProblem) -> Deferred<ControlResult> {
     var operation = operation
     if let agent = context.credentials.agent?.agent, operation.subjects != nil,
-      clock.rules >= ControlOperation.accessRules
+      backend.commandRules >= ControlOperation.accessRules
     {
       operation = .asAgent(agent, operation)
     }

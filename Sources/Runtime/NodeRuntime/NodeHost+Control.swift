@@ -36,6 +36,7 @@ extension NodeHost {
   func answer(_ query: ControlQuery) -> ControlAnswer { ask { $0.control.state.answer(query) } }
   var settings: ControlSettings { ask { $0.control.state.settings } }
   func isSuspended(_ agent: AgentID) -> Bool { ask { $0.control.state.isSuspended(agent) } }
+  var commandRules: UInt16 { ask { $0.control.usableRules } }
   var controlRevision: UInt64 { ask { $0.control.state.revision } }
 
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {

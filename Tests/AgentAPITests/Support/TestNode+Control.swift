@@ -168,5 +168,6 @@ extension TestNode: ControlBackend {
       ], rules: (rules, 2))
   }
 
-  var rules: UInt16 { control.rules }
+  var commandRules: UInt16 { control.rules }
+  var rules: UInt16 { replayedRules ?? control.rules }
 }

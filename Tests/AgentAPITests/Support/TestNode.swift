@@ -45,6 +45,8 @@ final class TestNode {
   var writeRefusal: WriteResult?
   /// The result of every read from storage.
   var readFault: ReadFault?
+  /// The protocol version that a ledger under repair has reached.
+  var replayedRules: UInt16?
   /// The last bundle of the own lane that storage has pruned.
   var base: UInt64 = 0
 

@@ -20,7 +20,7 @@ extension ControlPlane {
   /// until a leader is heard. The ledger is durable before its version is used, and never has a
   /// lower one than the control state; so it keeps the version from going back. A command that
   /// reaches the log ahead of its version is skipped by all members, and sent again.
-  var usableRules: UInt16 { max(rules, rulesAtStart) }
+  package var usableRules: UInt16 { max(rules, rulesAtStart) }
 
   /// Finds the highest rules that every member knows that was not removed; 0 while one has not been
   /// heard of.

@@ -189,7 +189,7 @@ extension WebhookHandler {
   fileprivate func createWebhook(
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
-    guard clock.rules >= WebhookTerms.rules else {
+    guard backend.commandRules >= WebhookTerms.rules else {
       throw APIProblem(
         .notReady,
         "webhooks are available only after all nodes run version"
