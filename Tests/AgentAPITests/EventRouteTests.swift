@@ -1,3 +1,4 @@
+import AgentService
 import AgentAPI
 import ControlCore
 import HTTPServer

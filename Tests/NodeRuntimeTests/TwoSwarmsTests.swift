@@ -1,3 +1,4 @@
+import LaneStorage
 import AdminSocket
 import AgentAPI
 import Configuration
@@ -124,6 +125,12 @@ struct TwoSwarmsTests {
     #expect((200...201).contains(key.status))
     #expect(try cluster.send("GET", "/ready").status == (place == 0 ? 503 : 200))
     #expect(try cluster.send("GET", "/metrics").status == 200)
+
+    // A second process must not take over the closed files.
+    let refusal = #expect(throws: OpenStorageError.self) {
+      try NodeProcess(NodeConfiguration(loading: directory), .silent, otherSwarms: [])
+    }
+    #expect(refusal?.directory.hasSuffix("/control") == true)
 
     node.allowRepair()
     try #require(node.logs("the swarm is open again"))

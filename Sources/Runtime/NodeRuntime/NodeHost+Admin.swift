@@ -1,3 +1,4 @@
+internal import ServiceKit
 internal import Platform
 internal import AdminSocket
 internal import AgentService

@@ -1,3 +1,4 @@
+internal import LaneStorage
 internal import AdminSocket
 internal import AgentAPI
 package import AgentService
@@ -50,6 +51,9 @@ package final class NodeProcess {
     self.logger = logger
     // Refused now, and not when the first archive is due.
     _ = try BackupRun.recipients(configuration)
+    // A running node holds this lock also during a repair, when it has released its swarm's.
+    let control = Files.resolve("control", in: configuration.dataDirectory)
+    if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
     loop = try EventLoop()
     reserve = try NodeStart.makeReserve(configuration, logger)
     node = try NodeProcess.open(configuration, logger, reserve, otherSwarms, on: loop)

@@ -49,7 +49,8 @@ struct StoppedNode {
     guard Files.isDirectory(databases) else {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
     }
-    for place in [databases, control] where Files.isDirectory(place) {
+    // The Raft log first: a node that is repairing holds only that lock, and needs the other.
+    for place in [control, databases] where Files.isDirectory(place) {
       try DirectoryRepair.checkIsFree(place)
     }
   }
