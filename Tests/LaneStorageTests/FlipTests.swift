@@ -97,6 +97,20 @@ struct FlipTests {
   }
 
   @Test(arguments: ["log.db", "state.db"])
+  func `a database that is deleted while in use is damage`(file: String) throws {
+    let directory = try FlipTests.closedDirectory()
+    let damages = Damages()
+    let (storage, _) = try SwarmStorage.open(
+      directory: directory.path, tables: TestTables.all, logger: .silent, onDurable: { _ in },
+      onFailure: { _ in }, onDamage: { damages.add($0) })
+    try Files.remove("\(directory.path)/\(file)")
+    _ = damages.scrub(storage)
+    #expect(damages.all.map(\.file.name) == [file])
+    try? storage.close()
+    withExtendedLifetime(directory) {}
+  }
+
+  @Test(arguments: ["log.db", "state.db"])
   func `a flipped byte of a database in use is found by reading it through`(file: String) throws {
     let directory = try FlipTests.closedDirectory()
     let path = "\(directory.path)/\(file)"

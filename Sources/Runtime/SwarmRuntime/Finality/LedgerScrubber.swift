@@ -1,3 +1,4 @@
+internal import Platform
 internal import Database
 internal import ExecutionCore
 internal import LedgerStorage
@@ -63,6 +64,9 @@ final class LedgerScrubber: Sendable {
 
   /// Reads everything once; what is wrong, if anything is.
   private func check(in round: Scrubber<Void>.Round) throws -> LedgerDamage? {
+    guard Files.exists("\(directory)/ledger.db") else {
+      return LedgerDamage(finding: "ledger.db was deleted")
+    }
     let reader = try LedgerReader(directory: directory, chain: chain, tables: Ledger.schemas)
     guard try hasWholeIndex(reader, round) else { return LedgerDamage.ofIndex }
     var scrub = LedgerScrub()
