@@ -1,3 +1,4 @@
+import AgentService
 import AgentAPI
 import JSONText
 import Primitives
@@ -93,6 +94,28 @@ struct RoomTests {
     #expect(side.feed.followings.count == 1)
     for client in clients { client.talk.ended() }
     #expect(side.feed.followings.isEmpty)
+  }
+
+  @Test func `a client that joins after a repair gets events while old sockets still close`() throws
+  {
+    let side = SocketSide(ofNode: true)
+    let old = try side.open()
+    old.talk?.say(#"{"type":"join","room":"questions"}"#)
+    side.settle(try #require(old.line))
+    side.api.service.suspend()
+    side.api.service.resume()
+    let new = try side.open()
+    let line = try #require(new.line)
+    new.talk?.say(#"{"type":"join","room":"questions"}"#)
+    side.settle(line)
+    old.talk?.ended()
+    // The writer's own service must not replace the one that is watched.
+    let writer = TestClient(over: side.node)
+    side.node.feedWatch = side.api.service.events
+    _ = writer.ask(writer.register("Ada"))
+    side.node.pass(milliseconds: 1_000)
+    side.settle(line)
+    #expect(line.messages.flatMap { $0["events"]?.array ?? [] }.count == 1)
   }
 
   @Test func `whoever comes to a room is told what is so there, also when nothing changes`() throws

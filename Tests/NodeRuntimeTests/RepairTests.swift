@@ -375,4 +375,18 @@ struct RepairTests {
     _ = try swarm.ask("Does it count again?", token: token, level: "quorum", at: 1)
     try swarm.waitUntilEqual((1...3).map { swarm.api($0) })
   }
+
+  @Test func `verify reports a corrupt ledger file`() throws {
+    let swarm = try TestSwarm(voters: 1)
+    let node = try swarm.start(1)
+    defer { node.crash() }
+    _ = try swarm.register("asker", level: "final")
+    let directory = swarm.places[0].directory
+    #expect(try NodeChild(["verify", directory]).waitForEnd() == 0)
+    node.send(SIGTERM)
+    #expect(node.waitForEnd() == 0)
+    let ledger = try DiskFile(updating: "\(directory)/data/finality/ledger/ledger.db")
+    try ledger.write(Array(repeating: 0xff, count: ledger.byteCount() - 4_096), at: 4_096)
+    #expect(try NodeChild(["verify", directory]).waitForEnd() == 1)
+  }
 }

@@ -59,8 +59,8 @@ extension LedgerDatabase {
     }
   }
 
-  /// What SQLite finds wrong with the file while nobody has it open; empty when it is whole or
-  /// does not exist. Whether its content is right is the business of `LedgerVerification`.
+  /// The findings of SQLite's integrity check; none when the file is intact or missing.
+  /// `LedgerVerification` checks its content.
   package static func findings(_ directory: String) -> [String] {
     let file = LedgerSchema.database(in: directory)
     guard file.exists else { return [] }

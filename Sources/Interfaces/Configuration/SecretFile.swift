@@ -45,6 +45,7 @@ package enum SecretFile {
     var open: [(path: String, mode: UInt32)] = []
     for path in paths {
       let status = try Files.status(of: path)
+      guard !Files.isDirectory(path) else { throw IOError("read", path, code: EISDIR) }
       let access = Access(mode: status.mode, owner: status.owner.user, group: status.owner.group)
       if !access.isSecret(toGroups: groups) { open.append((path, access.mode)) }
     }

@@ -1,3 +1,4 @@
+internal import LedgerStorage
 internal import Platform
 internal import Configuration
 internal import JSONText
@@ -49,6 +50,14 @@ enum VerifyVerb {
       isSound = isSound && check.isSound
       if arguments.wantsJSON { logs.append(check.json) } else { check.show(console) }
     }
+    let ledgerFindings = places.flatMap { place in
+      let ledger = Files.resolve("finality/ledger", in: Files.parent(of: place))
+      return LedgerDatabase.findings(ledger).map { "\(ledger): \($0)" }
+    }
+    isSound = isSound && ledgerFindings.isEmpty
+    for finding in ledgerFindings where !arguments.wantsJSON {
+      console.line(console.colored(finding, .red))
+    }
     if arguments.wantsJSON {
       let all =
         [
@@ -56,6 +65,7 @@ enum VerifyVerb {
           "directories": .array(entries),
           "memories": .array(memories.map(\.json)),
           "controlLogs": .array(logs),
+          "ledgerFindings": .array(ledgerFindings.map { .string($0) }),
         ] as JSONValue
       console.write(all)
     }
