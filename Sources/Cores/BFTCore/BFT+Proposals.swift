@@ -158,7 +158,7 @@ extension BFT {
     return fits ? body : BlockBody()
   }
 
-  /// Takes a proposal thby the verifier has checked: its certificates count whatever becomes of it.
+  /// Takes a proposal that the verifier has checked: its certificates count whatever becomes of it.
   mutating func take(_ proposal: Proposal, at now: Moment, into effects: inout BFTEffects) {
     let header = proposal.block.header
     guard header.epoch == epoch, header.view > finalized.view,

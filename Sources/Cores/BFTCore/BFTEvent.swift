@@ -19,7 +19,7 @@ package enum BFTEvent: Sendable {
   case connected(PeerIndex, NodeID)
   /// The connection is gone.
   case disconnected(PeerIndex)
-  /// A message thby the verifier has checked.
+  /// A message that the verifier has checked.
   case received(Verified<FinalityMessage>, from: PeerIndex)
   /// Every record of the journal up to this step is durable.
   case journalled(through: UInt64)
