@@ -1,3 +1,4 @@
+internal import Synchronization
 internal import Glibc
 
 /// A process's exclusive hold on a directory: an `flock` on its file `lock`.
@@ -11,11 +12,12 @@ package final class DirectoryLock: Sendable {
     package let processIdentifier: Int32?
   }
 
-  private let file: DiskFile
+  private let file: Mutex<DiskFile?>
 
   /// Acquires the lock without waiting, or throws `Held` or an `IOError`.
   package init(directory: String) throws {
-    file = try DiskFile("\(directory)/lock", name: "the lock file", flags: O_RDWR | O_CREAT)
+    let file = try DiskFile("\(directory)/lock", name: "the lock file", flags: O_RDWR | O_CREAT)
+    self.file = Mutex(file)
     guard try file.lock(waiting: false) else {
       let digits = try file.read(at: 0, upTo: 16).prefix { $0 != UInt8(ascii: "\n") }
       throw Held(processIdentifier: Int32(String(decoding: digits, as: UTF8.self)))
@@ -27,8 +29,8 @@ package final class DirectoryLock: Sendable {
 
   deinit { release() }
 
-  /// Releases the lock; the second call does nothing.
-  package func release() { file.unlock() }
+  /// Releases the lock and closes its file; the second call does nothing.
+  package func release() { file.withLock { $0.take() }?.unlock() }
 
   /// The message for an operator whose directory is locked.
   package static func advice(_ directory: String, holder: Int32?) -> String {
