@@ -21,12 +21,19 @@ package final class LogOutput: Sendable {
   /// How long the end of the process waits for the reader.
   private static let patienceNanoseconds: UInt64 = 500_000_000
 
+  /// The pause after a batch. Meanwhile the event loop queues lines without waking a thread for
+  /// each.
+  private static let batchNanoseconds: UInt64 = 2_000_000
+
   private let queue = Monitor(Queue())
 
   /// Writes to an open descriptor, from now on and as long as the process lives.
   package init(descriptor: Int32 = 2) {
     _ = WorkerThread { [queue] in
-      while true { LogOutput.write(LogOutput.next(queue), to: descriptor, queue) }
+      while true {
+        LogOutput.write(LogOutput.next(queue), to: descriptor, queue)
+        SystemClock.wait(until: SystemClock.nanoseconds + LogOutput.batchNanoseconds)
+      }
     }
   }
 
