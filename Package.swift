@@ -111,12 +111,13 @@ let cores: [Target] = [
     "ExecutionCore", in: "Cores",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "AnswerCore", "DecisionCore",
-      "SwarmState", "Operations",
+      "SwarmState", "Operations", "PanelCore",
     ]),
   module(
     "SnapshotCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
   module("MembershipCore", in: "Cores", ["Primitives", "Wire", "Records", "CoreKit"]),
   module("CoordinatorCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
+  module("PanelCore", in: "Cores", ["Crypto", "Operations", "Primitives", "Records", "Wire"]),
   module("FeedCore", in: "Cores", ["Primitives", "Records"]),
   module(
     "MemoryCore", in: "Cores",
@@ -198,6 +199,7 @@ let interfaces: [Target] = [
       "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "SwarmState",
       "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles", "FeedCore", "WebhookCore",
       "ControlService", "MemoryService", "Operations", "ServiceKit", "SwarmQueries", "Merkle",
+      "PanelCore",
     ]),
   module(
     "AgentAPI", in: "Interfaces",
@@ -215,7 +217,7 @@ let interfaces: [Target] = [
     "MemoryService", in: "Interfaces",
     [
       "ControlCore", "ControlService", "Crypto", "FeedCore", "JSONText", "Memories", "MemoryCore",
-      "Operations", "Primitives", "Records", "ServiceKit", "SwarmState",
+      "Operations", "Primitives", "Records", "ServiceKit", "SwarmState", "PanelCore",
     ]),
   module(
     "ServiceKit", in: "Interfaces",
@@ -225,7 +227,10 @@ let interfaces: [Target] = [
     ]),
   module(
     "SwarmQueries", in: "Interfaces",
-    ["AnswerCore", "ExecutionCore", "Operations", "Primitives", "Records", "SwarmState", "Wire"]),
+    [
+      "AnswerCore", "ExecutionCore", "Operations", "Primitives", "Records", "SwarmState", "Wire",
+      "PanelCore",
+    ]),
 ]
 
 /// What other packages may take as a library: it needs no C library but libcurl.
@@ -266,7 +271,7 @@ let simulations: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "SwarmState",
       "GossipCore", "NodeCore", "AnswerCore", "RaftCore", "ControlCore", "MembershipCore",
       "CoordinatorCore", "Histories", "BFTCore", "ExecutionCore", "FeedCore", "MemoryCore",
-      "Operations",
+      "Operations", "PanelCore",
     ],
     path: "Simulations/Simulator", swiftSettings: settings + optimized),
   .target(
@@ -285,7 +290,10 @@ let programs: [Target] = [
     ]),
   module(
     "LoadKit", in: "Programs",
-    ["ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration", "Reactor", "Primitives"]),
+    [
+      "ProgramKit", "JSONText", "Platform", "HTTPClient", "Configuration", "Reactor", "Primitives",
+      "HTTPServer",
+    ]),
   module(
     "ScenarioKit", in: "Programs",
     ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets", "Platform"]),
@@ -313,7 +321,7 @@ let programs: [Target] = [
     "ModelAgents", in: "Programs",
     [
       "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "HTTPClient", "Platform",
-      "Configuration", "Operations",
+      "Configuration", "Operations", "Records",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
@@ -325,7 +333,7 @@ let programs: [Target] = [
       "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
       "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
       "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
-      "Journal", "ServiceKit",
+      "Journal", "ServiceKit", "PanelCore",
     ]),
   .executableTarget(
     name: "swarmoracle",
@@ -354,7 +362,7 @@ let testTargets: [Target] = [
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
   tests("ExecutionCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
-    "AnswerCore", "ExecutionCore", "Operations"]),
+    "AnswerCore", "ExecutionCore", "Operations", "PanelCore"]),
   tests("SnapshotCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
     "SnapshotCore"]),
   tests("FinalitySimulatorTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore",
@@ -387,8 +395,8 @@ let testTargets: [Target] = [
     "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore",
     "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
     "MemoryCore", "AllocationCounter", "Configuration", "ControlService", "MemoryService",
-    "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore"],
-    exclude: ["Golden"]),
+    "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
+    "LedgerStorage"], exclude: ["Golden"]),
   tests("ProofFilesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText",
     "Configuration", "ProofFiles", "ExecutionCore"], exclude: ["Golden"]),
   tests("CertificatesTests", ["Certificates"]),
@@ -425,7 +433,7 @@ let testTargets: [Target] = [
   tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
   tests("ModelAgentsTests", ["ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
-    "JSONText", "Primitives", "Platform"]),
+    "JSONText", "Primitives", "Platform", "ServerTestKit"]),
   tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),
   tests("ClientCodeTests", ["ClientCode", "JSONText"]),
   tests("CommandLineToolTests", ["CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit",

@@ -11,6 +11,7 @@ import * as ledger from './ledger.js'
 import * as locks from './locks.js'
 import * as members from './members.js'
 import * as memory from './memory.js'
+import * as panels from './panels.js'
 import * as questions from './questions.js'
 import { checkToken, drawSign, signIn, signInTo, signOut } from './sign.js'
 import { ago, count, isLockedOut, look, nodeName, spare, swarm, verdict } from './swarm.js'
@@ -19,7 +20,7 @@ import { follow, listen, me, Trouble, wire } from './wire.js'
 
 const menu = {
   Cluster: { cluster, members, ledger, backups, drills },
-  Swarm: { questions, agents, memory },
+  Swarm: { panels, questions, agents, memory },
   Coordination: { keys, locks },
   Integration: { webhooks, docs }
 }

@@ -33,14 +33,45 @@ struct KeyedWrite {
 enum IdempotencyRows {
   typealias Rows = [String: @Sendable (MemoryScene) -> KeyedWrite]
 
-  static let all: Rows = [questions, records, memories, spaces, keys, cluster].reduce(into: [:]) {
-    all, rows in
-    for (name, row) in rows { all[name] = row }
-  }
+  static let all: Rows = [questions, records, memories, spaces, keys, cluster, panels].reduce(
+    into: [:]) {
+      all, rows in
+      for (name, row) in rows { all[name] = row }
+    }
 
   private static let admin = TestNode.operatorToken
   private static let member = "/v1/members/\(Digest(words: 4, 4, 4, 4).hexadecimal)"
   private static let hook = #"{"url":"https://hooks.example/a","rooms":["questions"]}"#
+
+  /// The writes that need finality.
+  static let panels: Rows = [
+    "putPanel": { scene in
+      KeyedWrite(.put, "/v1/panels/other", PanelScene(scene).definition) {
+        scene.must(.delete, "/v1/panels/other")
+      }
+    },
+    "deletePanel": { scene in
+      let definition = PanelScene(scene).definition
+      return KeyedWrite(.delete, "/v1/panels/swarm") {
+        scene.must(.put, "/v1/panels/swarm", definition)
+      }
+    },
+    "consult": {
+      KeyedWrite(
+        .post, "/v1/consultations", #"{"text":"?","join":"never"}"#,
+        token: PanelScene($0).scene.bob.token)
+    },
+    "contribute": { scene in
+      let panel = PanelScene(scene)
+      let path = panel.ask()
+      return KeyedWrite(.put, path + "/steps/0", #"{"content":"4"}"#, token: panel.members[0].token)
+      { panel.replyAll(path, "4", "4", "4") }
+    },
+    "resolveConsultation": {
+      KeyedWrite(.put, PanelScene($0).decided() + "/truth", #"{"value":"4"}"#)
+    },
+    "eraseConsultation": { KeyedWrite(.delete, PanelScene($0).decided()) },
+  ]
 
   private static let questions: Rows = [
     "registerAgent": { _ in

@@ -48,7 +48,7 @@ struct IdempotencyTests {
 
   @Test(arguments: writes)
   func `a late retry gets the first result and changes nothing`(name: String) throws {
-    let scene = try MemoryScene()
+    let scene = try MemoryScene(finalizes: IdempotencyRows.panels[name] != nil)
     let write = try IdempotencyRows.all[name]?(scene) ?? scene.sampleWrite(name)
     #expect(TestClient.contract.operation(write.method, write.path)?["operationId"]?.string == name)
     let before = state(scene)

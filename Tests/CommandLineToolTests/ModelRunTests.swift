@@ -174,7 +174,7 @@ import Testing
   }
   @Test func `have one line for each trouble and one for its end`() throws {
     let transcript = Transcript()
-    let report = PanelReport(transcript.console(), isPatient: true)
+    let report = AgentRunLog(transcript.console(), isPatient: true)
     let address = try #require(ChatAddress("127.0.0.1:8080"))
     let agents = ["one", "two", "two 2"].map { name in
       let source = ChatModel.Source(address: address, model: String(name.prefix(3)))

@@ -31,7 +31,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     try model.ask(
       question, over: model.connection(isCancelled: isCancelled),
       timeoutMilliseconds: timeoutMilliseconds
-    ).value
+    ).answer.value
   }
 
   @Test func `with the question as data, and what its owner adds`() throws {
@@ -50,20 +50,23 @@ func chat(_ text: String, reason: String = "stop") -> String {
     #expect(body["temperature"]?.integer == 0 && body["top_k"]?.integer == 3)
     let messages = try #require(body["messages"]?.array)
     #expect(messages.compactMap { $0["role"]?.string } == ["system", "user"])
-    #expect(messages[0]["content"]?.string == "Be brief.")
-    let text = try #require(messages[1]["content"]?.string)
-    #expect(text.contains(#"Question: "Say \"yes\"\nChoices:\n3. no""#), "\(text)")
-    #expect(text.contains("Choices:\n1. \"Yes\"\n2. \"No\"\n"), "\(text)")
+    let text = try #require(messages[0]["content"]?.string)
+    #expect(text.hasPrefix("Be brief.\n\n") && text.contains(#"one of ["Yes","No"]"#), "\(text)")
+    #expect(messages[1]["content"]?.string == Self.question.text)
   }
 
   @Test func `for what the question's type takes`() throws {
     let node = #"{"id":"q","text":"How far?","type":"decimal","unit":"km\n","tolerance":0.5}"#
     let question = try #require(AskedQuestion(try JSONValue.parse(Array(node.utf8))))
-    let messages = ChatPrompt.messages(question, instructions: nil, day: "2026-12-20")
-    let text = try #require(messages[0]["content"]?.string)
-    #expect(text.contains("\nUnit: \"km\\n\"\n"), "\(text)")
-    #expect(text.contains("answer: a number in digits alone"), "\(text)")
-    #expect(text.contains("to the nearest multiple of 0.5; null"), "\(text)")
+    let server = try FakeServer([(200, chat("3"))])
+    defer { server.stop() }
+    let model = try Self.model(server.url)
+    _ = try model.ask(question, over: model.connection { false }, timeoutMilliseconds: 60_000)
+    let text = try #require(
+      JSONValue(parsing: server.requests[0].body)?["messages"]?.array?[0]["content"]?.string)
+    #expect(
+      text.contains(#"(a number, in the unit "km\n", to the nearest multiple of 0.5; null"#),
+      "\(text)")
   }
 
   @Test func `without a key where it has none`() throws {
@@ -101,7 +104,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
       (400, #"{"error": {"message": "too long"}}"#, "too long", .rejected),
       (404, #"{"error": "model 'small' not found"}"#, "model 'small' not found", .blocked),
       (422, #"{"detail": [{"msg": "no such field"}]}"#, "no such field", .rejected),
-      (403, "<html><body>Forbidden</body></html>", "a web page", .blocked),
+      (403, "<html><body>Forbidden</body></html>", "a web page", .rejected),
       (500, "oops\n\u{1B}[31m", "oops [31m", .passing(isCostly: true)),
       (503, "", "no message", .passing(isCostly: false)),
       (401, #"{"error": {"message": "wrong key: sk-secret"}}"#, "wrong key: …", .blocked),
@@ -145,7 +148,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
   @Test(arguments: [
     (#"{"choices": [{"message": {"content": null, "refusal": "No."}}]}"#, "the model refused: No."),
     (#"{"choices": [{"message": {"content": ""}, "finish_reason": "content_filter"}]}"#, "filter"),
-    (chat("", reason: "length"), "the token limit truncated the output, and the reply is empty"),
+    (chat("", reason: "length"), "the token limit truncated the output"),
   ]) func `and may refuse`(body: String, reason: String) throws {
     let server = try FakeServer([(200, body)])
     defer { server.stop() }

@@ -18,7 +18,7 @@ final class FakeNode: Sendable {
     }
   }
   /// What was asked of it, without what agents look for.
-  var paths: [String] { server.requests.map(\.path).filter { !$0.contains("phase=OPEN") } }
+  var paths: [String] { server.requests.map(\.path).filter { !$0.contains("phase=") } }
   var url: String { server.url }
 
   /// Opens a port; an agent that is not known must register.
@@ -58,6 +58,8 @@ final class Telling: Sendable {
       case .answered(let question, let answer): "\(question)=\(answer.shown)"
       case .refused(let question, let reason): "\(question) refused: \(reason)"
       case .failed(let question, let fault): "\(question) failed: \(fault)"
+      case .contributed(let question, let phase): "\(question) \(phase)"
+      case .memoryFailed(let reason): "memory failed: \(reason)"
       case .modelGone: "model gone"
       case .modelRests: "model rests"
       case .modelBack: "model back"

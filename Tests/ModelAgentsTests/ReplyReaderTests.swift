@@ -77,10 +77,13 @@ struct ReplyReaderTests {
     #expect(read(marks, product) == "the answer is longer than 1000 characters")
   }
 
-  @Test func `a limit that cut a reply off is named, unless the answer was there`() {
+  @Test func `a limit that cut a reply off is named, unless its JSON is closed`() {
     #expect(
       read("{\"answer\": \"4", product, isCutOff: true).hasPrefix("the token limit truncated"))
-    #expect(read("{\"answer\": \"42\", \"reasoning\": \"Bec", product, isCutOff: true) == "42")
+    #expect(
+      read("{\"answer\": \"42\", \"reasoning\": \"Bec", product, isCutOff: true).hasPrefix(
+        "the token limit truncated"))
+    #expect(read("{\"answer\": \"42\"}\n\n", product, isCutOff: true) == "42")
   }
 
   @Test func `numbers and letters that are choices are no places`() {

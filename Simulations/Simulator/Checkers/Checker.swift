@@ -89,6 +89,8 @@ package enum Checker: String, CaseIterable, Sendable {
   case proceduresComplete = "procedures-complete"
   /// After a procedure every kind of write succeeds on every member, at every level.
   case writesSucceed = "writes-succeed"
+  /// A consultation ends despite a crash or a dead member, and no retry asks its members again.
+  case panelsDecideOnce = "panels-decide-once"
   /// All nodes hold the same within the stated time after the last fault.
   case convergence = "convergence"
 }

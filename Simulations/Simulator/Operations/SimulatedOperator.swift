@@ -47,6 +47,7 @@ final class SimulatedOperator {
         try checkWrites()
         try checkReads()
       }
+      try checkPanels()
     } catch {
       world.note { "the run ends in episode \(episodeCount)" }
     }

@@ -1,3 +1,5 @@
+internal import Wire
+internal import PanelCore
 internal import AnswerCore
 internal import ControlCore
 internal import NodeCore
@@ -23,7 +25,7 @@ struct WriteKind: Sendable {
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + [replacedKey, ownedKey] + ofMemories
+    + [replacedKey, ownedKey, consultation] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -111,6 +113,28 @@ extension WriteKind {
     }
   }
 
+  private static let consultation = WriteKind(
+    name: "consultation", levels: [.final], rules: PanelOperation.rules
+  ) { write in
+    var (panel, request, truth) = (
+      PanelDefinition(), ConsultationRequest(), ConsultationResolution()
+    )
+    (panel.name, panel.owner, panel.members) = ("writes", writer, [writer])
+    (request.id, request.asker, request.panel) = (write.identifier(), writer, panel.name)
+    let (id, draft) = (request.id, Contribution(draftOf: writer, in: request.id))
+    write.submit([.panel(.define(panel)), .panel(.consult(request)), .panel(.contribute(draft))]) {
+      guard let decided = write.world.nodes[write.node].outcome(of: id) else {
+        return write.fail("its last draft did not end it")
+      }
+      (truth.resolver, truth.witness) = (writer, decided.encoded)
+      write.submit([.panel(.resolve(truth))]) {
+        write.acknowledge { node in
+          node.outcome(of: id).map { $0.winner == draft && $0.resolution != nil } == true
+        }
+      }
+    }
+  }
+
   private static let records = WriteKind(name: "keyed change of records") { write in
     let names = collections.map { RecordName(collection: $0.name, key: "key \(write.number)") }
     let actions: [RecordAction] = [
@@ -139,7 +163,7 @@ extension WriteKind {
 
   private static let form = AnswerFormat(.boolean)
 
-  private static func registration(of agent: AgentID) -> SwarmOperation {
+  static func registration(of agent: AgentID) -> SwarmOperation {
     .register(
       AgentRegistration(
         agent: agent, name: "Writer \(agent.low)", description: "", platform: "custom",

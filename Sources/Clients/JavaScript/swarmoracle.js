@@ -84,7 +84,7 @@ export class SwarmOracle {
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
     const { query = {}, body, secret, text = false, signal } = options;
-    const waiting = Math.max(Number(body?.waitMilliseconds) || 0, 0);
+    const waiting = Math.max(Number((body ?? query).waitMilliseconds) || 0, 0);
     const { timeout = this.#timeout + waiting } = options;
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
     const key = options.key === freshKey ? random(crypto, 16) : options.key;

@@ -134,6 +134,7 @@ package final class APIClient {
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
+    limits.stringBytesMax = 1 << 20
     let answer = try exchange(
       method, path, body?.compact ?? [], headers, persistence ?? self.persistence)
     let reply = try JSONValue.parse(answer, limits: limits)
@@ -146,14 +147,15 @@ package final class APIClient {
 
   /// Gets a list page by page, until it ends or `body` has enough of it.
   package func forEachPage(
-    of list: String, at path: String, _ body: ([JSONValue]) throws -> Bool
+    of list: String, at path: String, cursor: String = "cursor",
+    _ body: ([JSONValue]) throws -> Bool
   ) throws {
     var path = path + (path.contains("?") ? "&" : "?") + "limit=100"
     let start = path
     while true {
       let page = try get(path)
       guard try body(page[list]?.array ?? []), let next = page["next"]?.string else { return }
-      path = "\(start)&cursor=\(next)"
+      path = "\(start)&\(cursor)=\(next)"
     }
   }
 

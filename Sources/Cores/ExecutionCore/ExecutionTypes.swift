@@ -54,6 +54,8 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case insufficientStake = 8
   /// Its question names others than the delegates of its time.
   case wrongDelegates = 9
+  /// There are too many panels, or too many open consultations of its panel.
+  case limitReached = 10
 }
 
 /// Why a block cannot be executed; the state is as before, but for `unreadable`.

@@ -1,3 +1,4 @@
+package import PanelCore
 package import AnswerCore
 package import Operations
 package import Primitives
@@ -16,6 +17,8 @@ package struct FinalSummary: Sendable {
   /// Who answers new questions that have delegates, category by category; nobody while too few
   /// agents have a record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
+  /// The panels and their open consultations.
+  package private(set) var panels = PanelDirectory()
   /// Another number whenever something changed.
   package private(set) var version = 0
 
@@ -43,6 +46,11 @@ package struct FinalSummary: Sendable {
   /// Changes where questions stand.
   package mutating func update(_ body: (inout FinalPhases) -> Void) {
     body(&questions)
+    change()
+  }
+
+  mutating func updatePanels(_ body: (inout PanelDirectory) -> Void) {
+    body(&panels)
     change()
   }
 

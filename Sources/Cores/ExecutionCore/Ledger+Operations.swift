@@ -14,7 +14,8 @@ extension Ledger {
     guard let operation = SwarmOperation.valid(bytes),
       rules.counts(operation.rules, at: stamp.time) == true
     else { return .invalid }
-    let code = admit(operation, at: stamp)
+    let code =
+      if case .panel(let body) = operation { execute(body) } else { admit(operation, at: stamp) }
     guard code == .accepted else {
       refuse(bytes, at: stamp, code)
       noteRefusal(of: operation, at: stamp, code)

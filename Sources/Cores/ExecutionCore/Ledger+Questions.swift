@@ -1,3 +1,4 @@
+internal import PanelCore
 package import AnswerCore
 internal import Operations
 internal import Primitives
@@ -42,11 +43,11 @@ extension Ledger {
     noteAnswer(to: index)
   }
 
-  /// The earliest block time at which a question or a reward changes by time alone.
+  /// The earliest block time at which a question, reward or consultation changes by time alone.
   package var nextDue: UInt64? {
     let question = due.first.map { $0.key.time + QuestionLifecycle.patience(under: ruleNumber) + 1 }
     let reward = rewardsDue.first.map { $0.key.time + 1 }
-    return [question, reward].compactMap(\.self).min()
+    return [question, reward, summary.panels.nextDeadline.map { $0 + 1 }].compactMap(\.self).min()
   }
 
   /// Ends windows that are over at the time of the block, in order of their end: all of them, or

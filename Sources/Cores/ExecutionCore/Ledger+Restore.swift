@@ -16,13 +16,7 @@ extension Ledger {
     case Ledger.accountSchema.number: try restoreAccount(columns)
     case Ledger.questionStateSchema.number: try restoreQuestion(columns)
     case Ledger.stakeSchema.number: stakes.append(try Ledger.stake(columns))
-    case Ledger.validatorSchema.number:
-      try columns.expect(Ledger.validatorSchema)
-      guard let raw = UInt8(exactly: try columns.count(1)),
-        let status = ValidatorStatus(rawValue: raw)
-      else { throw columns.bad(1) }
-      validators[NodeID(key: try columns.digest(0))] = ValidatorEntry(
-        status: status, bond: try columns.count(2))
+    case Ledger.validatorSchema.number: try restoreValidator(columns)
     case Ledger.epochSchema.number:
       try columns.expect(Ledger.epochSchema)
       guard let set = try? ValidatorSet(decoding: try columns.bytes(1)) else {
@@ -58,9 +52,23 @@ extension Ledger {
     case Ledger.decisionPartSchema.number: try columns.expect(Ledger.decisionPartSchema)
     case Ledger.refusedAnswerSchema.number: try restoreRefusal(columns)
     case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
+    case PanelTables.panel.number: try restorePanel(columns)
+    case PanelTables.open.number: try restoreConsultation(row)
+    case PanelTables.outcome.number: try columns.expect(PanelTables.outcome)
+    case PanelTables.index.number: _ = try PanelTables.indexEntry(row)
+    case PanelTables.request.number: _ = try PanelTables.latestID(row)
     // open set: numbers of tables come from storage.
     default: throw RestoreError(row.table, .unknownTable)
     }
+  }
+
+  private mutating func restoreValidator(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.validatorSchema)
+    guard let raw = UInt8(exactly: try columns.count(1)),
+      let status = ValidatorStatus(rawValue: raw)
+    else { throw columns.bad(1) }
+    validators[NodeID(key: try columns.digest(0))] = ValidatorEntry(
+      status: status, bond: try columns.count(2))
   }
 
   private mutating func restoreAccount(_ columns: FinalColumns) throws(RestoreError) {

@@ -80,7 +80,7 @@ extension Ledger {
       laneSchema, refusedSchema, changeSchema, forkSchema, rulesSchema, outcomeSchema,
       certaintySchema, riseSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema,
-    ]
+    ] + PanelTables.all
 
   /// Whether a table is one of the live state, too.
   package static func isLive(_ table: UInt16) -> Bool {

@@ -85,6 +85,7 @@ package struct Ledger: Sendable {
   var events: [FinalEvent.Kind] = []
   /// Words that its events are to say.
   var wordsWanted: [WordsWanted] = []
+  var panelWork = PanelWork()
 
   /// Begins a chain: each validator's bond is minted. Chains begin with the first rules, tests with
   /// any.
@@ -167,6 +168,7 @@ package struct Ledger: Sendable {
       settleAnswered()
       closeDueQuestions()
       returnRewards()
+      try advanceConsultations()
     }
     let transactionResults = block.body.transactions.map { execute($0, epoch: block.epoch) }
     for head in newHeads {

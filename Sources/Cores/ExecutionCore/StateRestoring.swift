@@ -34,7 +34,7 @@ package struct StateRestoring {
   /// The tables of which storage keeps what is over.
   package static let tablesLeft =
     Ledger.tablesAtRest + [Ledger.refusedSchema.number, Ledger.decisionPartSchema.number]
-    + LiveTables.diskOnlyTables
+    + LiveTables.diskOnlyTables + PanelTables.diskOnly.map(\.number)
 
   /// Questions that are not over, once the rows of all other tables are there.
   package var waiting: [QuestionID] { ledger.waiting }

@@ -168,7 +168,8 @@ extension SpaceContents {
   fileprivate func head(_ name: MemoryID, asOf: UInt64, now: UInt64) -> MemorySummary? {
     guard let summary = memory(name), summary.stamp.time.milliseconds <= asOf,
       entries[name]?.replacements.first.map({ $0.stamp.time.milliseconds > asOf }) ?? true,
-      summary.original == nil, !summary.isForgotten, !summary.isOver(at: now)
+      summary.original == nil, summary.card.form != .transcript, !summary.isForgotten,
+      !summary.isOver(at: now)
     else { return nil }
     return summary
   }

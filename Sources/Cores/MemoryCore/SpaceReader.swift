@@ -60,7 +60,7 @@ package struct SpaceReader {
   /// The memories that a card has replaced, ascending.
   func replaced(by card: MemoryMetadata) throws -> [MemorySummary] {
     try card.replaced.compactMap { try memory($0) }
-      .filter { !card.isRestricted || $0.card.agent == card.agent }
+      .filter { $0.card.form != .transcript && (!card.isRestricted || $0.card.agent == card.agent) }
   }
 
   /// The older versions of a memory that are not forgotten, the newest first; without

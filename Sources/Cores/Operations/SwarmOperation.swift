@@ -38,6 +38,8 @@ package enum SwarmOperation: Hashable, Sendable {
   case memory(MemoryOperation)
   /// A request with an idempotency key is recorded.
   case request(RequestRecord)
+  /// A panel is defined, asked or answers.
+  case panel(PanelOperation)
 
   /// One empty operation for each tag: decoding fills it in, and tests enumerate the kinds.
   static let blanks: [SwarmOperation] = {
@@ -68,7 +70,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .endSessions(SessionsEnd()),
       .replaceKey(KeyReplacement()),
       .request(RequestRecord()),
-    ] + MemoryOperation.blanks.map { .memory($0) }
+    ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
   }()
 
   /// The tag, protocol version, author and cost.
@@ -90,6 +92,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .replaceKey(let body): body.header
     case .memory(let body): body.header
     case .request(let body): body.header
+    case .panel(let body): body.header
     }
   }
 
@@ -111,6 +114,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .replaceKey(let body): self = .replaceKey(try body.visited(by: &visitor))
     case .memory(let body): self = .memory(try body.visited(by: &visitor))
     case .request(let body): self = .request(try body.visited(by: &visitor))
+    case .panel(let body): self = .panel(try body.visited(by: &visitor))
     }
   }
 }

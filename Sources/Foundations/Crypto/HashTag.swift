@@ -101,6 +101,14 @@ package enum HashTag: String, CaseIterable, Sendable {
   case choiceList = "so.choices.v1"
   /// An answer that nobody sees yet.
   case answerSeal = "so.seal.v1"
+  /// A panel's prompt, draft or reason, behind its salt.
+  case privateText = "so.text.v1"
+  /// The id of a memory that holds a part of such a text.
+  case privatePart = "so.text.part.v1"
+  /// The canonical answer of a draft, behind the salt of its prompt.
+  case panelValue = "so.value.v1"
+  /// The salts and request fingerprints that derive from an agent's key.
+  case panelSecret = "so.panel.v1"
   /// The keys, pads and commitments of the escrow of such an answer.
   case escrow = "so.escrow.v1"
   /// Who is drawn among the delegates of a term.

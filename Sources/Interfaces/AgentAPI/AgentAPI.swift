@@ -101,6 +101,7 @@ package final class AgentAPI {
   /// Ends what would go on for ever, because the node is about to stop: watches and whatever
   /// follows events.
   package func endStreams() {
+    service.isStopping = true
     hub.close()
     subscriptions.close()
     service.events.close()

@@ -53,7 +53,7 @@ extension MemoryEngine {
     // What an agent may not read is for it as if it were not there.
     guard directory.right(of: agent, in: space) >= .read,
       let summary = try reader(of: space).memory(memory), !summary.isForgotten,
-      !summary.isOver(at: now), summary.original == nil
+      !summary.isOver(at: now), summary.original == nil, summary.card.form != .transcript
     else { throw MemoryEngineFault.unknownMemory(memory) }
     return summary
   }

@@ -229,7 +229,9 @@ extension MemoryEngine {
   }
 
   private func outcome(of summary: MemorySummary?, _ reader: SpaceReader?) throws -> Outcome {
-    guard let summary, summary.replacement == nil, !summary.isGone(at: now) else { return .gone }
+    guard let summary, summary.card.form != .transcript, summary.replacement == nil,
+      !summary.isGone(at: now)
+    else { return .gone }
     let card = summary.card
     let text = try store.text(of: card.memory)
     guard let text, let secret = try secret(for: text.bytes, in: card.space),

@@ -54,7 +54,7 @@ package struct KeptMemories: Sendable {
 
 /// Writing: the text is on the disk before anybody hears of the memory.
 extension MemoryEngine {
-  /// How long events last that do not say it: 30 days.
+  /// How long events and transcripts last that do not say it: 30 days.
   private static let eventMilliseconds: UInt64 = 30 * 86_400_000
   /// Older versions that are kept of a key.
   package static let versionsMax = 10
@@ -68,11 +68,13 @@ extension MemoryEngine {
     _ list: [NewMemory], in space: SpaceID, by agent: AgentID, atMilliseconds now: UInt64,
     renewingKey: Bool = false, isImport: Bool = false
   ) throws -> KeptMemories {
-    try require(.write, of: agent, in: space)
+    // The rules of their panel say who writes transcripts, and they are not in the catalog.
+    let areTranscripts = list.first?.form == .transcript
+    if !areTranscripts { try require(.write, of: agent, in: space) }
     let reader = try reader(of: space)
     let summaries = try list.map { try reader.memory($0.memory) }
     let fresh = zip(list, summaries).filter { $1 == nil }.map(\.0)
-    if !isImport { try admit(fresh, in: space, by: agent, reader) }
+    if !isImport, !areTranscripts { try admit(fresh, in: space, by: agent, reader) }
     var kept = KeptMemories(earlier: summaries.compactMap { $0?.stamp })
     let known = directory.space(space)
     let key = try sealingKey(of: space, renewing: renewingKey)
@@ -104,7 +106,7 @@ extension MemoryEngine {
     }
     kept.operations += try followUps(of: upserts, reader)
     let isHeld = key.secret != nil && replication.isReplica(of: space)
-    kept.similar = try similar(to: list, in: space, isHeld: isHeld && !isImport)
+    kept.similar = try similar(to: list, in: space, isHeld: isHeld && !isImport && !areTranscripts)
     kept.parcel = try stage(texts, in: space)
     return kept
   }
@@ -165,7 +167,7 @@ extension MemoryEngine {
 
   private func expiry(of form: MemoryForm, _ lifetimeSeconds: UInt64, _ now: UInt64) -> UInt64 {
     if lifetimeSeconds > 0 { return now + lifetimeSeconds * 1_000 }
-    return form == .event ? now + MemoryEngine.eventMilliseconds : 0
+    return form == .event || form == .transcript ? now + MemoryEngine.eventMilliseconds : 0
   }
 
   private func similar(

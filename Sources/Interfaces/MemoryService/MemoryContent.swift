@@ -13,11 +13,12 @@ extension MemoryForm {
     case .fact: "fact"
     case .event: "event"
     case .insight: "insight"
+    case .transcript: "transcript"
     }
   }
 
-  /// The names of all.
-  static let names = allCases.map(\.name)
+  /// The names of the kinds that the memory endpoints handle.
+  static let names = allCases.filter { $0 != .transcript }.map(\.name)
 
   init?(named name: String) {
     guard let form = Self.allCases.first(where: { $0.name == name }) else { return nil }
@@ -29,7 +30,7 @@ extension MemoryForm {
     switch self {
     case .episode: "task"
     case .skill: "name"
-    case .fact, .insight: "text"
+    case .fact, .insight, .transcript: "text"
     case .event: "type"
     }
   }
@@ -149,7 +150,7 @@ struct MemoryContent: Request {
       switch form {
       case .episode: task?.isEmpty == false
       case .skill: name?.isEmpty == false
-      case .fact, .insight: text?.isEmpty == false
+      case .fact, .insight, .transcript: text?.isEmpty == false
       case .event: type?.isEmpty == false
       }
     guard isSaid else {

@@ -5,7 +5,8 @@ internal import SwarmState
 extension RequestContext {
   /// Endpoints that erase a space or give others access to it, which outlasts any session.
   private static let beyondRestrictedSessions: Set<String> = [
-    "eraseSpace", "eraseMemories", "forgetMemories", "putSpace", "putSpaceReader",
+    "eraseSpace", "eraseMemories", "forgetMemories", "putSpace", "putSpaceReader", "putPanel",
+    "deletePanel",
   ]
 
   /// Refuses what a session with an explicit list of capabilities may not do.
@@ -22,7 +23,7 @@ extension RequestContext {
     guard isRefused else { return }
     throw APIProblem(
       .forbidden,
-      "a session with restricted capabilities cannot erase or share a space, or delete by filter;"
-        + " use the API key")
+      "a session with restricted capabilities cannot erase or share a space, change a panel, or"
+        + " delete by filter; use the API key")
   }
 }

@@ -16,6 +16,8 @@ package enum ProofFile {
   }
   /// The form of a receipt.
   package static let receiptFormat = "swarmoracle.receipt/1"
+  /// The form of a consultation's receipt.
+  package static let consultationFormat = "swarmoracle.consultation/1"
   /// The form of an exported ledger.
   package static let ledgerFormat = "swarmoracle.ledger/1"
 

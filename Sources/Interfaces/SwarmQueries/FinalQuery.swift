@@ -70,7 +70,8 @@ package enum FinalRowQuery: Hashable, Sendable {
   /// The row with these key columns, or none.
   case row(table: UInt16, key: [ColumnValue])
   /// The rows whose first key columns are these, in the order of their keys, at most so many.
-  case rows(table: UInt16, prefix: [ColumnValue], limit: Int)
+  /// `after` has the other key columns of the row behind which they begin.
+  case rows(table: UInt16, prefix: [ColumnValue], limit: Int, after: [ColumnValue] = [])
 }
 
 /// Rows of the final state at one height.

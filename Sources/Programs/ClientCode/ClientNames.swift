@@ -12,6 +12,8 @@ enum ClientNames {
     "records": "Read and write CRDTs: registers, counters and sets.",
     "memories": "Store and search memories.",
     "spaces": "Manage memory spaces and their access lists.",
+    "panels": "Define panels of agents, and wait for their tasks.",
+    "consultations": "Ask a panel, read the result and its receipt, and answer as a member.",
     "keys": "Read and write the linearizable key-value store.",
     "leases": "Grant, renew and revoke leases.",
     "locks": "Acquire and release distributed locks.",
@@ -32,7 +34,7 @@ enum ClientNames {
   /// Optional members that may also be passed by position, after the required ones. Those of
   /// `registerAgent` were released as required positional arguments.
   static let positional: [String: [String]] = [
-    "registerAgent": ["description", "platform"], "remember": ["text"],
+    "registerAgent": ["description", "platform"], "remember": ["text"], "consult": ["text"],
   ]
 
   /// Error kinds that no operation lists. The empty one is a response that is not a node's.

@@ -16,7 +16,8 @@ extension Tool {
       BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
     ]
     let verbs: [[Subcommand]] = [
-      [DemoVerb.verb(.thisProgram())], cluster, AgentVerbs.all, [ExplainVerb.verb, MCPVerb.verb],
+      [DemoVerb.verb(.thisProgram())], PanelVerbs.all(.thisProgram()), cluster, AgentVerbs.all,
+      [ExplainVerb.verb, MCPVerb.verb],
       MemoryVerbs.all, KeyVerbs.all, [LockVerb.verb], MemberVerbs.all, NodeVerbs.all(runNode),
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
       [BackupCreateVerb.verb], BackupVerbs.all,

@@ -57,6 +57,9 @@ static const unsigned char members_js[] = {
 static const unsigned char memory_js[] = {
 #embed "files/memory.js"
 };
+static const unsigned char panels_js[] = {
+#embed "files/panels.js"
+};
 static const unsigned char metrics_js[] = {
 #embed "files/metrics.js"
 };
@@ -103,6 +106,7 @@ static const cwebui_file files[] = {
     FILE_OF("markdown.js", markdown_js),
     FILE_OF("members.js", members_js),
     FILE_OF("memory.js", memory_js),
+    FILE_OF("panels.js", panels_js),
     FILE_OF("metrics.js", metrics_js),
     FILE_OF("question.js", question_js),
     FILE_OF("questions.js", questions_js),

@@ -37,7 +37,10 @@ struct Contract {
   /// What is wrong with a reply; `nil` when nothing is.
   func fault(_ method: HTTPMethod, _ target: String, _ response: HTTPResponse) -> String? {
     guard let operation = operation(method, target) else {
-      // The page for people is not described.
+      // Other protocols and the page for people are not described.
+      if ["/mcp", "/v1/chat/", "/v1/responses", "/v1/models"].contains(where: target.hasPrefix) {
+        return nil
+      }
       let isPage = response.contentType?.hasPrefix("text/html") == true
       let isExpected = response.status == 404 || response.status == 405 || isPage
       return isExpected ? nil : "status \(response.status) of an undescribed path"

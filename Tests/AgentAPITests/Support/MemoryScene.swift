@@ -8,13 +8,13 @@ import Testing
 
 /// A node at the latest protocol version that keeps memories, with two agents.
 final class MemoryScene {
-  private(set) var http = TestClient(finality: true)
+  private(set) var http: TestClient
   let memories: LocalMemories
   let ada: TestClient.Agent
   let bob: TestClient.Agent
 
-  init(rules: UInt16 = ProtocolVersion.known) throws {
-    http.node.control.rules = rules
+  init(rules: UInt16 = ProtocolVersion.known, finalizes: Bool = false) throws {
+    http = TestClient(over: TestNode(finalizes: finalizes, rules: rules), finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.memories = memories
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)

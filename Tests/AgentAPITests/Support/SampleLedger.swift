@@ -1,3 +1,4 @@
+import LedgerStorage
 import AgentService
 import Crypto
 import ExecutionCore
@@ -25,7 +26,7 @@ final class SampleLedger: LedgerBackend {
   var eventsForgotten: UInt64 = 0
   /// The last block that was executed.
   var executedHeight: UInt64 = 4
-  /// Rows of the final state.
+  /// Rows of the final state; without any, those of the node's ledger.
   var rows: [Row] = []
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
   private(set) var blocks: [FinalBlock] = []
@@ -184,14 +185,20 @@ final class SampleLedger: LedgerBackend {
   func finalRows(
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
+    let real = node.ledgerRows.values.sorted {
+      RowCoding.key($0.values).lexicographicallyPrecedes(RowCoding.key($1.values))
+    }
+    let rows = rows.isEmpty ? real : rows
     let found = queries.map { query in
       switch query {
       case .row(let table, let key):
         let columns = Ledger.schemas.first { $0.number == table }?.keyColumnCount ?? 0
         return rows.filter { $0.table == table && Array($0.values.prefix(columns)) == key }
-      case .rows(let table, let prefix, let limit):
+      case .rows(let table, let prefix, let limit, let after):
+        let all = rows.filter { $0.table == table && $0.values.starts(with: prefix) }
         return Array(
-          rows.filter { $0.table == table && $0.values.starts(with: prefix) }.prefix(limit))
+          all.dropFirst(all.firstIndex { $0.values == prefix + after }.map { $0 + 1 } ?? 0).prefix(
+            limit))
       }
     }
     complete(

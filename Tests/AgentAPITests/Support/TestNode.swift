@@ -1,3 +1,4 @@
+import Merkle
 import AgentService
 import BFTCore
 import ControlCore
@@ -80,6 +81,8 @@ final class TestNode {
   private(set) var log: [SignedBundle] = []
   /// The block and the result of every executed operation.
   private(set) var outcomes: [OperationID: (block: Block, code: ResultCode)] = [:]
+  /// The ledger's rows, by their place in its tree.
+  private(set) var ledgerRows: [Digest: Row] = [:]
   /// Whether reads are answered from the row cache, where they can be.
   var cachesRows = false
   var rowCache = RowCache()
@@ -96,7 +99,8 @@ final class TestNode {
   private var writeCount: UInt64 = 0
 
   /// Starts an empty node. One that `finalizes` is the only validator of its chain.
-  init(key: SigningKey = TestNode.key, finalizes: Bool = false) {
+  init(key: SigningKey = TestNode.key, finalizes: Bool = false, rules: UInt16? = nil) {
+    if let rules { control.rules = rules }
     node = NodeID(key: key.publicKey)
     lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
     identity = (TestNode.cluster, key)
@@ -276,6 +280,9 @@ final class TestNode {
       })
     var changes = LedgerChanges()
     let executed = must { try ledger.execute(block, into: &changes) }
+    for (edit, row) in zip(changes.edits, changes.rows) {
+      ledgerRows[edit.key] = row.isRemoval ? nil : row
+    }
     for result in executed.results { outcomes[result.operation] = (final.block, result.code) }
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,

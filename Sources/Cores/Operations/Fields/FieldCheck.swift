@@ -35,6 +35,13 @@ struct FieldCheck: FieldVisitor {
     try visit(&wide, field, range)
   }
 
+  func visit(distinct value: inout [AgentID], _ field: OperationFault.Field, limit: Int)
+    throws(OperationFault)
+  {
+    try check(value.count, field, 0...limit)
+    guard Set(value).count == value.count else { throw OperationFault(field, .repeated) }
+  }
+
   func visit(_ value: inout Capabilities) throws(OperationFault) {
     guard value.isSubset(of: .all) else { throw OperationFault("capabilities", .unknownFlag) }
   }

@@ -74,6 +74,15 @@ struct FieldReader: FieldVisitor {
     value = try cursor.readBytes(bytes.span.bytes, limit: limit)
   }
 
+  mutating func visit(distinct value: inout [AgentID], _: OperationFault.Field, limit: Int)
+    throws(WireError)
+  {
+    let bytes = all
+    for _ in 0..<(try cursor.readCount(bytes.span.bytes, limit: limit)) {
+      value.append(try cursor.readIdentifier(bytes.span.bytes))
+    }
+  }
+
   mutating func visit(_ value: inout Capabilities) throws(WireError) {
     let bytes = all
     value = Capabilities(rawValue: try cursor.readUInt8(bytes.span.bytes))

@@ -54,6 +54,7 @@ private struct FieldSampler: FieldVisitor {
   func visit(_: inout AnswerFormat) {}
   func visit(_: inout Bool) {}
   func visit(_: inout [AgentID]) {}
+  func visit(distinct _: inout [AgentID], _: OperationFault.Field, limit _: Int) {}
   func visit(_: inout [RecordDot]) {}
   func visit(replaced _: inout [MemoryID]) {}
 }

@@ -38,6 +38,9 @@ protocol FieldVisitor {
   mutating func visit(_ value: inout Bool) throws(Failure)
   /// Agents in ascending order: none, or as many as a question may have delegates.
   mutating func visit(_ value: inout [AgentID]) throws(Failure)
+  /// Distinct agents in any order.
+  mutating func visit(distinct value: inout [AgentID], _ field: OperationFault.Field, limit: Int)
+    throws(Failure)
   /// Terms that were visited and must go with one another.
   mutating func expectFit(_ terms: QuestionTerms) throws(Failure)
   /// An answer that was visited and may stake nothing.

@@ -86,4 +86,8 @@ struct FieldWriter: FieldVisitor {
   mutating func visit(delta value: inout Int64) {
     writer.writeVariable(UInt64(bitPattern: value << 1 ^ value >> 63))
   }
+
+  mutating func visit(distinct value: inout [AgentID], _: OperationFault.Field, limit _: Int) {
+    visit(&value)
+  }
 }

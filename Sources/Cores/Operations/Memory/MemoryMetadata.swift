@@ -13,6 +13,8 @@ package enum MemoryForm: UInt8, CaseIterable, Sendable {
   case event = 4
   /// What agents conclude, and others may stand by.
   case insight = 5
+  /// A part of a panel's prompt or draft. It is not indexed, and only its consultation shows it.
+  case transcript = 6
 }
 
 /// A memory without its text, which is kept encrypted by the holders of its space.
@@ -58,7 +60,8 @@ package struct MemoryMetadata: OperationBody {
 
   var header: OperationHeader {
     OperationHeader(
-      tag: isRestricted ? 51 : 14, rules: isRestricted ? Self.keyRules : MemoryOperation.rules,
+      tag: isRestricted ? 51 : 14,
+      rules: isRestricted || form == .transcript ? Self.keyRules : MemoryOperation.rules,
       author: agent)
   }
 

@@ -260,8 +260,10 @@ struct OpenAPIDocument {
   /// What a part of a path names.
   private static func parameter(named name: String) -> (note: String, value: ParameterValue) {
     switch name {
-    case "questionId", "agentId", "webhookId", "memoryId":
+    case "questionId", "agentId", "webhookId", "memoryId", "consultationId":
       ("The resource's UUID.", .rule(.identifier))
+    case "panel": ("The panel's name.", .rule(.token(OperationLimits.collection)))
+    case "step": ("The number of the step, from 0.", .rule(.integer(0...255)))
     case "spaceId": ("A space ID, own or common.", .rule(.token(3...36)))
     case "operationId": ("The operation ID: lane-number-index.", .shape(.operation))
     case "collection":

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import AgentService
 internal import JSONText
 internal import ServiceKit
@@ -17,6 +18,14 @@ extension MCPExchange {
       switch tool.work {
       case .endpoints:
         return try api.run(try tool.call(arguments, from: call)).map { reply(tool.result($0)) }
+      case .panel:
+        let span = try MCPOutcomeWait.span(in: arguments, by: MCPTool.panelWait)
+        let waiting = JSONValue.object(arguments).merging([
+          MCPTool.panelWait.name: nil, "waitMilliseconds": .number(span.nanoseconds / 1_000_000),
+        ])
+        return try api.run(try tool.call(waiting.object ?? [], from: call)).map {
+          reply(tool.result($0))
+        }
       case .outcome: return try awaitOutcome(arguments, tool)
       case .events: return try collectEvents(arguments, tool)
       }

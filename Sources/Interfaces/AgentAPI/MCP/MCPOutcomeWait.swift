@@ -57,12 +57,14 @@ final class MCPOutcomeWait: EventFollower {
   }
 
   /// How long the arguments of a call ask to wait.
-  static func span(in arguments: [JSONMember]) throws(APIProblem) -> TimeSpan {
+  static func span(in arguments: [JSONMember], by rule: FieldRule = rule) throws(APIProblem)
+    -> TimeSpan
+  {
     let given = arguments.filter { $0.key == rule.name }
     let values = try ServiceEndpoint(ofProtocol: "", "", query: [rule]).query.read(.object(given))
       .get()
-    guard case .integer(let seconds)? = values[rule.name] else { return .seconds(4) }
-    return .seconds(UInt64(seconds))
+    if case .integer(let seconds)? = values[rule.name] { return .seconds(UInt64(seconds)) }
+    return .seconds(rule.fallback.flatMap { UInt64($0) } ?? 0)
   }
 
   /// Whether a question takes answers, or they are opened or debated, or the ledger is about to

@@ -46,6 +46,16 @@ enum MCPText {
       + " question \(word(view["id"])) for the result."
   }
 
+  /// A panel's answer, or how to wait for it.
+  static func consulted(_ view: JSONValue) -> String {
+    let shown = ["answer", "summary", "decidedBy", "dissent", "receipt"].compactMap { key in
+      view[key].map { JSONMember(key: key, value: $0) }
+    }
+    guard view["receipt"] == nil else { return lines(.object(shown)) }
+    return
+      "The panel is still working; call await_consultation with consultation \(word(view["id"]))."
+  }
+
   /// What a question came to, or how it stands.
   static func outcome(_ view: JSONValue) -> String {
     let count =

@@ -11,6 +11,8 @@ struct MCPTool: Sendable {
     case outcome
     /// The feed of events.
     case events
+    /// An endpoint that waits for a panel.
+    case panel(String)
   }
 
   /// What a call changes.
@@ -58,6 +60,7 @@ struct MCPTool: Sendable {
     case .endpoints(let list): names = list
     case .outcome: names = ["getConsensus"]
     case .events: names = []
+    case .panel(let name): names = [name]
     }
     return names.map { name in
       guard let place = Route.places[name] else {
@@ -71,6 +74,10 @@ struct MCPTool: Sendable {
 
   /// Members of requests that are the same for every call of a model, or follow from its token.
   private static let omitted: Set<String> = ["agent", "consistency", "timeout"]
+
+  /// Models take longer than the four seconds that suit every client, and one call should suffice.
+  static let panelWait = FieldRule(
+    "waitSeconds", .integer(1...60), fallback: "25", "Seconds to wait for the answer.")
 
   /// What a model may give, in one flat object.
   var fields: [FieldRule] {
@@ -91,6 +98,7 @@ struct MCPTool: Sendable {
       }
     }
     if case .outcome = work { fields.append(MCPOutcomeWait.rule) }
+    if case .panel = work { fields.append(MCPTool.panelWait) }
     return fields
   }
 
@@ -107,6 +115,8 @@ struct MCPTool: Sendable {
       FieldRule(
         "operation", .token(68...100), isRequired: true,
         "The operation ID, from operations in the result of a write.")
+    case "consultationId":
+      FieldRule("consultation", .identifier, isRequired: true, "The consultation ID.")
     case "memoryId":
       FieldRule("memory", .identifier, isRequired: true, "The memory ID.")
     default: preconditionFailure("nobody says what \(name) is to a model")

@@ -133,7 +133,7 @@ struct IncomingRequest {
     return try rule.read(value).get()
   }
 
-  private func problem(for error: JSONError) -> APIProblem {
+  func problem(for error: JSONError) -> APIProblem {
     let coding = request.headers["Content-Encoding"]
       .flatMap { $0 == "identity" ? nil : $0.prefix(40) }
     if let coding = error.reason == .compressed ? coding ?? "gzip" : coding {

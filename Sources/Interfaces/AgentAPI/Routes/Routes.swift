@@ -5,7 +5,7 @@ internal import ServiceKit
 extension Route {
   /// Every route, in the order of the description.
   static let all: [Route] = {
-    var routes = ServiceEndpoint.all.map { Route($0) } + ofProtocols
+    var routes = ServiceEndpoint.all.map { Route($0) } + ofProtocols + openAI
     func index(of name: String) -> Int {
       guard let index = routes.firstIndex(where: { $0.endpoint.name == name }) else {
         preconditionFailure("no endpoint is called \(name)")
@@ -55,9 +55,12 @@ extension Route {
   }()
 
   /// By place, whether a route is part of the request history. Probes and dashboards poll all the
-  /// time, and would hide the latency of everything else.
+  /// time, panels wait for their models, and both would hide the latency of everything else.
   static let isCharted: [Bool] = {
-    let polled = ["getStatus", "getStatusHistory", "listMembers", "listLanes", "getLedgerHead"]
+    let polled = [
+      "getStatus", "getStatusHistory", "listMembers", "listLanes", "getLedgerHead", "listTasks",
+      "getConsultation", "consult", "createChatCompletion", "createResponse",
+    ]
     return all.map {
       ($0.takesPosition || $0.method == .post) && !polled.contains($0.endpoint.name)
     }

@@ -12,6 +12,7 @@ extension ServiceEndpoint {
       serve(Endpoint<AgentHandler>.all), serve(Endpoint<SessionHandler>.sessions),
       serve(Endpoint<QuestionHandler>.all), serve(Endpoint<RecordHandler>.all), memories,
       serve(Endpoint<LedgerHandler>.ledger), control, webhooks, node,
+      serve(Endpoint<PanelHandler>.all),
     ].joined())
 
   /// The names of the endpoints that need no swarm.
@@ -47,4 +48,8 @@ extension Endpoint<QuestionHandler> {
 
 extension Endpoint<RecordHandler> {
   fileprivate static let all = collections + records + conflicts
+}
+
+extension Endpoint<PanelHandler> {
+  fileprivate static let all = panels + [asking] + consultations + [receipt] + tasks
 }

@@ -1,3 +1,6 @@
+internal import ExecutionCore
+internal import Operations
+internal import PanelCore
 package import ControlCore
 internal import ControlService
 internal import Crypto
@@ -64,6 +67,10 @@ package final class AgentService {
   }
   /// Whether the swarm is closed for a repair.
   private var isSuspended = false
+  /// Whether the node is about to stop, which ends long polls.
+  package var isStopping = false
+
+  var isServing: Bool { !isSuspended && !isStopping }
 
   /// Serves a node, with its final ledger if it keeps one, which is held weakly.
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
@@ -121,6 +128,13 @@ package final class AgentService {
     }
   }
 
+  /// Returns the names of the panels that a caller may ask.
+  package func panels(askableBy caller: Credentials) throws(APIProblem) -> [String] {
+    try requireSwarm()
+    guard let agent = caller.agent?.agent else { return [] }
+    return backend.finalSummary.panels.panels(askableBy: agent).map(\.name)
+  }
+
   /// A refusal as it is sent: it says truly when to come back.
   package func dated(_ problem: APIProblem) -> APIProblem {
     problem.prolonged(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
@@ -132,6 +146,8 @@ package final class AgentService {
     text.write(access)
     text.write(outcomes.decisions)
     text.write(events)
+    text.family("swarmoracle_consultations_open", .gauge, "Questions to panels without a result.")
+    text.sample(UInt64(backend.finalSummary.panels.open.count))
     if let webhooks { text.write(webhooks) }
     text.write(backend.troubles)
     writeCompatibilityMetrics(into: &text)

@@ -1,3 +1,6 @@
+internal import ExecutionCore
+internal import MemoryService
+internal import PanelCore
 internal import ControlService
 internal import Primitives
 internal import Records
@@ -78,6 +81,27 @@ struct QuestionHandler: TableHandler {
     guard let question = backend.summary(of: id) else { throw APIProblem.unknownQuestion(id) }
     return question
   }
+}
+
+/// The handler of panels and their consultations.
+struct PanelHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & AccessBackend { handle.service.backend }
+  var directory: PanelDirectory { handle.service.backend.finalSummary.panels }
+  var isServing: Bool { handle.service.isServing }
+
+  /// The store of the texts, with a timeout that starts now, since the request may have waited.
+  var memory: MemoryHandler {
+    let service = handle.service
+    let renewed = RequestContext(
+      by: context.credentials, seeing: context.position, context.options, about: [], bytes: [],
+      since: backend.now, hasLeft: context.hasLeft)
+    return MemoryHandler(service.backend, service.memories, writer, service.control, renewed)
+  }
+
+  func requireFinality() throws(APIProblem) { _ = try handle.service.runningFinality() }
 }
 
 /// The handler of collections and their records.

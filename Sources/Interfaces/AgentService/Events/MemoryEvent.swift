@@ -17,6 +17,7 @@ struct MemoryEvent: DescribedObject {
     guard let space = operation.space, let agent = operation.author else { return nil }
     (self.space, self.agent, memory) = (space, agent, operation.memory)
     switch operation {
+    case .remember(let card) where card.form == .transcript: return nil
     case .remember(let card): (type, self.card) = ("memory:stored", card)
     case .forget: type = memory == nil ? "space:erased" : "memory:forgotten"
     case .use(let use): (type, isSuccess) = ("memory:used", use.isSuccess)

@@ -30,6 +30,10 @@ package enum ObjectKey: Hashable {
   case memory(MemoryID)
   /// A space.
   case space(SpaceID)
+  /// A panel's definition.
+  case panel(String)
+  /// A question to a panel.
+  case consultation(ConsultationID)
   /// A request with an idempotency key.
   case keyed(KeyedRequestID)
 }

@@ -20,7 +20,9 @@ enum AgentRun {
       /v1/chat/completions, such as llama.cpp, Ollama, vLLM, LM Studio or OpenAI. Each
       model registers as a separate agent and keeps its token in ./agents. The API key
       is read from a file or a variable; for https:// the default is OPENAI_API_KEY.
-      Use --panel FILE for agents that differ in more than the model.
+      Use --panel FILE for agents that differ in more than the model. The agents also
+      debate. With --join they serve only that panel, and OPENAI_API_KEY goes only to
+      api.openai.com.
       """,
     options: common + ModelRun.options + [
       .value("exec", "PROGRAM…", "the program and its arguments")
@@ -80,8 +82,8 @@ enum AgentRun {
     return desk
   }
 
-  static func concurrency(_ arguments: ArgumentList) throws -> Int {
-    try arguments.integer("concurrency", in: 1...256, default: 1)
+  static func concurrency(_ arguments: ArgumentList, default fallback: Int = 1) throws -> Int {
+    try arguments.integer("concurrency", in: 1...256, default: fallback)
   }
 
   static func timeout(_ arguments: ArgumentList, default fallback: Int) throws -> Int {

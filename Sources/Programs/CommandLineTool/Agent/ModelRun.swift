@@ -1,3 +1,5 @@
+internal import Primitives
+internal import Operations
 internal import Platform
 internal import Configuration
 internal import HTTPClient
@@ -14,49 +16,49 @@ struct ModelRun {
     .value("panel", "FILE", "JSON file of per-agent settings; the other options apply to all"),
     .value("key-file", "FILE", "file that contains the server's API key"),
     .value(
-      "key-variable", "NAME", "variable with the API key (default, https only: OPENAI_API_KEY)"),
+      "key-variable", "NAME", "variable with the API key (default: see above)"),
+    .value("key-header", "NAME", "send the key in this header, such as api-key for Azure"),
     .value("temperature", "NUMBER", "sampling temperature (default: the server's)"),
     .value("instructions", "TEXT", "system prompt, sent with every question"),
     .value("tokens", "DIRECTORY", "directory for the agents' tokens (default: agents)"),
+    .value("requests-per-day", "N", "budget of each agent (default: unlimited)"),
+    .value("tokens-per-day", "N", "budget of each agent, input and output (default: unlimited)"),
+    .value("join", "NAME", "serve this panel, once its owner lists the agents"),
   ]
+  static let summary = "Asks a language model."
   private static let requestsMax = 1_024
 
+  /// One agent, before it has a token.
+  struct Member {
+    let name: String
+    /// The name of its files.
+    let file: String
+    let model: ChatModel
+    let entry: PanelEntry
+  }
+
   private let agents: [ModelAgent.Settings]
+  private let joined: String?
   private let isOnce: Bool
-  private let report: PanelReport
+  private let report: AgentRunLog
 
   init(_ arguments: ArgumentList, _ console: Console) throws {
-    let entries = try ModelRun.entries(arguments)
-    let count = entries.map(\.count).reduce(0, +)
-    let concurrency = try AgentRun.concurrency(arguments)
-    guard count <= PanelEntry.agentsMax, count * concurrency <= ModelRun.requestsMax else {
+    joined = try arguments.value("join").map { try PanelHome($0, in: ".").name }
+    let file = try ModelRun.file(arguments, at: arguments.value("panel"))
+    let members = try ModelRun.members(of: file, arguments, isPanel: joined != nil, console)
+    guard members.count == 1 || arguments.value("token-file") == nil else {
       throw UsageError(
-        "too many: \(count) agents with \(concurrency) requests each; the limits are "
-          + "\(PanelEntry.agentsMax) agents and \(ModelRun.requestsMax) requests in total")
-    }
-    guard count == 1 || arguments.value("token-file") == nil else {
-      throw UsageError(
-        "--token-file identifies one agent, but \(count) would run; omit it so that each "
+        "--token-file identifies one agent, but \(members.count) would run; omit it so that each "
           + "registers itself")
     }
-    var names = AgentNames()
     var gates: [ChatModel.Source: ModelGate] = [:]
-    var agents: [ModelAgent.Settings] = []
-    for entry in entries {
-      let model = try ModelRun.model(entry, arguments)
-      let gate = gates[model.source] ?? ModelGate()
-      gates[model.source] = gate
-      for _ in 0..<entry.count {
-        let (name, file) = names.next(entry.name, model: model.source.model)
-        var agent = try ModelRun.agent(name, file, model, gate, isAlone: count == 1, arguments)
-        agent.concurrency = concurrency
-        agent.pollMilliseconds = try AgentRun.poll(arguments)
-        agents.append(agent)
-      }
+    agents = try members.map { member in
+      let gate = gates[member.model.source] ?? ModelGate()
+      gates[member.model.source] = gate
+      return try ModelRun.agent(member, gate, isAlone: members.count == 1, arguments)
     }
-    self.agents = agents
     isOnce = arguments.has("once")
-    report = PanelReport(console, isPatient: !isOnce)
+    report = AgentRunLog(console, isPatient: !isOnce)
   }
 
   /// Runs all agents; returns the exit status.
@@ -65,7 +67,12 @@ struct ModelRun {
     signals.begin()
     let (report, isOnce) = (report, isOnce)
     let panel = agents.map { settings in
-      (name: settings.name, agent: ModelAgent(settings) { report.tell($0, of: settings) })
+      let log: @Sendable (ModelAgent.Event) -> Void = { report.tell($0, of: settings) }
+      let agent: any RunnableAgent =
+        if let joined { PanelMember(settings, of: joined, report: log) } else {
+          ModelAgent(settings, report: log)
+        }
+      return (name: settings.name, agent: agent)
     }
     if !isOnce { report.begin(agents.map(\.name)) }
     let work = { @Sendable in
@@ -85,7 +92,40 @@ struct ModelRun {
 
   // MARK: What the command line says
 
-  private static func entries(_ arguments: ArgumentList) throws -> [PanelEntry] {
+  static func members(
+    of file: PanelFile, _ arguments: ArgumentList, isPanel: Bool, _ console: Console
+  ) throws -> [Member] {
+    let count = file.entries.map(\.count).reduce(0, +)
+    let concurrency = try concurrency(arguments, isPanel: isPanel)
+    guard count <= PanelEntry.agentsMax, count * concurrency <= requestsMax else {
+      throw UsageError(
+        "too many: \(count) agents with \(concurrency) requests each; the limits are "
+          + "\(PanelEntry.agentsMax) agents and \(requestsMax) requests in total")
+    }
+    var names = AgentNames()
+    var warned: Set<ChatAddress> = []
+    return try file.entries.flatMap { entry in
+      let model = try model(entry, arguments, isPanel: isPanel)
+      let source = model.source
+      if entry.key == .usual, source.key != nil, !source.address.isOpenAI,
+        warned.insert(source.address).inserted
+      {
+        console.error(
+          "warning: sending \(ModelKey.usualVariable) to \(source.address), which is not OpenAI;"
+            + " unset it, or name this server's key with --key-variable or --key-file")
+      }
+      return (0..<entry.count).map { _ in
+        let (name, file) = names.next(entry.name, model: source.model)
+        return Member(name: name, file: file, model: model, entry: entry)
+      }
+    }
+  }
+
+  private static func concurrency(_ arguments: ArgumentList, isPanel: Bool) throws -> Int {
+    try AgentRun.concurrency(arguments, default: isPanel ? 8 : 1)
+  }
+
+  static func file(_ arguments: ArgumentList, at path: String?) throws -> PanelFile {
     var common = PanelEntry()
     if let text = arguments.value("openai-url") {
       common.address = ChatAddress(text)
@@ -109,24 +149,34 @@ struct ModelRun {
       }
       common.key = .file(path)
     }
-    let models = arguments.values("model")
-    guard let path = arguments.value("panel") else {
-      guard !models.isEmpty else { throw UsageError("--model NAME is missing") }
-      return models.map { model in
-        var entry = common
-        entry.model = model
-        return entry
+    common.keyHeader = arguments.value("key-header")
+    let limit = { (name: String) in
+      try arguments.value(name).map {
+        try ArgumentList.integer($0, "--\(name)", in: PanelEntry.budgets)
       }
+    }
+    common.budget = try .init(requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
+    let models = arguments.values("model")
+    guard let path else {
+      guard !models.isEmpty else { throw UsageError("--model NAME is missing") }
+      return PanelFile(
+        models.map { model in
+          var entry = common
+          entry.model = model
+          return entry
+        })
     }
     guard models.count <= 1 else {
       throw UsageError(
         "with --panel, pass at most one --model: the default for entries without a model")
     }
     common.model = models.first
-    return try PanelEntry.read(path, defaults: common)
+    return try PanelFile(contentsOf: path, defaults: common)
   }
 
-  private static func model(_ entry: PanelEntry, _ arguments: ArgumentList) throws -> ChatModel {
+  private static func model(_ entry: PanelEntry, _ arguments: ArgumentList, isPanel: Bool) throws
+    -> ChatModel
+  {
     guard let name = entry.model?.trimmed, !name.isEmpty else {
       throw UsageError("no model name: pass --model NAME, or set \"model\" in the panel file")
     }
@@ -134,9 +184,15 @@ struct ModelRun {
       throw UsageError(
         "no server URL for \(name): pass --openai-url URL, or set \"url\" in the panel file")
     }
-    var model = ChatModel(
-      ChatModel.Source(
-        address: address, model: String(name), key: try entry.key.read(for: address)))
+    if let header = entry.keyHeader, header.isEmpty || !header.utf8.allSatisfy(\.isPortableNameByte)
+    {
+      throw UsageError("the key header is '\(header)': expected a header name, such as api-key")
+    }
+    let isWithheld = isPanel && entry.key == .usual && !address.isOpenAI
+    let key = try isWithheld ? nil : entry.key.read(for: address)
+    var model = ChatModel(ChatModel.Source(address: address, model: String(name), key: key))
+    model.keyHeader = entry.keyHeader?.lowercased() == "authorization" ? nil : entry.keyHeader
+    if isPanel { model.timeoutMilliseconds = Int(PanelLimits.seconds.upperBound) * 1_000 }
     model.temperature = entry.temperature
     model.instructions = entry.instructions
     model.options = entry.options
@@ -149,26 +205,32 @@ struct ModelRun {
 
   /// An agent that somebody has registered, when one is named, or one that registers itself.
   private static func agent(
-    _ name: String, _ file: String, _ model: ChatModel, _ gate: ModelGate, isAlone: Bool,
-    _ arguments: ArgumentList
+    _ member: Member, _ gate: ModelGate, isAlone: Bool, _ arguments: ArgumentList
   ) throws -> ModelAgent.Settings {
-    if isAlone, let token = try APIOptions.token(arguments) {
-      let desk = try AgentRun.desk(
-        arguments, token: token, tokenFile: arguments.value("token-file"))
-      return ModelAgent.Settings(name: name, desk: desk, model: model, gate: gate)
-    }
-    let directory = arguments.value("tokens") ?? "agents"
-    let path = Files.resolve("\(file).token", in: directory)
-    var registration = AgentRegistration(name, "Asks a language model.", "answer")
-    if Files.exists(path) {
-      registration.token = try APIOptions.word(SecretFile.read(path), from: path)
+    let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
+    let stem = Files.resolve(member.file, in: directory)
+    let desk: QuestionDesk.Settings
+    var registration: ProgramKit.AgentRegistration?
+    if isAlone, !isPanel || arguments.has("token-file"), let token = try APIOptions.token(arguments)
+    {
+      desk = try AgentRun.desk(arguments, token: token, tokenFile: arguments.value("token-file"))
     } else {
-      try Files.makeDirectory(directory, mode: 0o700)
-      try Files.create(path, Array("\(registration.token)\n".utf8), mode: 0o600)
+      // Commit-reveal questions wait for every agent that may answer, which a member never does.
+      let kept = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
+        .keeping(tokenIn: stem + ".token").registration
+      (desk, registration) = (
+        try AgentRun.desk(arguments, token: kept.token, tokenFile: stem + ".token"), kept
+      )
     }
-    let desk = try AgentRun.desk(arguments, token: registration.token, tokenFile: path)
-    var settings = ModelAgent.Settings(name: name, desk: desk, model: model, gate: gate)
-    settings.registration = registration
+    var settings = ModelAgent.Settings(
+      name: member.name, desk: desk, model: member.model, gate: gate)
+    (settings.registration, settings.memory) = (registration, member.entry.memory)
+    settings.concurrency = try concurrency(arguments, isPanel: isPanel)
+    settings.pollMilliseconds = try AgentRun.poll(arguments)
+    if member.entry.budget != ModelBudget.Limits() {
+      try Files.makeDirectory(directory, mode: 0o700)
+      settings.model.budget = ModelBudget(member.entry.budget, path: stem + ".usage")
+    }
     return settings
   }
 }

@@ -103,7 +103,7 @@ package struct ProgramAgent {
       do {
         let output = try ProgramOutput(try result.get())
         tell(of: output.unknownMembers)
-        if let reason = try desk.submit(output.answer, to: question) {
+        if let reason = try desk.submit(output.answer.body, to: question) {
           report(.refused(question: question, reason: reason))
         } else {
           accepted += 1

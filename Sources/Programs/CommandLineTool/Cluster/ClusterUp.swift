@@ -16,9 +16,11 @@ struct ClusterUp {
   let launcher: NodeLauncher
   let console: Console
 
-  init(_ arguments: ArgumentList, _ console: Console, _ launcher: NodeLauncher) throws {
+  init(_ arguments: ArgumentList, _ console: Console, _ launcher: NodeLauncher, size: String?)
+    throws
+  {
     directory = try Files.absolute(arguments.value("dir") ?? LocalCluster.defaultDirectory)
-    count = try arguments.positional.first.map {
+    count = try size.map {
       try ArgumentList.integer($0, "N", in: 1...ClusterFile.nodesMax)
     }
     basePort = try arguments.value("base-port").map {
@@ -52,7 +54,7 @@ struct ClusterUp {
   }
 
   /// The cluster, and whether every node of it that is a member is ready.
-  private func start() throws -> (LocalCluster, areReady: Bool) {
+  func start() throws -> (LocalCluster, areReady: Bool) {
     try Files.makeDirectory(directory)
     let lock = try ClusterLock(directory)
     var cluster = try open(lock)

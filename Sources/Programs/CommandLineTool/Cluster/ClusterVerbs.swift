@@ -42,7 +42,7 @@ enum ClusterVerbs {
           "cluster up 3 --dir /tmp/c --base-port 8000 --detach",
           "in the background, with APIs on ports 8001 to 8003"),
       ]
-    ) { try ClusterUp($0, $1, launcher).run() }
+    ) { try ClusterUp($0, $1, launcher, size: $0.positional.first).run() }
   }
 
   private static func status(_ launcher: NodeLauncher) -> Subcommand {

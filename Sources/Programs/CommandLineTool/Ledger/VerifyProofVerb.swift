@@ -13,9 +13,9 @@ enum VerifyProofVerb {
     "verify-proof", group: .check,
     summary: "Verify a proof or a receipt offline against the genesis", usage: "FILE",
     details: """
-      FILE is a response from /v1/proofs/operation, /v1/proofs/row or
-      /v1/operations/../receipt; - reads standard input. No node is contacted. Exits 1 if
-      the proof is invalid.
+      FILE is a response from /v1/proofs/operation, /v1/proofs/row,
+      /v1/operations/../receipt or /v1/consultations/../receipt, which is also recounted;
+      - reads standard input. No node is contacted. Exits 1 if the proof is invalid.
       """,
     options: [LedgerArguments.genesis, .output], positionalMax: 1,
     examples: [
@@ -64,6 +64,10 @@ enum VerifyProofVerb {
         try file.receipt.verify(trust.chain, with: file.proof)
         show(file.receipt, isFounder: genesis.voter(file.receipt.node) != nil)
         if let proof = file.proof { show(proof, try proof.verify(trust, tables: Ledger.schemas)) }
+      case ProofFile.consultationFormat:
+        let verified = try VerifiedConsultation(value, trust)
+        lines = verified.lines
+        show(verified.state)
       case _:
         let proof = try LedgerProof(json: value)
         show(proof, try proof.verify(trust, tables: Ledger.schemas))
@@ -95,6 +99,10 @@ enum VerifyProofVerb {
         lines.append(
           ("final", "\(name) \(path.table): " + columns.map(Shown.text).joined(separator: ", ")))
       }
+      show(state)
+    }
+
+    private mutating func show(_ state: ProvenState) {
       lines += [
         ("height", "\(state.height)"),
         ("root", state.executedRoot.hexadecimal),
@@ -126,7 +134,7 @@ enum VerifyProofVerb {
       let width = lines.map(\.name.count).max() ?? 0
       return console.colored("proof is valid", .green) + "\n"
         + lines.map { line in
-          "  \(line.name)\(String(repeating: " ", count: width - line.name.count))  \(line.value)\n"
+          "  \(line.name.padded(to: width))  \(Shown.printable(line.value.replacing("\n", with: " ")))\n"
         }.joined()
     }
 
@@ -138,6 +146,7 @@ enum VerifyProofVerb {
 
     private static func key(_ name: String) -> String {
       switch name {
+      case "decided by": "decidedBy"
       case "issued by": "node"
       case "certified by": "vouchedBy"
       case "signed by": "signedBy"

@@ -19,7 +19,8 @@ struct OperationsDrill: Drill {
       replacement, adding, removing or replacing a member, a validator or role change, a
       leader transfer, or backup and restore. It runs idle or under load, and may overlap
       a crash, a pause or a partition. Afterwards, every kind of write must succeed on
-      every node, and every acknowledged write must be readable. Otherwise the drill
+      every node, and every acknowledged write must be readable. Finally, a node and a
+      panel member are killed in each phase of a chat completion. On a failure the drill
       prints the sequence and exits 1. Removes the cluster afterwards. 'simulate
       operations' runs the same sequences in the simulator.
       """,
@@ -137,8 +138,9 @@ struct OperationsDrill: Drill {
     return []
   }
 
-  /// Reads everything at every member, stops them, and verifies what they have stored.
+  /// Disturbs a panel, reads everything at every member, stops them, and verifies their data.
   private func finish(_ site: DrillOperator) throws -> [String] {
+    try PanelFaults(site).run()
     let failures = try interruptible(site.ground) { [clients = site.clients] isCancelled in
       try clients.readEverything(round: nil, isCancelled: isCancelled)
     }

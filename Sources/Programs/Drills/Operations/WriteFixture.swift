@@ -40,6 +40,8 @@ struct WriteFixture: Sendable {
     question = try write(
       "POST", "/v1/questions", ["text": "Who never answers?", "deadlineSeconds": Self.deadline]
     ).id(of: "a question")
+    _ = try write(
+      "PUT", "/v1/panels/drill", ["members": [.string(partner.id)], "seconds": .number(3_600)])
     // A space that a `local` write had made could be lost with one disk, with its key.
     _ = try write("POST", "/v1/memories", ["text": "The first memory of its own."])
     _ = try write("POST", "/v1/memories", ["text": "The first common memory.", "space": "common"])

@@ -21,7 +21,7 @@ struct WriteKind: Sendable {
     memoryFacts, space,
     ownMemories,
     imported, key,
-    lock, webhook, setting,
+    lock, webhook, setting, consultation,
   ]
 }
 
@@ -53,6 +53,17 @@ extension WriteKind {
       "PUT", "/v1/agents/\(id)/suspension", ["suspended": .bool(true)],
       as: session.member.operatorToken)
     session.expect("/v1/agents/me", as: agent.token, status: 403)
+  }
+
+  private static let consultation = WriteKind(name: "a consultation", levels: [.final]) { session in
+    let (text, member) = (JSONValue.string(session.name), session.fixture.partner.token)
+    let path = "/v1/consultations/" + (try session.create("/v1/consultations", ["text": text]))
+    try session.send("PUT", path + "/steps/0", ["content": text], as: member)
+    session.expect(path + "?transcript=true") {
+      $0["question"] == text && $0["answer"]?["content"] == text
+    }
+    try session.send("PUT", path + "/truth", ["value": text])
+    session.expect(path) { $0["correct"]?.bool == true }
   }
 
   private static let question = WriteKind(name: "a resolved question") { session in

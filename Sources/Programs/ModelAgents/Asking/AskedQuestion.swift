@@ -1,3 +1,4 @@
+internal import AnswerCore
 package import JSONText
 internal import Primitives
 
@@ -17,6 +18,25 @@ package struct AskedQuestion: Hashable, Sendable {
   package let tolerance: String?
   /// Until when it takes answers, in milliseconds since 1970.
   package let endsMilliseconds: Int?
+  /// The round that the agent is to take part in; `nil` for a first answer.
+  var debate: DebateRound?
+
+  /// The name of the work: a question comes up again in every round.
+  var task: String { Self.task(id, round: debate?.number) }
+
+  /// The form in which the nodes read its answers.
+  var form: AnswerFormat {
+    guard choices.isEmpty else { return AnswerFormat(.choice) }
+    let millionths = tolerance.flatMap { JSONValue(parsing: $0)?.fixedPoint(scale: 6) } ?? 0
+    return AnswerFormat(
+      AnswerFormat.Kind.allCases.first { $0.name == type } ?? .short, unit: unit ?? "",
+      toleranceMillionths: min(UInt64(clamping: millionths), AnswerFormat.toleranceMax)
+    ).lenient
+  }
+
+  static func task(_ id: String, round: Int64?) -> String { round.map { "\(id)/\($0)" } ?? id }
+
+  func key(of answer: String) -> String { form.text(of: answer) }
 
   package init(
     id: String, text: String, choices: [String] = [], type: String? = nil, unit: String? = nil,

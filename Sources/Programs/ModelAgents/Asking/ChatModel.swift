@@ -2,7 +2,7 @@ package import HTTPClient
 package import JSONText
 internal import Platform
 internal import Primitives
-package import ProgramKit
+internal import ProgramKit
 
 /// A model behind a server, and how one agent asks it.
 package struct ChatModel: Sendable {
@@ -38,6 +38,12 @@ package struct ChatModel: Sendable {
   package var proxies = HTTPProxies.none
   /// The certificates to trust in place of the system's.
   package var certificateAuthorityPath: String?
+  /// The header that carries the bare key, in place of `Authorization`.
+  package var keyHeader: String?
+  /// The agent's daily limits.
+  package var budget: ModelBudget?
+  /// The deviations that the server has asked for, shared by all copies.
+  let dialect = Monitor(ServerDialect())
 
   /// Members of the request that are not for options.
   package static let ownMembers = ["model", "messages", "stream", "temperature"]
@@ -51,62 +57,32 @@ package struct ChatModel: Sendable {
       proxies: proxies, isCancelled: isCancelled)
   }
 
-  /// Asks a question and waits for the answer, `timeoutMilliseconds` at most.
+  /// Asks a question, or for the agent's move in its debate; `notes` join the system prompt.
   package func ask(
-    _ question: AskedQuestion, over connection: HTTPConnection, timeoutMilliseconds: Int
-  ) throws(ModelFault) -> ProgramAnswer {
-    let now = SystemClock.wallMilliseconds
-    let day = CalendarTime.text(milliseconds: now).prefix { $0 != "T" }
-    let response: HTTPClientResponse
-    do throws(HTTPClientError) {
-      response = try connection.send(
-        method: "POST", url: source.address.description, headers: headers,
-        body: request(question, day: String(day)).compact,
-        timeoutMilliseconds: timeoutMilliseconds)
-    } catch {
-      throw .unreached(error.reason, message: error.message)
+    _ question: AskedQuestion, notes: String? = nil, over connection: HTTPConnection,
+    timeoutMilliseconds: Int
+  ) throws(ModelFault) -> ModelAgent.Move {
+    var request = question.debate?.request(question) ?? ChatPrompt.answer(question)
+    request.instruct(notes)
+    return try ModelSession(self, over: connection, timeoutMilliseconds: timeoutMilliseconds).ask(
+      request
+    ) { reply throws(ModelFault) in
+      let answer = try ReplyReader(question).read(reply.text, isCutOff: reply.isCutOff)
+      let first = [ModelAgent.Write(list: "answers", body: answer.body)]
+      return ModelAgent.Move(
+        answer: answer, writes: question.debate?.writes(answer, reply) ?? first)
     }
-    guard (200..<300).contains(response.status) else {
-      throw fault(response, now: Int(now))
-    }
-    let completion = try ChatCompletion(response.body)
-    return try ReplyReader(question).read(completion.text, isCutOff: completion.isCutOff)
   }
 
-  /// The body of a request.
-  package func request(_ question: AskedQuestion, day: String) -> JSONValue {
-    var members = [
-      JSONMember(key: "model", value: .string(source.model)),
-      JSONMember(
-        key: "messages",
-        value: .array(ChatPrompt.messages(question, instructions: instructions, day: day))),
-      JSONMember(key: "stream", value: .bool(false)),
-    ]
-    if let temperature { members.append(JSONMember(key: "temperature", value: temperature)) }
-    return .object(members + options)
-  }
-
-  private var headers: [HTTPField] {
+  var headers: [HTTPField] {
     let common = [
       HTTPField("Content-Type", "application/json"),
       HTTPField("User-Agent", "\(ThisProgram.name)/\(ThisProgram.version)"),
     ]
-    return common + (source.key.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
+    guard let key = source.key else { return common }
+    return common + [
+      keyHeader.map { HTTPField($0, key) } ?? HTTPField("Authorization", "Bearer \(key)")
+    ]
   }
 
-  private func fault(_ response: HTTPClientResponse, now: Int) -> ModelFault {
-    var message = ServerMessage.text(response.body)
-    if (300..<400).contains(response.status), let place = response.header("Location") {
-      message = "redirected to \(ServerMessage.line(place)); use that URL"
-    } else if response.status == 401, source.key == nil {
-      message += " (no API key was sent: pass --key-file or --key-variable)"
-    }
-    // A server that repeats the key must not have it printed.
-    if let key = source.key, key.count >= 8 { message = message.replacing(key, with: "…") }
-    return .refused(
-      status: response.status, message: message,
-      retryMilliseconds: response.header("Retry-After").flatMap {
-        RetryAfter.milliseconds($0, now: now)
-      })
-  }
 }

@@ -27,19 +27,30 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
   case garbled(String)
   /// No whole reply came.
   case unreached(HTTPClientError.Reason, message: String)
+  /// The agent's budget allows no request.
+  case overBudget(String)
+
+  /// The model does not know, or declines.
+  static let noAnswer = ModelFault.unreadable("the reply contains no answer")
+  /// A limit ended the reply.
+  static let truncated = ModelFault.unreadable("the token limit truncated the output")
 
   /// Statuses that tell of a wrong address, key or model, or of a moved server.
-  private static let blocking: Set<Int> = [401, 402, 403, 404, 405, 407, 410, 501, 505]
+  private static let blocking: Set<Int> = [401, 402, 404, 405, 407, 410, 501, 505]
   /// Statuses of a server that has not begun to work on the request.
   private static let early: Set<Int> = [425, 429, 502, 503, 529]
 
   /// What follows from it.
   package var consequence: Consequence {
     switch self {
-    case .unreadable: .unanswered
-    case .garbled: .passing(isCostly: true)
-    case .refused(let status, _, _):
-      if ModelFault.blocking.contains(status) || status < 400 {
+    case .unreadable, .overBudget: .unanswered
+    case .garbled(let message):
+      message.contains("insufficient_quota") ? .blocked : .passing(isCostly: true)
+    case .refused(let status, let message, _):
+      if ModelFault.blocking.contains(status) || status < 400
+        || message.contains("insufficient_quota")
+        || status == 400 && message.lowercased().contains("api key")
+      {
         .blocked
       } else if status == 408 || status >= 500 || ModelFault.early.contains(status) {
         .passing(isCostly: !ModelFault.early.contains(status))
@@ -54,6 +65,19 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
       case .tls, .other: .blocked
       case .cancelled: .abandoned
       }
+    }
+  }
+
+  /// Whether it is a 403, which moderation returns for one question, and a firewall for all.
+  var isForbidden: Bool { if case .refused(403, _, _) = self { true } else { false } }
+
+  /// Whether it shows a wrong URL, key or model when it is the reply to a trivial request.
+  package var isMisconfiguration: Bool {
+    switch self {
+    // Reasoning models reject a limit that they cannot finish within.
+    case .refused(400, let message, _) where message.contains("_tokens"): false
+    case .garbled(let message) where message.hasPrefix("the response"): true
+    default: [.rejected, .gone, .blocked].contains(consequence)
     }
   }
 
@@ -75,7 +99,7 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
   /// One line.
   package var description: String {
     switch self {
-    case .unreadable(let reason), .garbled(let reason): reason
+    case .unreadable(let reason), .garbled(let reason), .overBudget(let reason): reason
     case .refused(let status, let message, _): "the server returned \(status): \(message)"
     case .unreached(_, let message): message
     }

@@ -1,3 +1,5 @@
+internal import Primitives
+internal import Records
 internal import Platform
 internal import Configuration
 package import JSONText
@@ -15,6 +17,8 @@ internal import Operations
 package struct PanelEntry: Sendable {
   /// Agents of one panel.
   package static let agentsMax = 64
+  /// The values of a daily limit.
+  package static let budgets = 0...(1 << 40)
 
   /// What the agent is called; made of the model when it is missing.
   package var name: String?
@@ -32,25 +36,14 @@ package struct PanelEntry: Sendable {
   package var instructions: String?
   /// Further members of its requests.
   package var options: [JSONMember] = []
+  /// The header that carries the key, if it is not `Authorization`.
+  package var keyHeader: String?
+  /// Its long-term memory; `nil` for none.
+  package var memory: MemorySettings?
+  /// The daily limits of each of its agents.
+  package var budget = ModelBudget.Limits()
 
   package init() {}
-
-  /// Reads the entries of a file; what they do not say is as in `defaults`.
-  package static func read(_ path: String, defaults: PanelEntry) throws -> [PanelEntry] {
-    var fields = try JSONFields(parsing: Files.readText(path), source: path)
-    var common = defaults
-    try common.take(&fields)
-    // A key without a server is for the one that the file names for all.
-    if defaults.address == nil, common.key == .usual { common.key = defaults.key }
-    let agents = try fields.objects("agents", count: 1...agentsMax)
-    try fields.expectNoMore()
-    return try agents.map { agent in
-      var (fields, entry) = (agent, common)
-      try entry.take(&fields)
-      try fields.expectNoMore()
-      return entry
-    }
-  }
 
   /// Reads a temperature; `nil` when it is no number from 0.
   package static func temperature(_ value: JSONValue) -> JSONValue? {
@@ -61,7 +54,7 @@ package struct PanelEntry: Sendable {
     }
   }
 
-  private mutating func take(_ fields: inout JSONFields) throws {
+  mutating func take(_ fields: inout JSONFields) throws {
     if let text = try fields.optionalText("name") {
       guard OperationLimits.name.contains(text.unicodeScalars.count),
         !text.contains(where: \.isNewline)
@@ -73,7 +66,7 @@ package struct PanelEntry: Sendable {
     if let text = try fields.optionalText("url") {
       address = ChatAddress(text)
       if address == nil { throw fields.refusal("url", text, ChatAddress.expectation) }
-      key = .usual
+      (key, keyHeader) = (.usual, nil)
     }
     model = try fields.optionalText("model") ?? model
     count = try fields.optionalInteger("count", in: 1...PanelEntry.agentsMax) ?? count
@@ -84,9 +77,38 @@ package struct PanelEntry: Sendable {
     }
     try takeKey(&fields)
     try takeOptions(&fields)
+    if var given = try fields.optionalObject("memory") { memory = try Self.memory(&given) }
+    if var given = try fields.optionalObject("budget") {
+      budget = ModelBudget.Limits(
+        requests: try given.optionalInteger("requestsPerDay", in: Self.budgets),
+        tokens: try given.optionalInteger("tokensPerDay", in: Self.budgets))
+      try given.expectNoMore()
+    }
+  }
+
+  private static func memory(_ fields: inout JSONFields) throws -> MemorySettings {
+    var memory = MemorySettings()
+    if let value = fields.optionalValue("spaces") {
+      memory.spaces = (value.array ?? []).map { $0.string ?? "" }
+      guard (1...8).contains(memory.spaces.count),
+        memory.spaces.allSatisfy({ $0 == "own" || $0 == "common" || SpaceID(text: $0) != nil })
+      else {
+        throw fields.refusal("spaces", value, "expected a list of 1 to 8 space IDs, own or common")
+      }
+    }
+    memory.limit = try fields.optionalInteger("limit", in: 1...20) ?? memory.limit
+    if let value = fields.optionalValue("learn") {
+      guard let learns = value.bool else {
+        throw fields.refusal("learn", value, "expected true or false")
+      }
+      memory.learns = learns
+    }
+    try fields.expectNoMore()
+    return memory
   }
 
   private mutating func takeKey(_ fields: inout JSONFields) throws {
+    keyHeader = try fields.optionalText("keyHeader") ?? keyHeader
     let variable = try fields.optionalText("keyVariable")
     if let variable { key = .variable(variable) }
     guard let path = try fields.optionalText("keyFile") else { return }

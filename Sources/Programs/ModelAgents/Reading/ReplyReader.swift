@@ -12,32 +12,34 @@ package struct ReplyReader {
   private static let answerKeys = ["answer", "value", "choice"]
 
   private let choices: ChoiceReader?
+  private let type: AnswerFormat
 
   /// Prepares for the replies to a question.
   package init(_ question: AskedQuestion) {
     choices = question.choices.isEmpty ? nil : ChoiceReader(question.choices)
+    type = question.form
   }
 
-  /// Reads a reply; `isCutOff` says that a limit ended it, which explains what is missing.
+  /// Reads a reply. If a token limit ended it, only a closed JSON value counts: any other answer
+  /// may have lost digits, or its retraction.
   package func read(_ reply: String, isCutOff: Bool = false) throws(ModelFault) -> ProgramAnswer {
     let said = ReplyText.withoutThoughts(reply)
-    do throws(ModelFault) {
-      guard !said.isEmpty else {
-        throw .unreadable(
-          reply.isEmpty ? "the reply is empty" : "the reply contains reasoning but no answer")
-      }
-      let found = try answers(in: said)
-      // Choices are given as they were asked: `Co` and `CO` are two.
-      let form = AnswerFormat(choices == nil ? .short : .choice)
-      guard let last = found.last, Set(found.map { form.key(of: $0.shown) }).count == 1 else {
-        let shown = found.map { "'\(ServerMessage.line($0.shown))'" }
-        throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")
-      }
-      return last
-    } catch {
-      guard isCutOff else { throw error }
-      throw .unreadable("the token limit truncated the output, and \(error)")
+    guard !isCutOff || ReplyText.isClosedJSON(said) else { throw .truncated }
+    guard !said.isEmpty else {
+      throw .unreadable(
+        reply.isEmpty ? "the reply is empty" : "the reply contains reasoning but no answer")
     }
+    let found = try answers(in: said)
+    // Choices are given as they were asked: `Co` and `CO` are two.
+    let form = AnswerFormat(choices == nil ? .short : .choice)
+    guard let last = found.last, Set(found.map { form.key(of: $0.shown) }).count == 1 else {
+      let shown = found.map { "'\(ServerMessage.line($0.shown))'" }
+      throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")
+    }
+    guard type.fault(in: last.shown) == nil else {
+      throw .unreadable("'\(ServerMessage.line(last.shown))' is not of type \(type.kind.name)")
+    }
+    return last
   }
 
   /// The answers that a reply gives, at least one; what says none beside others is passed over, as
@@ -84,18 +86,16 @@ package struct ReplyReader {
     if let choices {
       if let choice = choices.choice(text) { return ProgramAnswer(value: choice) }
       let bare = ReplyText.bare(text)
-      throw .unreadable(
-        bare.isEmpty
-          ? "the reply contains no answer"
-          : "'\(ServerMessage.line(bare))' is not one of the choices"
-      )
+      throw bare.isEmpty
+        ? .noAnswer : .unreadable("'\(ServerMessage.line(bare))' is not one of the choices")
     }
     let charactersMax = OperationLimits.content.upperBound
     guard text.unicodeScalars.count <= charactersMax else {
       throw .unreadable("the answer is longer than \(charactersMax) characters")
     }
+    if type.kind == .exact, !text.isEmpty { return ProgramAnswer(text: text) }
     let bare = ReplyText.bare(text)
-    guard !ReplyText.isEvasion(bare) else { throw .unreadable("the reply contains no answer") }
+    guard !ReplyText.isEvasion(bare) else { throw .noAnswer }
     // The end of a sentence, not of an abbreviation.
     let isSentence = bare.last == "." && bare.firstIndex(of: ".") == bare.indices.last
     return ProgramAnswer(text: isSentence ? String(bare.dropLast()) : bare)

@@ -8,7 +8,8 @@ enum ReplyText {
     ("**", "**"), ("*", "*"), ("__", "__"), ("`", "`"), ("\"", "\""), ("'", "'"), ("“", "”"),
     ("‘", "’"), ("$", "$"), ("\\boxed{", "}"), ("\\text{", "}"), ("\\(", "\\)"), ("[", "]"),
   ]
-  private static let thoughts = ["think", "thinking", "thought"]
+  static let thoughts =
+    ["think", "thinking", "thought"].map { ("<\($0)>", "</\($0)>") } + [("[THINK]", "[/THINK]")]
   /// The longest text that is an answer by itself, in words: a sentence says something else.
   private static let wordsMax = 5
   /// Answers that are none, in canonical form.
@@ -25,9 +26,9 @@ enum ReplyText {
   /// The reply without what the model has thought before it; a thought without an end is no reply.
   static func withoutThoughts(_ reply: String) -> Substring {
     var rest = reply[...]
-    for tag in thoughts {
-      if let end = rest.ranges(of: "</\(tag)>").last { rest = rest[end.upperBound...] }
-      if let start = rest.firstRange(of: "<\(tag)>") { rest = rest[..<start.lowerBound] }
+    for (open, close) in thoughts {
+      if let end = rest.ranges(of: close).last { rest = rest[end.upperBound...] }
+      if let start = rest.firstRange(of: open) { rest = rest[..<start.lowerBound] }
     }
     // Channels of the Harmony form, where a server has left them in: the last one is the reply.
     if let start = rest.ranges(of: "<|message|>").last { rest = rest[start.upperBound...] }

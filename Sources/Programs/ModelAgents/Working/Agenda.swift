@@ -41,8 +41,8 @@ package struct Agenda: Sendable {
   ///   - wall: The same moment in milliseconds since 1970.
   package mutating func list(_ questions: [AskedQuestion], at now: Int, wall: Int) {
     waiting = questions.compactMap { question in
-      if asked.contains(where: { $0.question.id == question.id }) { return nil }
-      if let known = waiting.first(where: { $0.question.id == question.id }) { return known }
+      if asked.contains(where: { $0.question.task == question.task }) { return nil }
+      if let known = waiting.first(where: { $0.question.task == question.task }) { return known }
       // A node that lists a question which is over here has another time: the node decides.
       let end = question.endsMilliseconds.flatMap { $0 > wall ? now + $0 - wall : nil }
       return Item(question: question, end: end, due: now)
@@ -71,7 +71,7 @@ package struct Agenda: Sendable {
 
   /// Takes a question off: it is answered, or never will be.
   package mutating func settle(_ item: Item) {
-    asked.removeAll { $0.question.id == item.question.id }
+    asked.removeAll { $0.question.task == item.question.task }
   }
 
   /// Puts a question back that a request failed for; false when it is not worth another one, and

@@ -32,6 +32,8 @@ package struct CircuitBreaker: Sendable {
   private var state = State.closed(failures: 0)
   /// How often it has opened since the last success.
   package private(set) var openings = 0
+  /// Replies with status 403 in a row.
+  private var forbidden = 0
   /// Until when the server wants to be left alone.
   private var restsUntil = Int.min
 
@@ -62,13 +64,14 @@ package struct CircuitBreaker: Sendable {
   /// Tells that the server has replied.
   package mutating func succeeded() {
     state = .closed(failures: 0)
-    openings = 0
+    (openings, forbidden) = (0, 0)
   }
 
   /// Tells what a request failed for.
   package mutating func failed(_ fault: ModelFault, at now: Int) {
     if let rest = fault.retryMilliseconds { restsUntil = max(restsUntil, now + rest) }
-    switch (fault.consequence, state) {
+    forbidden = fault.isForbidden ? forbidden + 1 : 0
+    switch (forbidden >= CircuitBreaker.failuresMax ? .blocked : fault.consequence, state) {
     case (.unanswered, _): succeeded()
     // Nobody knows what would have come of it.
     case (.abandoned, .probing): state = .open(until: now)

@@ -1,7 +1,16 @@
+internal import JSONText
 internal import Platform
 package import ProgramKit
 
-/// An LLM agent: it answers open questions with what the model replies.
+/// An agent that works on its caller's thread until it is stopped.
+package protocol RunnableAgent: Sendable {
+  /// Works until it is stopped, or with `isOnce` until what is open now is done.
+  func run(isOnce: Bool) throws
+  /// Ends the work from another thread.
+  func stop()
+}
+
+/// An LLM agent: it answers open questions with what the model replies, and debates them.
 ///
 /// ```
 /// node ─ open questions ─► Agenda ─► threads that ask ─► ModelGate ─► the model's server
@@ -12,7 +21,7 @@ package import ProgramKit
 /// One thread deals with the nodes, as many as `concurrency` wait for replies. A question whose
 /// reply cannot be read is told of, and asked again when the agent is started anew. A server that
 /// is gone is waited for, as long as the questions are open.
-package final class ModelAgent: Sendable {
+package final class ModelAgent: RunnableAgent {
   /// Who the agent is, and how it works.
   package struct Settings: Sendable {
     /// What it is called in messages.
@@ -31,6 +40,8 @@ package final class ModelAgent: Sendable {
     package var pollMilliseconds = 1_000
     /// When a question is asked again that failed.
     package var retries = RetryPlan()
+    /// Its long-term memory; `nil` for none.
+    package var memory: MemorySettings?
 
     package init(name: String, desk: QuestionDesk.Settings, model: ChatModel, gate: ModelGate) {
       self.name = name
@@ -46,6 +57,10 @@ package final class ModelAgent: Sendable {
     case registered(id: String)
     /// An answer was accepted.
     case answered(question: String, ProgramAnswer)
+    /// A contribution to a panel was accepted.
+    case contributed(question: String, phase: String)
+    /// A recall or an episode failed; the agent works without it.
+    case memoryFailed(String)
     /// The node took no answer: there is one already, or the question has closed.
     case refused(question: String, reason: String)
     /// The question gets no answer from this agent.
@@ -62,6 +77,19 @@ package final class ModelAgent: Sendable {
     case nodesBack
   }
 
+  /// A POST to one of a question's lists.
+  struct Write: Sendable {
+    let list: String
+    let body: JSONValue
+  }
+
+  /// A model's answer, and the writes that submit it.
+  package struct Move: Sendable {
+    /// The answer.
+    package let answer: ProgramAnswer
+    let writes: [Write]
+  }
+
   /// What passes between the thread at the nodes and those that ask.
   struct Board: Sendable {
     var jobs: [Agenda.Item] = []
@@ -72,7 +100,7 @@ package final class ModelAgent: Sendable {
   /// What came of one request.
   struct Reply: Sendable {
     let item: Agenda.Item
-    let result: Result<ProgramAnswer, ModelFault>
+    let result: Result<Move, ModelFault>
   }
 
   private let settings: Settings
@@ -111,6 +139,9 @@ package final class ModelAgent: Sendable {
   private func ask() {
     let board = board
     let connection = settings.model.connection { board.read { $0.isOver } }
+    let memory = AgentMemory(
+      settings.memory, settings.desk.client(timeoutMilliseconds: 8_000) { board.read { $0.isOver } }
+    )
     while true {
       let jobs = board.wait { board -> [Agenda.Item]? in
         if board.isOver { return [] }
@@ -119,7 +150,8 @@ package final class ModelAgent: Sendable {
       guard let item = jobs.first else { return }
       let result = Result { () throws(ModelFault) in
         try settings.model.ask(
-          item.question, over: connection, timeoutMilliseconds: timeout(for: item))
+          item.question, notes: memory.notes(on: item.question.text, report), over: connection,
+          timeoutMilliseconds: timeout(for: item))
       }
       board.update { $0.replies.append(Reply(item: item, result: result)) }
     }
@@ -128,6 +160,7 @@ package final class ModelAgent: Sendable {
   /// No reply is waited for when its question is over.
   private func timeout(for item: Agenda.Item) -> Int {
     let left = item.end.map { $0 - SystemClock.milliseconds } ?? .max
-    return max(1, min(left, settings.model.timeoutMilliseconds))
+    // An unusable reply is followed by a second request.
+    return max(1, min(left, 2 * settings.model.timeoutMilliseconds))
   }
 }

@@ -17,7 +17,10 @@ struct ModelShift {
   private let desk: QuestionDesk
   private var agenda: Agenda
   /// Answers that no node has taken yet.
-  private var answers: [(item: Agenda.Item, answer: ProgramAnswer)] = []
+  private var answers: [(item: Agenda.Item, move: ModelAgent.Move)] = []
+  private var memory: AgentMemory
+  /// The debate rounds that were read and wait for the model.
+  private var debates: [AskedQuestion] = []
   private var isEnrolled: Bool
   private var isCutOff = false
 
@@ -29,6 +32,7 @@ struct ModelShift {
     self.board = board
     self.report = report
     desk = QuestionDesk(settings.desk) { board.read { $0.isOver } }
+    memory = AgentMemory(settings.memory, desk.client)
     agenda = Agenda(settings.retries, seed: Entropy.seed())
     isEnrolled = settings.registration == nil
   }
@@ -56,6 +60,7 @@ struct ModelShift {
   /// Answers what is open now.
   mutating func runOnce() throws {
     try enrol()
+    try lookForDebates()
     try desk.forEachPage { page in
       list(page)
       while !isOver, agenda.askedCount > 0 || agenda.nextDue(at: SystemClock.milliseconds) != nil {
@@ -65,6 +70,7 @@ struct ModelShift {
       }
       return !isOver
     }
+    memory.learn(from: nil, report)
   }
 
   /// Does something at the nodes. What goes wrong there is told once, and tried again.
@@ -99,27 +105,47 @@ struct ModelShift {
       found += page
       return found.count < ModelShift.questionsWanted
     }
+    try lookForDebates()
     list(found)
+    memory.learn(from: nil, report)
+  }
+
+  private mutating func lookForDebates() throws {
+    var found: [AskedQuestion] = []
+    for json in try desk.debates() {
+      guard var question = AskedQuestion(json), let round = json["round"]?.integer else { continue }
+      let task = AskedQuestion.task(question.id, round: round)
+      if desk.isRemembered(task) { continue }
+      question.debate =
+        try debates.first { $0.task == task }?.debate
+        ?? DebateRound(
+          round, of: question, for: try desk.client.get("/v1/agents/me").id(of: "the agent lookup"),
+          desk.client)
+      if question.debate == nil { desk.remember(task) } else { found.append(question) }
+    }
+    debates = found
   }
 
   private mutating func list(_ questions: [JSONValue]) {
     agenda.list(
-      questions.compactMap { AskedQuestion($0) }, at: SystemClock.milliseconds,
+      questions.compactMap { AskedQuestion($0) } + debates.filter { !desk.isRemembered($0.task) },
+      at: SystemClock.milliseconds,
       wall: Int(SystemClock.wallMilliseconds))
   }
 
   /// Sends the answers there are.
   private mutating func send() throws {
-    while let (item, answer) = answers.first {
+    while let (item, move) = answers.first {
       let question = item.question.id
-      if let reason = try desk.submit(answer, to: question) {
+      let refusals = try move.writes.map { try desk.submit($0.body, to: question, list: $0.list) }
+      if case let reason?? = refusals.last {
         report(.refused(question: question, reason: reason))
       } else {
-        report(.answered(question: question, answer))
+        report(.answered(question: question, move.answer))
       }
       answers.removeFirst()
       agenda.settle(item)
-      desk.remember(question)
+      desk.remember(item.question.task)
     }
   }
 
@@ -168,7 +194,7 @@ struct ModelShift {
       case nil: break
       }
       guard !agenda.putBack(reply.item, after: fault, at: now) else { return }
-      desk.remember(reply.item.question.id)
+      desk.remember(reply.item.question.task)
       report(.failed(question: reply.item.question.id, fault))
     }
   }

@@ -24,13 +24,22 @@ package final class QuestionDesk {
       self.endpoints = endpoints
       self.token = token
     }
+
+    /// Makes a further client of the agent, which tries each node once.
+    package func client(timeoutMilliseconds: Int, isCancelled: @escaping @Sendable () -> Bool)
+      -> APIClient
+    {
+      APICredentials(token: token, authorityFile: authorityFile).client(
+        endpoints, persistence: .look(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
+    }
   }
 
   /// Questions remembered as dealt with; beyond them the oldest come up again.
   private static let rememberedMax = 100_000
 
   private let settings: Settings
-  private let client: APIClient
+  /// The agent's client.
+  package let client: APIClient
   private var seen: Set<String> = []
   private var order: [String] = []
 
@@ -66,7 +75,6 @@ package final class QuestionDesk {
   /// Hands over the open questions that were not dealt with yet, page by page, until there are no
   /// more or `body` has enough of them.
   package func forEachPage(_ body: ([JSONValue]) throws -> Bool) throws {
-    let category = settings.category.map { "&category=\($0)" } ?? ""
     try client.forEachPage(
       of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
     ) { page in
@@ -75,12 +83,21 @@ package final class QuestionDesk {
     }
   }
 
-  /// Sends an answer. Returns why the node takes none: there is one already, or the question has
+  /// The newest 100 questions that are being debated.
+  package func debates() throws -> [JSONValue] {
+    try client.get("/v1/questions?phase=DEBATING&limit=100" + category)["questions"]?.array ?? []
+  }
+
+  private var category: String { settings.category.map { "&category=\($0)" } ?? "" }
+
+  /// Posts to a question. Returns why the node refuses: it has this already, or the question has
   /// closed. Throws when it may take it later, or has something against the agent.
-  package func submit(_ answer: ProgramAnswer, to question: String) throws -> String? {
-    let path = "/v1/questions/\(question)/answers?consistency=\(settings.consistency)"
+  package func submit(_ body: JSONValue, to question: String, list: String = "answers") throws
+    -> String?
+  {
+    let path = "/v1/questions/\(question)/\(list)?consistency=\(settings.consistency)"
     do {
-      _ = try client.post(path, answer.body)
+      _ = try client.post(path, body)
       return nil
     } catch let refusal as APIRefusal where (400..<500).contains(refusal.status) {
       guard refusal.status != 401 && refusal.status != 403 && refusal.status != 429 else {
@@ -89,6 +106,9 @@ package final class QuestionDesk {
       return refusal.detail
     }
   }
+
+  /// Whether a question was dealt with.
+  package func isRemembered(_ question: String) -> Bool { seen.contains(question) }
 
   /// Remembers a question as dealt with.
   package func remember(_ question: String) {

@@ -6,6 +6,8 @@ package struct Subcommand: Sendable {
   package enum Group: String, CaseIterable, Sendable {
     /// The demo.
     case start = "Getting started"
+    /// Models that answer together.
+    case panel = "Panels of models"
     /// Several nodes on this host.
     case cluster = "Local cluster"
     /// Asking and answering.

@@ -1,3 +1,5 @@
+internal import Configuration
+internal import Platform
 internal import Crypto
 package import JSONText
 internal import Primitives
@@ -23,6 +25,18 @@ package struct AgentRegistration: Sendable {
     self.name = name
     self.summary = summary
     self.capabilities = capabilities
+  }
+
+  /// The same with the token in a file, which is created if it is missing.
+  package func keeping(tokenIn path: String) throws -> (registration: Self, isNew: Bool) {
+    guard Files.exists(path) else {
+      try Files.makeDirectory(Files.parent(of: path), mode: 0o700)
+      try Files.create(path, Array("\(token)\n".utf8), mode: 0o600)
+      return (self, true)
+    }
+    var known = self
+    known.token = try APIOptions.word(SecretFile.read(path), from: path)
+    return (known, false)
   }
 
   /// The body of the request.

@@ -149,8 +149,8 @@ extension SwarmHost: LedgerBackend {
         switch query {
         case .row(let table, let key):
           found.append(try reads.row(table: table, key: key).map { [$0] } ?? [])
-        case .rows(let table, let prefix, let limit):
-          let rows = try reads.rows(table: table, after: prefix, limit: limit)
+        case .rows(let table, let prefix, let limit, let after):
+          let rows = try reads.rows(table: table, after: prefix + after, limit: limit)
           found.append(Array(rows.prefix { $0.values.starts(with: prefix) }))
         }
       }

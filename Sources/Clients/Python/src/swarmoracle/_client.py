@@ -85,7 +85,7 @@ class _Client:
         read: bool,
         timeout: float | None,
     ) -> Call:
-        timeout = self._timeout + waiting_seconds(body) if timeout is None else timeout
+        timeout = self._timeout + waiting_seconds(body or query) if timeout is None else timeout
         now = time.monotonic()
         return Call(self._nodes, method, path, query, body, key, secret, now, timeout, read)
 

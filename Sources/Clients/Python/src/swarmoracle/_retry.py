@@ -167,7 +167,7 @@ class Call:
         self._is_read = read or method == "GET"
         self._is_repeatable = self._is_read or key is not None
         node_seconds = max(_seconds(query, "timeout"), NODE_SECONDS)
-        self._try_seconds = TRY_SECONDS + node_seconds - NODE_SECONDS + waiting_seconds(body)
+        self._try_seconds = TRY_SECONDS + node_seconds - NODE_SECONDS + waiting_seconds(body or query)
         self._timeouts: Counter[str] = Counter()
         self._may_be_done = False
         self._uses_new_key = False

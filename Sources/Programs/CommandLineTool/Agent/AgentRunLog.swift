@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// What people read of a panel at work: a line for each answer, and for each trouble its begin and
 /// its end.
-package final class PanelReport: Sendable {
+package final class AgentRunLog: Sendable {
   private struct Counts {
     var accepted = 0
     var failed = 0
@@ -18,6 +18,9 @@ package final class PanelReport: Sendable {
     /// Servers at which nobody is.
     var absent: Set<ChatAddress> = []
   }
+
+  /// The words by which `panel up` knows that its members have started.
+  static let greeting = "waiting for questions"
 
   private let console: Console
   private let counts = Mutex(Counts())
@@ -33,7 +36,7 @@ package final class PanelReport: Sendable {
 
   /// Says who is at work.
   func begin(_ names: [String]) {
-    console.error("\(names.joined(separator: ", ")): waiting for questions; press Ctrl-C to stop")
+    console.error("\(names.joined(separator: ", ")): \(Self.greeting); press Ctrl-C to stop")
   }
 
   /// Tells of what has happened to an agent.
@@ -62,6 +65,10 @@ package final class PanelReport: Sendable {
     case .answered(let question, let answer):
       counts.withLock { $0.accepted += 1 }
       return "\(name): \(question): answered \(AgentList.cell(.string(answer.shown)))"
+    case .contributed(let question, let phase):
+      counts.withLock { $0.accepted += 1 }
+      return "\(name): \(question): finished \(phase)"
+    case .memoryFailed(let reason): return "\(name): cannot use its memory: \(reason)"
     case .refused(let question, let reason): return "\(name): \(question): rejected: \(reason)"
     case .failed(let question, let fault):
       counts.withLock { $0.failed += 1 }

@@ -1,0 +1,122 @@
+internal import ExecutionCore
+internal import NodeCore
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+
+/// Consultations during which a node crashes or a member dies, in every phase.
+extension SimulatedOperator {
+  private static let members = (1...4).map { AgentID(high: 0x9a4e, low: $0) }
+
+  func checkPanels() throws(Stopped) {
+    let versions = roster.members.map { world.nodes[$0].withSwarm { $0.rules } ?? 0 }
+    guard versions.allSatisfy({ $0 >= PanelOperation.rules }) else { return }
+    var panel = PanelDefinition()
+    (panel.name, panel.owner, panel.members, panel.minimumAnswers) = (
+      "faults", WriteKind.writer, Self.members, 3
+    )
+    try write(
+      Self.members.map(WriteKind.registration) + [.panel(.define(panel))], .final, "a panel")
+    for phase in Consultation.Phase.allCases {
+      for killsMember in [false, true] {
+        try consult(panel, failingIn: phase, killsMember: killsMember)
+      }
+    }
+  }
+
+  private func consult(
+    _ panel: PanelDefinition, failingIn phase: Consultation.Phase, killsMember: Bool
+  ) throws(Stopped) {
+    var request = ConsultationRequest()
+    (request.id, request.asker, request.panel) = (
+      ConsultationID(high: 0x9a4e, low: random.next()), panel.owner, panel.name
+    )
+    (request.procedure.rule, request.procedure.rounds) = (.synthesize, 1)
+    request.procedure.seconds = killsMember ? 5 : 120
+    let (ask, name) = ([SwarmOperation.panel(.consult(request))], "a fault while \(phase.rawValue)")
+    try write(ask, .final, "a question to a panel")
+    var (dead, starts) = (AgentID?.none, [UInt64]())
+    while let open = try nextStep(of: request.id, after: starts.last ?? 0) {
+      starts.append(open.step.start)
+      let isTarget = open.step.phase == phase
+      if isTarget, killsMember {
+        dead = open.step.members[random.next(below: open.step.members.count)]
+      }
+      let replies = open.step.members.filter { $0 != dead }.map { Self.reply(of: $0, to: open) }
+      if isTarget, !killsMember {
+        // The replies may or may not survive in the node's lane; all clients retry elsewhere.
+        let node = roster.members[random.next(below: roster.members.count)]
+        world.submit(replies, .final, within: .seconds(5), to: node) { _ in }
+        try pass(.milliseconds(random.next(in: 0...30)))
+        world.inflict(.crashFor(node, .milliseconds(random.next(in: 100...1_500))))
+        try write(ask, .final, "a retried question")
+      }
+      for reply in replies { try write([reply], .quorum, "a contribution") }
+    }
+    try write(ask, .final, "a late retry")
+    try wait(for: "the crashed node") {
+      roster.members.first { !world.nodes[$0].isAlive }.map { ($0, "it is down") }
+    }
+    try settle()
+    let expected: Consultation.Basis = killsMember && phase == .synthesizing ? .order : .synthesis
+    for node in roster.members {
+      let outcome = world.nodes[node].outcome(of: request.id)
+      let isOpen = world.nodes[node].chain?.ledger.summary.panels.open[request.id] != nil
+      if isOpen || outcome?.steps.map(\.start) != starts {
+        world.report(.panelsDecideOnce, node, "with \(name), the members were asked again")
+      } else if outcome?.basis != expected
+        || outcome?.steps.flatMap(\.missing) != (dead.map { [$0] } ?? [])
+      {
+        world.report(.panelsDecideOnce, node, "with \(name), a contribution was lost or miscounted")
+      }
+    }
+    try pass(.zero)
+  }
+
+  /// Waits until any node shows a step that began after a time; `nil` once one shows the outcome.
+  private func nextStep(of id: ConsultationID, after start: UInt64) throws(Stopped) -> Consultation?
+  {
+    var next: Consultation?
+    try wait(.panelsDecideOnce, for: "a consultation") {
+      let nodes = roster.members.map { world.nodes[$0] }
+      next = nodes.compactMap { $0.chain?.ledger.summary.panels.open[id] }.first {
+        $0.step.start > start
+      }
+      return next != nil || nodes.contains { $0.outcome(of: id) != nil }
+        ? nil : (nil, "its step does not end")
+    }
+    return next
+  }
+
+  /// Every member insists on its own answer, and scores all others equally.
+  private static func reply(of member: AgentID, to open: Consultation) -> SwarmOperation {
+    var reply = Contribution(draftOf: member, in: open.request.id)
+    reply.step = UInt8(open.steps.count - 1)
+    if open.step.phase == .ranking || open.step.phase == .reviewing {
+      (reply.kind, reply.scores) = (
+        .ballot, open.candidates(for: member, in: Int(reply.step)).map { _ in 5 }
+      )
+    }
+    return .panel(.contribute(reply))
+  }
+}
+
+extension Contribution {
+  /// A first draft that no other member gives.
+  init(draftOf member: AgentID, in id: ConsultationID) {
+    self.init()
+    (consultation, self.member, kind, text.partCount) = (id, member, .answer, 1)
+    value = KeyedHash(high: 0, low: member.low)
+  }
+}
+
+extension SimulatedNode {
+  /// A finished consultation, recounted from the node's ledger.
+  func outcome(of id: ConsultationID) -> Consultation? {
+    // A row that cannot be replayed is reported as missing.
+    chain?.row(of: PanelTables.outcome, key: [.bytes(id.bytes)]).flatMap {
+      try? PanelTables.consultation($0)
+    }
+  }
+}

@@ -1,0 +1,149 @@
+internal import Merkle
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import SwarmState
+internal import Wire
+
+/// The work on consultations that is left for the end of the current block.
+struct PanelWork {
+  /// The consultations whose rows have to be written.
+  var changed: Set<ConsultationID> = []
+  /// Those that the block has resolved, which the row tree does not show yet.
+  var resolved: Set<ConsultationID> = []
+  /// The error of a lookup in the row tree, which fails the block.
+  var fault: TrieFault?
+}
+
+/// Panels and their consultations.
+extension Ledger {
+  /// The steps that one block ends by timeout; the others are due at the next.
+  private static let timeoutsMax = 1_024
+
+  /// Applies an operation, or changes nothing and returns the reason.
+  mutating func execute(_ operation: PanelOperation) -> ResultCode {
+    switch operation {
+    case .define(let panel): define(panel)
+    case .consult(let request): consult(request)
+    case .contribute(let contribution): add(contribution)
+    case .resolve(let resolution): resolve(resolution)
+    }
+  }
+
+  /// Ends the steps that are complete or late, and writes each changed consultation once.
+  mutating func advanceConsultations() throws(ExecutionError) {
+    if let fault = panelWork.fault { throw .unreadable(fault) }
+    let late = summary.panels.expired(at: timestamp, limit: Self.timeoutsMax)
+    for id in panelWork.changed.union(late).sorted() {
+      guard var consultation = summary.panels.open[id] else {
+        preconditionFailure("consultation \(id) ended before its block did")
+      }
+      if consultation.isDue(at: timestamp) {
+        consultation.advance(at: timestamp)
+        summary.updatePanels { $0.update(consultation) }
+      }
+      if consultation.end != nil { put(Row(removing: [.bytes(id.bytes)], from: PanelTables.open)) }
+      put(PanelTables.row(of: consultation))
+    }
+    panelWork = PanelWork()
+  }
+
+  mutating func restorePanel(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(PanelTables.panel)
+    guard case .panel(.define(let panel))? = SwarmOperation.valid(try columns.bytes(1)) else {
+      throw columns.bad(1)
+    }
+    summary.updatePanels { $0.define(panel) }
+  }
+
+  mutating func restoreConsultation(_ row: Row) throws(RestoreError) {
+    let consultation = try PanelTables.consultation(row)
+    summary.updatePanels { $0.update(consultation) }
+  }
+
+  private mutating func define(_ panel: PanelDefinition) -> ResultCode {
+    let allowed = may(panel.owner, .ask)
+    guard allowed == .accepted else { return allowed }
+    if let known = summary.panels.panels[panel.name] {
+      guard known.owner == panel.owner else { return .notAllowed }
+    } else if !summary.panels.hasRoom(forPanelOf: panel.owner) {
+      return .limitReached
+    }
+    summary.updatePanels { $0.define(panel) }
+    let bytes = SwarmOperation.panel(.define(panel)).encoded
+    put(Row(PanelTables.panel, [.text(panel.name), .bytes(bytes)]))
+    return .accepted
+  }
+
+  private mutating func consult(_ request: ConsultationRequest) -> ResultCode {
+    guard summary.panels.open[request.id] == nil, outcomeDigest(of: request.id) == nil else {
+      return .exists
+    }
+    let allowed = may(request.asker, .ask)
+    guard allowed == .accepted else { return allowed }
+    guard let panel = summary.panels.panels[request.panel], panel.admits(request.asker),
+      panel.space == request.space
+    else { return .notAllowed }
+    guard summary.panels.openIDs(of: panel.name).count < PanelLimits.openMax else {
+      return .limitReached
+    }
+    update(Consultation(request, to: panel, at: timestamp))
+    index(request, isResolved: false)
+    let ids = [request.asker.bytes, request.fingerprint.bytes, request.id.bytes]
+    put(Row(PanelTables.request, ids.map { .bytes($0) }))
+    return .accepted
+  }
+
+  private mutating func add(_ contribution: Contribution) -> ResultCode {
+    guard var consultation = summary.panels.open[contribution.consultation] else { return .closed }
+    switch consultation.refusal(of: contribution) {
+    case .wrongStep?: return .closed
+    case .notAsked?: return .notAllowed
+    case .repeated?: return .exists
+    case .malformed?: return .notAChoice
+    case nil:
+      consultation.add(contribution)
+      update(consultation)
+      return .accepted
+    }
+  }
+
+  private mutating func resolve(_ resolution: ConsultationResolution) -> ResultCode {
+    // A witness that is no record names no consultation.
+    guard var consultation = try? Consultation(decoding: resolution.witness),
+      let digest = outcomeDigest(of: consultation.request.id)
+    else { return .unknownQuestion }
+    guard digest == PanelTables.row(of: consultation).digest,
+      !panelWork.resolved.contains(consultation.request.id)
+    else { return .exists }
+    guard consultation.resolve(resolution) else { return .notAllowed }
+    panelWork.resolved.insert(consultation.request.id)
+    put(PanelTables.row(of: consultation))
+    index(consultation.request, isResolved: true)
+    return .accepted
+  }
+
+  private mutating func update(_ consultation: Consultation) {
+    summary.updatePanels { $0.update(consultation) }
+    panelWork.changed.insert(consultation.request.id)
+  }
+
+  private mutating func index(_ request: ConsultationRequest, isResolved: Bool) {
+    let list: [ColumnValue] = [.text(request.panel), .integer(isResolved ? 1 : 0)]
+    put(
+      Row(
+        PanelTables.index, list + [.integer(-Int64(clamping: timestamp)), .bytes(request.id.bytes)])
+    )
+  }
+
+  /// The digest of a finished consultation's row after the previous block.
+  private mutating func outcomeDigest(of id: ConsultationID) -> Digest? {
+    do throws(TrieFault) {
+      return try trie.value(of: Row.trieKey(table: PanelTables.outcome.number, [.bytes(id.bytes)]))
+    } catch {
+      panelWork.fault = error
+      return nil
+    }
+  }
+}

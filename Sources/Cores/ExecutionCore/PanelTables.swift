@@ -1,0 +1,84 @@
+package import Operations
+package import PanelCore
+internal import Primitives
+package import Records
+package import SwarmState
+internal import Wire
+
+/// The ledger's tables of panels and consultations.
+package enum PanelTables {
+  /// The latest definition of each panel, as an operation.
+  package static let panel = TableSchema(
+    number: 136, name: "panel", columns: [.init("name", .text), .init("definition", .bytes)],
+    keyColumnCount: 1)
+
+  /// The records of open consultations.
+  package static let open = TableSchema(
+    number: 137, name: "open_consultation",
+    columns: [.init("consultation", .bytes), .init("record", .bytes)], keyColumnCount: 1)
+
+  /// The records of finished consultations, with the result for verifiers that do not recount.
+  package static let outcome = TableSchema(
+    number: 138, name: "panel_outcome",
+    columns: [
+      .init("consultation", .bytes), .init("record", .bytes), .init("decided_by", .text),
+      .init("author", .bytes), .init("text_digest", .bytes),
+    ], keyColumnCount: 1)
+
+  /// Two lists for each panel: its consultations, and those that are resolved. `position` is the
+  /// negated time of that event, so the newest is first.
+  package static let index = TableSchema(
+    number: 139, name: "consultation_index",
+    columns: [
+      .init("panel", .text), .init("resolved", .integer), .init("position", .integer),
+      .init("consultation", .bytes),
+    ], keyColumnCount: 4)
+
+  /// The latest consultation for each fingerprint of a request.
+  package static let request = TableSchema(
+    number: 140, name: "consultation_request",
+    columns: [.init("asker", .bytes), .init("fingerprint", .bytes), .init("consultation", .bytes)],
+    keyColumnCount: 2)
+
+  /// The tables that execution never loads.
+  static let diskOnly = [outcome, index, request]
+  static let all = [panel, open] + diskOnly
+
+  /// Returns the row of a consultation, in `open` or `outcome`.
+  package static func row(of consultation: Consultation) -> Row {
+    let head: [ColumnValue] = [.bytes(consultation.request.id.bytes), .bytes(consultation.encoded)]
+    guard consultation.end != nil else { return Row(open, head) }
+    let result: [ColumnValue] = [
+      .text(consultation.basis?.rawValue ?? ""), .bytes(consultation.winner?.member.bytes ?? []),
+      .bytes(consultation.winner?.text.digest.bytes ?? []),
+    ]
+    return Row(outcome, head + result)
+  }
+
+  /// Replays the record in a row, and checks that this yields the row.
+  package static func consultation(_ stored: Row) throws(RestoreError) -> Consultation {
+    let columns = FinalColumns(row: stored)
+    try columns.expect(stored.table == open.number ? open : outcome)
+    // The error names the column, whatever is wrong with it.
+    guard let consultation = try? Consultation(decoding: try columns.bytes(1)),
+      row(of: consultation).digest == stored.digest
+    else { throw columns.bad(1) }
+    return consultation
+  }
+
+  /// Decodes a row of `index`.
+  package static func indexEntry(
+    _ row: Row
+  ) throws(RestoreError) -> (position: Int64, id: ConsultationID) {
+    let columns = FinalColumns(row: row)
+    try columns.expect(index)
+    return (Int64(bitPattern: try columns.pattern(2)), try columns.identifier(3))
+  }
+
+  /// Decodes a row of `request`.
+  package static func latestID(_ row: Row) throws(RestoreError) -> ConsultationID {
+    let columns = FinalColumns(row: row)
+    try columns.expect(request)
+    return try columns.identifier(2)
+  }
+}

@@ -1,0 +1,54 @@
+internal import Primitives
+package import Records
+
+/// A question to a panel.
+package struct ConsultationRequest: Hashable, Sendable {
+  /// The consultation that it opens.
+  package var id = ConsultationID(high: 0, low: 0)
+  /// The agent that asks.
+  package var asker = AgentID(high: 0, low: 0)
+  /// The panel's name.
+  package var panel = ""
+  /// The space that holds the prompt, which must be the panel's.
+  package var space = SpaceID(high: 0, low: 0)
+  /// The rule, rounds and time limit.
+  package var procedure = PanelProcedure()
+  /// The conversation to answer.
+  package var prompt = TextReference()
+  /// The hash of the request under the asker's key, by which a retry finds it.
+  package var fingerprint = KeyedHash(high: 0, low: 0)
+
+  package init() {}
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&id)
+    try visitor.visit(&asker)
+    try visitor.visit(&panel, "panel", CollectionDefinition.nameRule)
+    try visitor.visit(&space)
+    try procedure.visit(&visitor)
+    try prompt.visit(&visitor)
+    try visitor.visit(&fingerprint)
+  }
+}
+
+/// The ground truth of a decided consultation.
+package struct ConsultationResolution: Hashable, Sendable {
+  /// The asker, or the panel's owner.
+  package var resolver = AgentID(high: 0, low: 0)
+  /// The hash of the true answer, comparable with those of the drafts.
+  package var value = KeyedHash(high: 0, low: 0)
+  /// The true answer.
+  package var text = TextReference()
+  /// The consultation's record. Execution checks it against the row tree, and so needs no finished
+  /// consultation in memory.
+  package var witness: [UInt8] = []
+
+  package init() {}
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&resolver)
+    try visitor.visit(&value)
+    try text.visit(&visitor)
+    try visitor.visit(&witness, limit: PanelLimits.recordBytesMax)
+  }
+}

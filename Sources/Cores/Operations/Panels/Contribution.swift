@@ -1,0 +1,62 @@
+internal import Primitives
+package import Records
+
+/// A member's one action in a step of a consultation: a draft, a ballot or a pass.
+package struct Contribution: Hashable, Sendable {
+  /// The kinds of contribution. The numbers are part of the encoding.
+  package enum Kind: UInt8, CaseIterable, Sendable {
+    /// A draft with a short or structured answer.
+    case answer = 1
+    /// A draft without one, which equals only the same text.
+    case prose = 2
+    /// A draft that calls tools.
+    case toolCall = 3
+    /// Scores for the drafts of others.
+    case ballot = 4
+    /// A pass: the member declines to answer.
+    case abstained = 5
+    /// A pass: the member's model gave no usable reply.
+    case failed = 6
+    /// A pass: the member's budget is used up.
+    case budget = 7
+
+    /// The kinds that are passes.
+    package static let passes: [Kind] = [.abstained, .failed, .budget]
+
+    /// Whether it is a draft.
+    package var isDraft: Bool { self == .answer || self == .prose || self == .toolCall }
+  }
+
+  /// The consultation.
+  package var consultation = ConsultationID(high: 0, low: 0)
+  /// Its author.
+  package var member = AgentID(high: 0, low: 0)
+  /// The number of the step, from 0.
+  package var step: UInt8 = 0
+  /// Its kind.
+  package var kind = Kind.abstained
+  /// The hash of a draft's answer: drafts with equal values agree.
+  package var value = KeyedHash(high: 0, low: 0)
+  /// A ballot's scores, in the order in which its voter is shown the candidates.
+  package var scores: [UInt8] = []
+  /// The draft, or the reason for a ballot or a pass.
+  package var text = TextReference()
+  /// The input tokens that the member reports.
+  package var inputTokens: UInt32 = 0
+  /// The output tokens that the member reports.
+  package var outputTokens: UInt32 = 0
+
+  package init() {}
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&consultation)
+    try visitor.visit(&member)
+    try visitor.visit(&step, "step", 0...255)
+    try visitor.visit(&kind)
+    if kind.isDraft { try visitor.visit(&value) }
+    if kind == .ballot { try visitor.visit(&scores, limit: PanelLimits.members.upperBound) }
+    try text.visit(&visitor)
+    try visitor.visit(&inputTokens, "inputTokens", PanelLimits.tokens)
+    try visitor.visit(&outputTokens, "outputTokens", PanelLimits.tokens)
+  }
+}

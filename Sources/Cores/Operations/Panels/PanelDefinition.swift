@@ -1,0 +1,77 @@
+internal import Primitives
+package import Records
+
+/// The rule by which a panel chooses its answer.
+package enum PanelRule: UInt8, CaseIterable, Sendable {
+  /// A majority of equal drafts wins; without one, as `rank`.
+  case vote = 1
+  /// The members score each other's drafts.
+  case rank = 2
+  /// As `rank`; then the winner's author merges the drafts, and the others review the result.
+  case synthesize = 3
+
+  /// The rule as clients write it.
+  package var name: String { "\(self)" }
+}
+
+/// The settings of a panel that a single request can override.
+package struct PanelProcedure: Hashable, Sendable {
+  /// The decision rule.
+  package var rule = PanelRule.vote
+  /// The most debate rounds that follow when the drafts disagree.
+  package var rounds: UInt8 = 0
+  /// The time limit of each step.
+  package var seconds: UInt32 = 120
+
+  package init() {}
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&rule)
+    try visitor.visit(&rounds, "rounds", OperationLimits.rounds)
+    try visitor.visit(&seconds, "seconds", PanelLimits.seconds)
+  }
+}
+
+/// A named group of agents that answer together.
+package struct PanelDefinition: Hashable, Sendable {
+  /// The name that requests and commands use if they give none.
+  package static let defaultName = "swarm"
+
+  /// A word of 1 to 64 ASCII letters, digits, `.`, `-` and `_`. Its first definer owns it.
+  package var name = ""
+  /// The agent that defines it.
+  package var owner = AgentID(high: 0, low: 0)
+  /// The owner's memory space that holds the texts.
+  package var space = SpaceID(high: 0, low: 0)
+  /// The members, in the order that breaks ties; none if the panel is deleted.
+  package var members: [AgentID] = []
+  /// The agents that may ask, besides the owner.
+  package var askers: [AgentID] = []
+  /// The number of drafts that a result needs.
+  package var minimumAnswers: UInt8 = 1
+  /// The defaults of its requests.
+  package var procedure = PanelProcedure()
+
+  package init() {}
+
+  /// Whether a text can name a panel. Clients and file systems drop dot segments from paths.
+  package static func isName(_ text: String) -> Bool {
+    OperationLimits.collection.contains(text.utf8.count) && text.first != "."
+      && text.utf8.allSatisfy(\.isPortableNameByte)
+  }
+
+  /// Whether an agent may ask it.
+  package func admits(_ asker: AgentID) -> Bool {
+    !members.isEmpty && (asker == owner || askers.contains(asker))
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&name, "panel", CollectionDefinition.nameRule)
+    try visitor.visit(&owner)
+    try visitor.visit(&space)
+    try visitor.visit(distinct: &members, "members", limit: PanelLimits.members.upperBound)
+    try visitor.visit(distinct: &askers, "askers", limit: PanelLimits.askersMax)
+    try visitor.visit(&minimumAnswers, "minimumAnswers", 1...UInt64(max(1, members.count)))
+    try procedure.visit(&visitor)
+  }
+}

@@ -1,0 +1,98 @@
+package import Operations
+internal import Primitives
+package import Records
+
+/// Votes, rankings and reviews.
+extension Consultation {
+  /// Each member's latest draft, in panel order. A synthesis is not among them.
+  package var drafts: [Contribution] { drafts(before: steps.count) }
+
+  /// The same when a step began.
+  package func drafts(before step: Int) -> [Contribution] {
+    let earlier = steps.prefix(step).filter { $0.phase != .synthesizing }
+    return panel.members.compactMap { member in
+      earlier.compactMap { $0[member] }.last(where: \.kind.isDraft)
+    }
+  }
+
+  /// The drafts that a member is shown in a step, in that order.
+  ///
+  /// The order starts behind the member itself, so that over all ballots each draft is once in each
+  /// position, which cancels a model's position bias. A debate shows one draft for each rival
+  /// answer, so that no member can follow the majority.
+  package func candidates(for member: AgentID, in step: Int) -> [Contribution] {
+    let drafts = drafts(before: step)
+    guard let own = drafts.firstIndex(where: { $0.member == member }) else { return [] }
+    let others = Array(drafts[(own + 1)...] + drafts[..<own])
+    switch steps[step].phase {
+    case .drafting, .ranking, .synthesizing: return others
+    case .debating:
+      var seen: Set = [drafts[own].value]
+      return others.filter { seen.insert($0.value).inserted }
+    case .reviewing:
+      guard let synthesis, let place = steps[step].members.firstIndex(of: member) else { return [] }
+      return place.isMultiple(of: 2) ? [leader.draft, synthesis] : [synthesis, leader.draft]
+    }
+  }
+
+  /// The share of its pairwise comparisons that each of `drafts` has won, in millionths; a tie
+  /// counts half. Empty if there was no ranking. O(members³).
+  package var ranking: [UInt32] {
+    guard let step = steps.first(where: { $0.phase == .ranking }) else { return [] }
+    let drafts = drafts
+    var tallies = drafts.map { _ in (points: 0, comparisons: 0) }
+    for (voter, draft) in drafts.enumerated() {
+      let scores = step[draft.member]?.scores ?? []
+      for (position, score) in scores.enumerated() {
+        let index = (voter + 1 + position) % drafts.count
+        let (wins, ties) = (scores.count { $0 < score }, scores.count { $0 == score } - 1)
+        tallies[index].points += 2 * wins + ties
+        tallies[index].comparisons += scores.count - 1
+      }
+    }
+    return tallies.map {
+      $0.comparisons == 0 ? 500_000 : UInt32(500_000 * $0.points / $0.comparisons)
+    }
+  }
+
+  /// The number of drafts with the winner's answer.
+  package var agreeing: Int { drafts.count { $0.value == winner?.value } }
+
+  /// The drafts that differ from the winner, grouped by answer, the largest group first.
+  package var dissent: [[Contribution]] {
+    guard let winner else { return [] }
+    let drafts = drafts
+    var seen: Set = [winner.value]
+    return drafts.filter { seen.insert($0.value).inserted }
+      .map { first in drafts.filter { $0.value == first.value } }.sorted { $0.count > $1.count }
+  }
+
+  /// The first draft whose answer more than half of the drafts share.
+  var majority: Contribution? {
+    let drafts = drafts
+    return drafts.first { draft in 2 * drafts.count { $0.value == draft.value } > drafts.count }
+  }
+
+  /// The best ranked draft, or the first if the ballots prefer none.
+  var leader: (draft: Contribution, basis: Basis) {
+    let results = ranking
+    guard let best = results.max(), best != results.min(), let index = results.firstIndex(of: best)
+    else { return (drafts[0], .order) }
+    return (drafts[index], .rank)
+  }
+
+  var synthesis: Contribution? {
+    steps.first { $0.phase == .synthesizing }?.contributions[0].flatMap {
+      $0.kind.isDraft ? $0 : nil
+    }
+  }
+
+  /// The synthesis, if more than half of the reviews score it at least as high as the best draft.
+  var approvedSynthesis: Contribution? {
+    let verdicts = step.contributions.enumerated().compactMap { place, ballot -> Bool? in
+      guard let ballot, ballot.kind == .ballot else { return nil }
+      return ballot.scores[1 - place % 2] >= ballot.scores[place % 2]
+    }
+    return 2 * verdicts.count { $0 } > verdicts.count ? synthesis : nil
+  }
+}

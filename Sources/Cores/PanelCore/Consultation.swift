@@ -1,0 +1,197 @@
+package import Operations
+internal import Primitives
+package import Records
+
+/// The state machine of one question to a panel.
+///
+/// `PanelCore` decides consultations. Members judge the texts; this module only counts their
+/// contributions, and never needs a text.
+///
+/// ```
+/// drafting ─► debating (while drafts differ) ─► ranking ─► synthesizing ─► reviewing
+///    │                   │                         │            │              │
+///  failed          majority vote                best draft   best draft   synthesis or draft
+/// ```
+///
+/// Invariants:
+/// - **P1** A member contributes at most once to a step, and only if the step asks it.
+/// - **P2** The outcome depends on each step's set of contributions, not on their order.
+/// - **P3** There are at most `rounds + 4` steps, each with a deadline.
+package struct Consultation: Hashable, Sendable {
+  /// The task of the members in a step.
+  package enum Phase: String, CaseIterable, Sendable {
+    case drafting, debating, ranking, synthesizing, reviewing
+  }
+
+  /// One phase, or one round of the debate.
+  package struct Step: Hashable, Sendable {
+    /// Its phase.
+    package let phase: Phase
+    /// The time of the block that began it, in Unix milliseconds.
+    package let start: UInt64
+    /// The members that it asks, in panel order.
+    package let members: [AgentID]
+    /// The contribution of each of these, if any.
+    package fileprivate(set) var contributions: [Contribution?]
+
+    /// The members that have not contributed.
+    package var missing: [AgentID] { zip(members, contributions).filter { $1 == nil }.map(\.0) }
+
+    /// A member's contribution.
+    package subscript(member: AgentID) -> Contribution? {
+      members.firstIndex(of: member).flatMap { contributions[$0] }
+    }
+  }
+
+  /// The way in which the answer was chosen.
+  package enum Basis: String, CaseIterable, Sendable {
+    case vote, rank, synthesis
+    /// Nothing separated the best drafts, so the order of the members decided.
+    case order
+  }
+
+  /// The reason why a contribution does not count.
+  package enum Refusal: Sendable {
+    case wrongStep, notAsked, repeated, malformed
+  }
+
+  /// The panel when it was asked, without its askers.
+  package let panel: PanelDefinition
+  /// The question.
+  package let request: ConsultationRequest
+  /// The steps so far; never empty.
+  package private(set) var steps: [Step] = []
+  /// The time of the block that ended it, in Unix milliseconds.
+  package private(set) var end: UInt64?
+  /// The chosen draft; `nil` while open, and if there were too few drafts.
+  package private(set) var winner: Contribution?
+  /// The way in which it was chosen.
+  package private(set) var basis: Basis?
+  /// The ground truth, without its witness.
+  package private(set) var resolution: ConsultationResolution?
+
+  /// Opens a consultation at a block time.
+  package init(_ request: ConsultationRequest, to panel: PanelDefinition, at time: UInt64) {
+    precondition(!panel.members.isEmpty, "the deleted panel \(panel.name) is asked")
+    var copy = panel
+    copy.askers = []
+    (self.panel, self.request) = (copy, request)
+    begin(.drafting, for: panel.members, at: time)
+  }
+
+  /// The current step, or the last one.
+  package var step: Step { steps[steps.count - 1] }
+
+  /// The time at which the current step ends at the latest.
+  package var deadline: UInt64 { step.start + UInt64(request.procedure.seconds) * 1_000 }
+
+  /// All contributions, by step and in panel order.
+  package var contributions: [Contribution] {
+    steps.flatMap { $0.contributions.compactMap(\.self) }
+  }
+
+  /// Whether the current step waits for a member.
+  package func awaits(_ member: AgentID) -> Bool {
+    end == nil && step.members.contains(member) && step[member] == nil
+  }
+
+  /// Returns why a contribution would not count, or `nil` if it would.
+  package func refusal(of contribution: Contribution) -> Refusal? {
+    guard end == nil, contribution.consultation == request.id,
+      Int(contribution.step) == steps.count - 1
+    else { return .wrongStep }
+    guard step.members.contains(contribution.member) else { return .notAsked }
+    guard step[contribution.member] == nil else { return .repeated }
+    if Contribution.Kind.passes.contains(contribution.kind) { return nil }
+    let isDraft = contribution.kind.isDraft && contribution.text.partCount > 0
+    let fits =
+      switch step.phase {
+      case .drafting, .debating: isDraft
+      case .synthesizing: isDraft && contribution.kind != .toolCall
+      case .ranking, .reviewing:
+        contribution.kind == .ballot
+          && contribution.scores.allSatisfy { $0 <= PanelLimits.scoreMax }
+          && contribution.scores.count
+            == candidates(for: contribution.member, in: steps.count - 1).count
+      }
+    return fits ? nil : .malformed
+  }
+
+  /// Records a contribution that has no refusal.
+  package mutating func add(_ contribution: Contribution) {
+    guard awaits(contribution.member), let index = step.members.firstIndex(of: contribution.member)
+    else { preconditionFailure("P1: \(contribution.member) is not asked in \(request.id)") }
+    steps[steps.count - 1].contributions[index] = contribution
+  }
+
+  /// Whether a block at this time ends the current step.
+  package func isDue(at time: UInt64) -> Bool {
+    end == nil && (time > deadline || !step.contributions.contains(nil))
+  }
+
+  /// Ends the current step, which must be due, and begins the next one or decides.
+  package mutating func advance(at time: UInt64) {
+    precondition(isDue(at: time), "step \(steps.count - 1) of \(request.id) is not due")
+    switch step.phase {
+    case .drafting, .debating: endDrafting(at: time)
+    case .ranking: endRanking(at: time)
+    case .synthesizing:
+      let reviewers = responsive.filter { !step.members.contains($0) }
+      guard synthesis != nil, !reviewers.isEmpty else { return decide(leader, at: time) }
+      begin(.reviewing, for: reviewers, at: time)
+    case .reviewing: decide(approvedSynthesis.map { ($0, .synthesis) } ?? leader, at: time)
+    }
+    precondition(steps.count <= Int(request.procedure.rounds) + 4, "P3: \(steps.count) steps")
+  }
+
+  /// Whether an agent may resolve it and erase its texts.
+  package func isControlled(by agent: AgentID) -> Bool {
+    agent == request.asker || agent == panel.owner
+  }
+
+  /// Records the ground truth; returns `false` unless it is decided, unresolved and the resolver's.
+  package mutating func resolve(_ truth: ConsultationResolution) -> Bool {
+    guard winner != nil, resolution == nil, isControlled(by: truth.resolver) else { return false }
+    resolution = truth
+    resolution?.witness = []
+    return true
+  }
+
+  private mutating func endDrafting(at time: UInt64) {
+    let (drafts, members) = (drafts, responsive)
+    guard drafts.count >= Int(panel.minimumAnswers) else { return end = time }
+    let isUnanimous = drafts.allSatisfy { $0.value == drafts[0].value }
+    if !isUnanimous, steps.count <= Int(request.procedure.rounds), !members.isEmpty {
+      begin(.debating, for: members, at: time)
+    } else if request.procedure.rule == .vote, let majority {
+      decide((majority, .vote), at: time)
+    } else if drafts.count >= 3, !members.isEmpty {
+      begin(.ranking, for: members, at: time)
+    } else {
+      endRanking(at: time)
+    }
+  }
+
+  private mutating func endRanking(at time: UInt64) {
+    let (best, members) = (leader, responsive)
+    guard request.procedure.rule == .synthesize, best.draft.kind != .toolCall, members.count > 1,
+      members.contains(best.draft.member)
+    else { return decide(best, at: time) }
+    begin(.synthesizing, for: [best.draft.member], at: time)
+  }
+
+  /// The authors of drafts that have missed no deadline: a dead member costs one timeout at most.
+  private var responsive: [AgentID] {
+    let missing = steps.flatMap(\.missing)
+    return drafts.map(\.member).filter { !missing.contains($0) }
+  }
+
+  private mutating func begin(_ phase: Phase, for members: [AgentID], at time: UInt64) {
+    steps.append(
+      Step(phase: phase, start: time, members: members, contributions: members.map { _ in nil }))
+  }
+
+  private mutating func decide(_ choice: (draft: Contribution, basis: Basis), at time: UInt64) {
+    (winner, basis, end) = (choice.draft, choice.basis, time)
+  }
+}

@@ -1,0 +1,77 @@
+package import Operations
+package import Primitives
+package import Records
+
+/// The panels of a swarm and their open consultations. Copies share their storage.
+package struct PanelDirectory: Sendable {
+  /// The definitions by name, deleted panels included.
+  package private(set) var panels = ChunkedMap<String, PanelDefinition>()
+  /// The open consultations.
+  package private(set) var open = ChunkedMap<ConsultationID, Consultation>()
+  /// A counter of changes, local to this process.
+  package private(set) var version = 0
+  private var openByPanel = ChunkedMap<String, [ConsultationID]>()
+  private var deadlines = ChunkedMap<Deadline, Void>()
+
+  private struct Deadline: Comparable {
+    let time: UInt64
+    let id: ConsultationID
+
+    init(_ consultation: Consultation) {
+      (time, id) = (consultation.deadline, consultation.request.id)
+    }
+
+    static func < (left: Deadline, right: Deadline) -> Bool {
+      (left.time, left.id) < (right.time, right.id)
+    }
+  }
+
+  package init() {}
+
+  /// The earliest deadline of a step.
+  package var nextDeadline: UInt64? { deadlines.first?.key.time }
+
+  /// The open consultations of a panel, in no defined order.
+  package func openIDs(of panel: String) -> [ConsultationID] { openByPanel[panel] ?? [] }
+
+  /// The first consultations whose deadline is before a time.
+  package func expired(at time: UInt64, limit: Int) -> [ConsultationID] {
+    deadlines.prefix(limit).prefix { $0.key.time < time }.map(\.key.id)
+  }
+
+  /// The panels that an agent may ask. O(panels).
+  package func panels(askableBy agent: AgentID) -> [PanelDefinition] {
+    panels.lazy.map(\.value).filter { $0.admits(agent) }
+  }
+
+  /// Whether an agent may take another name. O(panels).
+  package func hasRoom(forPanelOf owner: AgentID) -> Bool {
+    panels.count < PanelLimits.panelsMax
+      && panels.count(where: { $0.value.owner == owner }) < PanelLimits.panelsPerOwnerMax
+  }
+
+  /// Adds or replaces a definition.
+  package mutating func define(_ panel: PanelDefinition) {
+    panels[panel.name] = panel
+    version += 1
+  }
+
+  /// Stores the new state of a consultation, or removes one that has ended.
+  package mutating func update(_ consultation: Consultation) {
+    let (id, name) = (consultation.request.id, consultation.panel.name)
+    version += 1
+    if let old = open[id] {
+      deadlines[Deadline(old)] = nil
+    } else {
+      openByPanel[name] = openIDs(of: name) + [id]
+    }
+    if consultation.end == nil {
+      open[id] = consultation
+      deadlines[Deadline(consultation)] = ()
+    } else {
+      open[id] = nil
+      openByPanel[name] = openIDs(of: name).filter { $0 != id }
+    }
+    precondition(open.count == deadlines.count, "\(open.count) open, \(deadlines.count) deadlines")
+  }
+}

@@ -1,0 +1,61 @@
+internal import HTTPServer
+internal import JSONText
+internal import Primitives
+internal import ServiceKit
+
+/// An error in the form that OpenAI's clients read.
+struct OpenAIError: Error {
+  let status: Int
+  let code: String
+  let message: String
+  var parameter: String?
+  var headers: [HTTPField] = []
+
+  var json: JSONValue {
+    [
+      "message": .string(message),
+      "type": status >= 500
+        ? "server_error" : status == 429 ? "rate_limit_error" : "invalid_request_error",
+      "param": .text(parameter), "code": .string(code),
+    ]
+  }
+
+  var reply: Reply {
+    .response(.json((["error": json] as JSONValue).compact, status: status, headers: headers))
+  }
+}
+
+extension OpenAIError {
+  init(_ problem: APIProblem) {
+    let (status, code) =
+      switch problem.kind {
+      case .unauthenticated: (401, "invalid_api_key")
+      case .notFound: (404, "model_not_found")
+      case .payloadTooLarge: (400, "context_length_exceeded")
+      case .invalid: (400, "invalid_value")
+      case .tooManyWrites: (429, "rate_limit_exceeded")
+      default: (problem.kind.status, problem.kind.rawValue.replacing("-", with: "_"))
+      }
+    self.init(
+      status: status, code: code, message: problem.detail, parameter: problem.errors.first?.field,
+      headers: problem.pauseSeconds.map { [HTTPField("Retry-After", "\($0)")] } ?? [])
+  }
+
+  /// The error of a finished consultation; `nil` if it has an answer.
+  init?(_ reply: ConsultationReply) {
+    guard reply.json["answer"] == nil else { return nil }
+    let (name, final) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
+    if reply.json["phase"] == "failed" {
+      self.init(
+        status: 504, code: "too_few_answers", message: "\(name) failed: \(reply.summary)",
+        headers: final)
+    } else if reply.json["texts"] == "erased" {
+      self.init(
+        status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)
+    } else {
+      self.init(
+        APIProblem(.notReady, "no reachable node has the answer of \(name); retry", pauseSeconds: 1)
+      )
+    }
+  }
+}

@@ -1,0 +1,117 @@
+internal import AgentService
+internal import HTTPServer
+internal import JSONText
+internal import Operations
+internal import Primitives
+internal import ServiceKit
+internal import SwarmState
+
+extension Route {
+  /// The routes of OpenAI's protocol, on which every panel is a model.
+  static let openAI = [
+    route(.post, "/v1/chat/completions", "createChatCompletion", .completion(ChatFormat.self)),
+    route(.post, "/v1/responses", "createResponse", .completion(ResponsesFormat.self)),
+    route(.get, "/v1/models", "listModels", .models),
+    route(.get, "/v1/models/{model}...", "getModel", .models),
+  ]
+
+  private static func route(
+    _ method: HTTPMethod, _ path: String, _ name: String, _ handler: OpenAIHandler
+  ) -> Route {
+    Route(
+      method, path, ServiceEndpoint(ofProtocol: name, "Serves OpenAI's API."), .handler(handler))
+  }
+}
+
+/// The handler of OpenAI's protocol: a translation to and from the endpoints of consultations.
+enum OpenAIHandler: ProtocolHandler {
+  case models
+  case completion(any CompletionFormat.Type)
+
+  /// The fields of the extension object `swarm`.
+  private static let options = ["choices", "type", "decide", "rounds", "seconds"]
+
+  func reply(to arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
+    .attempt { () throws(APIProblem) in
+      try api.service.access.identify(arrival.token, for: .agent).then {
+        credentials throws(APIProblem) in
+        switch self {
+        case .models: .now(try Self.models(arrival, try api.service.panels(askableBy: credentials)))
+        case .completion(let format): try Self.complete(arrival, format, api)
+        }
+      }
+    } refused: {
+      OpenAIError(api.service.dated($0)).reply
+    }
+  }
+
+  private static func models(_ arrival: IncomingRequest, _ panels: [String]) throws(APIProblem)
+    -> Reply
+  {
+    func model(_ name: String) -> JSONValue {
+      ["id": .string(name), "object": "model", "created": .integer(0), "owned_by": "swarmoracle"]
+    }
+    guard let name = arrival.route.names(in: arrival.segments).first, !name.isEmpty else {
+      let list: JSONValue = ["object": "list", "data": .array(panels.map(model))]
+      return .response(.json(list.compact))
+    }
+    guard panels.contains(try split(model: name).panel) else { throw unknown(model: name) }
+    return .response(.json(model(name).compact))
+  }
+
+  private static func complete(
+    _ arrival: IncomingRequest, _ format: any CompletionFormat.Type, _ api: AgentAPI
+  ) throws(APIProblem) -> Deferred<Reply> {
+    let headers = arrival.request.headers
+    guard headers["User-Agent"]?.hasPrefix("swarmoracle/") != true else {
+      throw APIProblem(.invalid, "a model agent cannot use a panel as its model: that could loop")
+    }
+    let body = try parse(arrival)
+    guard let model = body["model"]?.string else {
+      throw APIProblem(field: "model", rule: "required", "must be the name of a panel")
+    }
+    let (panel, rule) = try split(model: model)
+    let extras = body.given("swarm") ?? [:]
+    guard extras.object?.allSatisfy({ options.contains($0.key) }) == true else {
+      throw APIProblem(
+        field: "swarm", rule: "unknown", "can have " + options.joined(separator: ", "))
+    }
+    // OpenAI's SDKs retry without an idempotency key, but count their attempts.
+    let attempt = headers["X-Stainless-Retry-Count"].flatMap { Int($0) }
+    var call = OperationCall(
+      operation: "consult", token: try arrival.token(), position: try arrival.position(),
+      idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 })
+    call.body = extras.merging([
+      "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
+      "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },
+    ])
+    return try api.run(call).then { result throws(APIProblem) in
+      let view = ConsultationReply(json: MCPText.read(try result.get().output.json))
+      let run = CompletionRun(
+        api, format.init(request: body), token: call.token, hasLeft: arrival.hasLeft)
+      return body["stream"]?.bool == true ? .now(run.stream(view)) : run.respond(view)
+    }
+  }
+
+  private static func parse(_ arrival: IncomingRequest) throws(APIProblem) -> JSONValue {
+    do throws(JSONError) {
+      return try JSONValue.parse(arrival.request.body, limits: .request)
+    } catch {
+      guard case .stringTooLong = error.reason else { throw arrival.problem(for: error) }
+      throw APIProblem(.payloadTooLarge, "\(error); shorten the messages")
+    }
+  }
+
+  /// Reads `PANEL` or `PANEL:RULE`.
+  private static func split(model: String) throws(APIProblem) -> (panel: String, rule: String?) {
+    let rule = PanelRule.allCases.map(\.name).first { model.hasSuffix(":" + $0) }
+    let panel = String(model.dropLast(rule.map { $0.count + 1 } ?? 0))
+    guard PanelDefinition.isName(panel) else { throw unknown(model: model) }
+    return (panel, rule)
+  }
+
+  private static func unknown(model: String) -> APIProblem {
+    APIProblem(
+      .notFound, "model \"\(model.prefix(80))\" is not a panel of this key; see GET /v1/models")
+  }
+}

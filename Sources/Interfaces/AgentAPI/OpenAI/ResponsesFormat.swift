@@ -1,0 +1,166 @@
+internal import JSONText
+internal import ServiceKit
+
+/// The format of `/v1/responses`, without stored conversations or built-in tools.
+struct ResponsesFormat: CompletionFormat {
+  private let request: JSONValue
+  private var sequence = 0
+
+  init(request: JSONValue) { self.request = request }
+
+  // MARK: Requests
+
+  static func chat(of request: JSONValue) throws(APIProblem) -> JSONValue {
+    for field in ["previous_response_id", "conversation", "prompt", "background"]
+    where request.given(field) ?? .bool(false) != .bool(false) {
+      throw APIProblem(
+        field: field, rule: "not-offered", "is not supported; send the whole conversation in input")
+    }
+    let system: [JSONValue] =
+      request.given("instructions").map { [["role": "system", "content": $0]] } ?? []
+    let (format, choice) = (request["text"]?["format"], request["tool_choice"])
+    return .present([
+      "messages": .array(system + (try messages(request["input"]))),
+      "tools": request["tools"]?.array.map { .array($0.map { nested($0, "function") }) }
+        ?? request["tools"],
+      "tool_choice": choice.map { nested($0, "function") },
+      "parallel_tool_calls": request["parallel_tool_calls"],
+      "response_format": format.map { nested($0, "json_schema") },
+      "max_tokens": request["max_output_tokens"],
+    ])
+  }
+
+  /// Chat completions have the fields of a tool or format below the name of its type.
+  private static func nested(_ flat: JSONValue, _ type: String) -> JSONValue {
+    guard flat["type"]?.string == type, let members = flat.object, flat[type] == nil else {
+      return flat
+    }
+    return [
+      "type": .string(type), type: .object(members.filter { $0.key != "type" && !$0.value.isNull }),
+    ]
+  }
+
+  private static func messages(_ input: JSONValue?) throws(APIProblem) -> [JSONValue] {
+    if let input, input.string != nil { return [["role": "user", "content": input]] }
+    guard let items = input?.array else {
+      throw APIProblem(field: "input", rule: "required", "must be a string or a list of items")
+    }
+    var turns: [(message: JSONValue, calls: [JSONValue])] = []
+    for item in items {
+      switch item["type"]?.string ?? "message" {
+      case "message": turns.append((item, []))
+      case "function_call":
+        if turns.last?.message["role"] != "assistant" { turns.append((["role": "assistant"], [])) }
+        turns[turns.count - 1].calls.append(.present(["id": item["call_id"], "function": item]))
+      case "function_call_output":
+        let result = JSONValue.present([
+          "role": "tool", "tool_call_id": item["call_id"], "content": item["output"],
+        ])
+        turns.append((result, []))
+      case "reasoning": continue
+      case let type:
+        throw APIProblem(
+          field: "input", rule: "not-offered", "items of type \(type.prefix(40)) are not supported")
+      }
+    }
+    return turns.map { $0.message.merging(["tool_calls": .array($0.calls)]) }
+  }
+
+  // MARK: Responses
+
+  func response(_ reply: ConsultationReply) -> JSONValue {
+    let tokens = reply.tokens
+    let usage: JSONValue = [
+      "input_tokens": tokens.input, "output_tokens": tokens.output, "total_tokens": tokens.total,
+      "input_tokens_details": ["cached_tokens": .integer(0), "cache_write_tokens": .integer(0)],
+      "output_tokens_details": ["reasoning_tokens": .integer(0)],
+    ]
+    return unfinished(reply).merging([
+      "status": "completed", "output": .array(output(reply)), "usage": usage, "swarm": reply.swarm,
+    ])
+  }
+
+  private func unfinished(_ reply: ConsultationReply) -> JSONValue {
+    [
+      "id": .string("resp_" + reply.id), "object": "response", "created_at": reply.created,
+      "model": request["model"] ?? .null, "status": "in_progress", "error": .null,
+      "incomplete_details": .null, "instructions": request["instructions"] ?? .null,
+      "metadata": request.given("metadata") ?? [:], "store": .bool(false),
+      "parallel_tool_calls": request.given("parallel_tool_calls") ?? .bool(true),
+      "text": ["format": request["text"]?.given("format") ?? ["type": "text"]],
+      "tool_choice": request.given("tool_choice") ?? "auto", "tools": request.given("tools") ?? [],
+      "output": [],
+    ]
+  }
+
+  private func output(_ reply: ConsultationReply) -> [JSONValue] {
+    let calls = reply.calls.map { call -> JSONValue in
+      [
+        "type": "function_call", "id": .string("fc_" + call.id), "call_id": .string(call.id),
+        "name": call.name, "arguments": call.arguments, "status": "completed",
+      ]
+    }
+    guard let text = reply.content else { return calls }
+    let message: JSONValue = [
+      "type": "message", "id": .string("msg_" + reply.id), "role": "assistant",
+      "status": "completed",
+      "content": [["type": "output_text", "text": text, "annotations": [], "logprobs": []]],
+    ]
+    return [message] + calls
+  }
+
+  // MARK: Streams
+
+  mutating func begin(_ reply: ConsultationReply) -> String {
+    let body: JSONValue = ["response": unfinished(reply)]
+    return event("response.created", body) + event("response.in_progress", body)
+  }
+
+  func progress(_ reply: ConsultationReply) -> String { ": \(reply.summary)\n\n" }
+
+  mutating func finish(_ reply: ConsultationReply) -> String {
+    let events = output(reply).enumerated().flatMap { Self.events(of: $1, at: $0) }
+    return (events + [("completed", ["response": response(reply)])])
+      .map { event("response." + $0, $1) }.joined()
+  }
+
+  /// The protocol has the fields at the top, and the SDKs raise only for an object `error`.
+  mutating func fail(_ error: OpenAIError) -> String {
+    event("error", error.json.merging(["error": error.json]))
+  }
+
+  private static func events(of item: JSONValue, at index: Int) -> [(String, JSONValue)] {
+    let place: JSONValue = ["output_index": .number(index)]
+    var inside = place.merging(["item_id": item["id"]])
+    var empty = item.merging(["status": "in_progress"])
+    let body: [(String, JSONValue)]
+    if let part = item["content"]?.array?.first {
+      (inside, empty) = (
+        inside.merging(["content_index": .integer(0)]), empty.merging(["content": []])
+      )
+      body = [
+        ("content_part.added", inside.merging(["part": part.merging(["text": ""])])),
+        ("output_text.delta", inside.merging(["delta": part["text"], "logprobs": []])),
+        ("output_text.done", inside.merging(["text": part["text"], "logprobs": []])),
+        ("content_part.done", inside.merging(["part": part])),
+      ]
+    } else {
+      empty = empty.merging(["arguments": ""])
+      body = [
+        ("function_call_arguments.delta", inside.merging(["delta": item["arguments"]])),
+        (
+          "function_call_arguments.done",
+          inside.merging(["name": item["name"], "arguments": item["arguments"]])
+        ),
+      ]
+    }
+    return [("output_item.added", place.merging(["item": empty]))] + body
+      + [("output_item.done", place.merging(["item": item]))]
+  }
+
+  private mutating func event(_ type: String, _ body: JSONValue) -> String {
+    defer { sequence += 1 }
+    let json = body.merging(["type": .string(type), "sequence_number": .number(sequence)])
+    return "event: \(type)\ndata: \(json.eventData)\n\n"
+  }
+}

@@ -1,0 +1,133 @@
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+
+/// A step that waits for a member.
+struct TaskEntry: DescribedObject {
+  let consultation: Consultation
+  let now: UInt64
+
+  static var title: String? { "TaskEntry" }
+  static let properties: [Property<TaskEntry>] = [
+    Property("consultation") { $0.consultation.request.id },
+    Property("step") { $0.consultation.steps.count - 1 },
+    Property("phase", as: .word(Consultation.Phase.allCases.map(\.rawValue))) {
+      $0.consultation.step.phase.rawValue
+    },
+    Property("remainingMilliseconds", note: "The time until the step's deadline.") {
+      max($0.consultation.deadline, $0.now) - $0.now
+    },
+  ]
+}
+
+struct TaskList: DescribedObject {
+  let tasks: [TaskEntry]
+  let cursor: UInt64
+
+  static var title: String? { "TaskList" }
+  static let properties: [Property<TaskList>] = [
+    Property("tasks") { $0.tasks },
+    Property("cursor", note: "The value of after that waits for further tasks.") { $0.cursor },
+  ]
+}
+
+/// A stored draft, without its author.
+struct DraftView: DescribedObject {
+  let json: JSONValue?
+  var label: String?
+
+  static var title: String? { "Draft" }
+  static let content: [Property<DraftView>] = [
+    Property(optional: "content") { $0.json?["content"]?.string },
+    Property(optional: "value", note: "The short answer.") { $0.json?["value"]?.string },
+    Property(optional: "toolCalls", note: "A list of objects with name and arguments.") {
+      $0.json?["toolCalls"].map { StoredJSON($0.compactText) }
+    },
+    Property(optional: "reasoning") { $0.json?["reasoning"]?.string },
+  ]
+  static let properties = [Property<DraftView>(optional: "label") { $0.label }] + content
+}
+
+/// A voter's reason, for the author of the synthesis.
+private struct ReviewView: DescribedObject {
+  let text: String
+  let labels: [String]
+
+  static var title: String? { "BallotReason" }
+  static let properties: [Property<ReviewView>] = [
+    Property("text") { $0.text },
+    Property("labels", note: "The drafts that the text calls A, B and so on: labels, or own.") {
+      $0.labels
+    },
+  ]
+}
+
+/// A task with everything that its member may see.
+struct TaskView: DescribedObject {
+  private let entry: TaskEntry
+  private let own: Contribution?
+  private let candidates: [Contribution]
+  private let ballots: [Contribution]
+  var texts: [TextReference: JSONValue] = [:]
+
+  init(_ entry: TaskEntry, for member: AgentID) {
+    let consultation = entry.consultation
+    let phase = consultation.step.phase
+    self.entry = entry
+    candidates = consultation.candidates(for: member, in: consultation.steps.count - 1)
+    own = consultation.drafts.first {
+      $0.member == member && [.debating, .synthesizing].contains(phase)
+    }
+    ballots = consultation.contributions.filter {
+      phase == .synthesizing && $0.kind == .ballot && $0.text.partCount > 0
+    }
+  }
+
+  /// The texts that it shows.
+  var references: [TextReference] {
+    [entry.consultation.request.prompt]
+      + ([own].compactMap(\.self) + candidates + ballots).map(\.text)
+  }
+
+  private var reviews: [ReviewView] {
+    ballots.map { ballot in
+      let shown = entry.consultation.candidates(for: ballot.member, in: Int(ballot.step))
+      return ReviewView(
+        text: texts[ballot.text]?["reasoning"]?.string ?? "",
+        labels: shown.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" })
+    }
+  }
+
+  static var title: String? { "PanelTask" }
+  static let properties: [Property<TaskView>] = [
+    Property(all: TaskEntry.properties) { $0.entry },
+    Property("prompt", note: "A chat completion request, with choices or type if it has them.") {
+      StoredJSON(($0.texts[$0.entry.consultation.request.prompt] ?? .null).compactText)
+    },
+    Property(optional: "own", note: "The member's draft, in a debate or synthesis.") { view in
+      view.own.map { DraftView(json: view.texts[$0.text]) }
+    },
+    Property("candidates", note: "The drafts to criticize, score or merge.") { view in
+      view.candidates.enumerated().map {
+        DraftView(json: view.texts[$1.text], label: ContributionRequest.label($0))
+      }
+    },
+    Property("reviews", note: "In a synthesis, the reasons of the ballots.") { $0.reviews },
+  ]
+}
+
+struct AcceptedContribution: DescribedObject {
+  let contribution: Contribution
+
+  static var title: String? { "AcceptedContribution" }
+  static let properties: [Property<AcceptedContribution>] = [
+    Property("consultation") { $0.contribution.consultation },
+    Property("step") { Int($0.contribution.step) },
+    Property("kind", as: .word(Contribution.Kind.allCases.map(\.name))) {
+      $0.contribution.kind.name
+    },
+  ]
+}

@@ -1,0 +1,108 @@
+internal import Crypto
+internal import Memories
+internal import MemoryCore
+package import Operations
+package import PanelCore
+internal import Primitives
+package import Records
+package import ServiceKit
+internal import SwarmState
+
+/// Private texts as a read found them.
+package struct Transcripts {
+  /// The texts that were read.
+  package var texts: [TextReference: PrivateText] = [:]
+  /// Whether some text is neither erased nor expired, but no replica returned it.
+  package var isIncomplete = false
+
+  package init() {}
+}
+
+/// Transcripts: the texts of panels, stored as memories that no memory endpoint shows. The caller
+/// authorizes access by the panel's rules, not by the space's access list.
+extension MemoryHandler {
+  /// Returns a space if it exists and the agent owns it.
+  package func owned(_ space: SpaceID?) throws(APIProblem) -> Deferred<SpaceID?> {
+    let agent = agent.agent
+    return try consult { space.flatMap($0.directory.space)?.owner == agent ? space : nil }
+  }
+
+  /// Replicates the key of a new private space, and returns its description for the lane.
+  package func prepareSpace(named name: String) throws(APIProblem) -> Deferred<SpaceDescription> {
+    let (agent, space): (AgentID, SpaceID) = (agent.agent, Entropy.identifier())
+    return try consult { try $0.makeKey(of: space, for: agent) }.then {
+      key, parcel throws(APIProblem) in
+      try spread(parcel).map {
+        SpaceDescription(agent: agent, space: space, name: name, readers: .owner, key: key)
+      }
+    }
+  }
+
+  /// Encrypts and replicates a text, and returns the operations that must precede any reference.
+  package func store(
+    _ text: PrivateText, for panel: PanelDefinition
+  ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
+    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let list = zip(text.reference.memories, text.parts).map {
+      NewMemory(memory: $0, form: .transcript, text: $1, expiresMilliseconds: nil, replaced: [])
+    }
+    if let refusal = writing.admit(list.count + 1).refusal { throw refusal }
+    let stored: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in
+      guard engine.directory.space(panel.space)?.owner == panel.owner else {
+        return (nil, ReplicaBatch())
+      }
+      let kept = try engine.keep(
+        list, in: panel.space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
+      return (kept.operations, kept.parcel)
+    }
+    return try stored.map { operations throws(APIProblem) in
+      guard let operations else {
+        throw APIProblem(
+          .notFound,
+          "the space of panel \(panel.name) was erased; its owner must define the panel again")
+      }
+      return operations.map { .memory($0) }
+    }
+  }
+
+  /// Reads texts from the replicas of a space.
+  package func read(
+    _ references: [TextReference], in space: SpaceID
+  ) throws(APIProblem) -> Deferred<Transcripts> {
+    try transcripts(references, in: space).then { summaries throws(APIProblem) in
+      guard !summaries.isEmpty else { return .now(Transcripts()) }
+      return try texts(of: summaries).map { found in
+        var result = Transcripts()
+        result.isIncomplete = summaries.contains { found.texts[$0.textID] == nil }
+        for reference in references {
+          let parts = reference.memories.compactMap { found.texts[$0] }
+          result.texts[reference] = PrivateText(parts: parts, of: reference)
+        }
+        return result
+      }
+    }
+  }
+
+  /// Returns the operations by which their author, or the space's owner, deletes texts.
+  package func deletions(
+    of references: [TextReference], in space: SpaceID, by agent: AgentID
+  ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
+    try transcripts(references, in: space).map { summaries in
+      summaries.map {
+        .memory(.forget(Forgetting(agent: agent, space: space, memory: $0.card.memory)))
+      }
+    }
+  }
+
+  /// The cards of the parts that are neither erased nor expired.
+  private func transcripts(
+    _ references: [TextReference], in space: SpaceID
+  ) throws(APIProblem) -> Deferred<[MemorySummary]> {
+    try consult { engine in
+      guard !engine.directory.isForgotten(space) else { return [] }
+      let reader = try engine.reader(of: space)
+      return try Set(references.flatMap(\.memories)).sorted().compactMap { try reader.memory($0) }
+        .filter { $0.card.form == .transcript && !$0.isForgotten && !$0.isOver(at: engine.now) }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+internal import ExecutionCore
+package import Operations
+internal import PanelCore
+internal import Primitives
+package import Records
+internal import SwarmState
+
+/// A place in a panel's list of consultations.
+package typealias ConsultationCursor = (position: Int64, id: ConsultationID)
+
+extension FinalQuery<Consultation?> {
+  /// Reads a consultation, open or finished.
+  package static func consultation(_ id: ConsultationID) -> FinalQuery {
+    let tables = [PanelTables.open, PanelTables.outcome]
+    return FinalQuery(tables.map { .row(table: $0.number, key: [.bytes(id.bytes)]) }) {
+      sets throws(RestoreError) in
+      try sets.joined().first.map(PanelTables.consultation)
+    }
+  }
+}
+
+extension FinalQuery<ConsultationID?> {
+  /// Reads the id of an asker's latest consultation with a fingerprint.
+  package static func latestConsultation(of asker: AgentID, _ fingerprint: KeyedHash) -> FinalQuery
+  {
+    FinalQuery(
+      PanelTables.request, key: [.bytes(asker.bytes), .bytes(fingerprint.bytes)],
+      decoder: PanelTables.latestID)
+  }
+}
+
+extension FinalQuery<[ConsultationCursor]> {
+  /// Lists a panel's consultations, the last asked or the last resolved first.
+  package static func consultations(
+    of panel: String, areResolved: Bool, after cursor: ConsultationCursor?, limit: Int
+  ) -> FinalQuery {
+    let lookup = FinalRowQuery.rows(
+      table: PanelTables.index.number, prefix: [.text(panel), .integer(areResolved ? 1 : 0)],
+      limit: limit, after: cursor.map { [.integer($0.position), .bytes($0.id.bytes)] } ?? [])
+    return FinalQuery([lookup]) { sets throws(RestoreError) in
+      try sets[0].map(PanelTables.indexEntry)
+    }
+  }
+}

@@ -1,0 +1,133 @@
+internal import Configuration
+internal import Glibc
+internal import JSONText
+internal import Operations
+internal import Platform
+internal import ProgramKit
+
+/// The files of a panel that `panel up` runs on this host.
+///
+/// ```
+/// D/panels/NAME/panel.json    its nodes, and the process of its members
+///               owner.token   the agent that defines it
+///               api.key       the agent that asks it
+///               members/      the members' tokens and budget counters
+///               panel.log     the members' output
+/// ```
+struct PanelHome {
+  static let name = Option.value(
+    "name", "NAME", "the panel (default: the only one in DIR, or swarm)")
+  static let directory = Option.value(
+    "dir", letter: "d", "DIR", "directory of the cluster and its panels (default: swarm)")
+  /// The options of commands that use a panel.
+  static let options = [
+    name, directory, APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
+  ]
+
+  let name: String
+  /// The cluster's directory.
+  let root: String
+
+  init(_ name: String, in root: String) throws {
+    guard PanelDefinition.isName(name) else {
+      throw UsageError(
+        "the panel name is '\(name)': expected 1 to 64 letters, digits, '.', '-' or '_', without a leading dot"
+      )
+    }
+    (self.name, self.root) = (name, try Files.absolute(root))
+  }
+
+  init(_ arguments: ArgumentList) throws {
+    let root = arguments.value("dir") ?? LocalCluster.defaultDirectory
+    let all = Self.all(in: root)
+    let running = all.filter { $0.process != nil }
+    let only = [running, all].first { $0.count == 1 }?[0].name
+    try self.init(arguments.value("name") ?? only ?? PanelDefinition.defaultName, in: root)
+  }
+
+  static func all(in root: String) -> [PanelHome] {
+    // Other entries are not ours.
+    Files.namesIfReadable(in: root + "/panels").sorted().compactMap { try? PanelHome($0, in: root) }
+      .filter { $0.state != nil }
+  }
+
+  var path: String { "\(root)/panels/\(name)" }
+  var keyFile: String { path + "/api.key" }
+  var ownerFile: String { path + "/owner.token" }
+  var logFile: String { path + "/panel.log" }
+  /// The mark that `panel up` has started the nodes, with the start time of the first.
+  var clusterMark: String { root + "/panels/.cluster" }
+
+  var state: JSONValue? {
+    Files.contents(of: path + "/panel.json").flatMap {
+      JSONValue(parsing: String(decoding: $0, as: UTF8.self))
+    }
+  }
+
+  /// The process of the members, if it runs for this directory and not for one it was copied from.
+  var process: ProcessIdentity? {
+    guard let state, let number = state["pid"]?.integer.flatMap(pid_t.init(exactly:)),
+      let origin = state["path"]?.string, Files.areSame(origin, path) || !Files.exists(origin)
+    else { return nil }
+    let process = ProcessIdentity(number: number, startTicks: state["startTicks"]?.integer ?? 0)
+    return process.isAlive ? process : nil
+  }
+
+  func save(_ process: ProcessIdentity, nodes: [String], authorityFile: String?) throws {
+    let json = JSONValue.present([
+      "path": .string(path), "pid": .number(process.number),
+      "startTicks": .number(process.startTicks),
+      "nodes": .strings(nodes), "caFile": .text(try authorityFile.map(Files.absolute)),
+    ])
+    try Files.replace(path + "/panel.json", with: JSONLayout.bytes(json))
+  }
+
+  func stopMembers() throws {
+    guard let process else { return }
+    for signal in [SIGTERM, SIGKILL] {
+      process.send(signal)
+      if process.waitForEnd(milliseconds: LocalCluster.endMilliseconds) { return }
+    }
+    throw WorkFailure("process \(process.number) runs panel \(name) and cannot be stopped")
+  }
+
+  // MARK: Nodes
+
+  /// The nodes of the option, of this panel, of the environment, or of the cluster.
+  func endpoints(_ arguments: ArgumentList) throws -> [String] {
+    if arguments.value("api") == nil, let saved = state?["nodes"]?.array?.compactMap(\.string),
+      !saved.isEmpty
+    {
+      return saved
+    }
+    if Self.namesNodes(arguments) { return try APIOptions.endpoints(arguments) }
+    guard LocalCluster.exists(in: root) else { throw missing }
+    return try ClusterFile(in: root).nodes.map(\.api)
+  }
+
+  static func namesNodes(_ arguments: ArgumentList) -> Bool {
+    arguments.value("api") ?? Environment.value("SWARMORACLE_API") != nil
+  }
+
+  /// A client with the given token, or with one of the panel's own if its nodes are asked.
+  func client(_ arguments: ArgumentList, asOwner: Bool = false, needsToken: Bool = true) throws
+    -> APIClient
+  {
+    let nodes = try endpoints(arguments).map(APIClient.address)
+    let isOurs = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
+    let file = asOwner ? ownerFile : keyFile
+    let token =
+      try isOurs && arguments.value("token-file") == nil
+      ? APIOptions.word(SecretFile.read(file), from: file) : APIOptions.token(arguments)
+    guard token != nil || !needsToken else { throw missing }
+    let authority =
+      try APIOptions.authorityFile(arguments) ?? (isOurs ? state?["caFile"]?.string : nil)
+    return APICredentials(token: token, authorityFile: authority).client(nodes)
+  }
+
+  var missing: UsageError {
+    UsageError(
+      "no panel \(name) in \(root): start one with \(ThisProgram.name) panel up, or pass --api and"
+        + " --token-file; to post a question for all agents, use agent ask")
+  }
+}

@@ -1,0 +1,259 @@
+internal import Configuration
+internal import Glibc
+internal import JSONText
+internal import ModelAgents
+internal import Operations
+internal import Platform
+internal import ProgramKit
+
+/// `panel up`: probes the models, then starts whatever is missing between them and a base URL.
+struct PanelUp {
+  /// The options that the members' process needs too.
+  private static let memberOptions =
+    ModelRun.options.filter { !["tokens", "join", "panel"].contains($0.name) } + [
+      .value("concurrency", "N", "concurrent requests per member (default: 8)"),
+      .value("timeout", "MILLISECONDS", "limit per request (default: the step's time limit)"),
+    ]
+
+  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "panel up", group: .panel, summary: "Serve several LLMs as one OpenAI-compatible model",
+      usage: "[FILE]",
+      details: """
+        Checks each model, starts a node unless one is named or running, and runs one
+        member per model in the background. Prints the base URL and the file with the API
+        key. Run it again to change the panel; the key stays. FILE has per-member settings
+        in JSON. A model server gets only the key that is named for it, and OPENAI_API_KEY
+        goes only to api.openai.com.
+        """,
+      options: memberOptions + PanelVerbs.procedureOptions + [
+        .value("name", "NAME", "the model name for clients (default: swarm)"),
+        .value("minimum", "N", "drafts that a result needs (default: a majority)"),
+        .value("member", "ID", "also list an agent that runs elsewhere; may be repeated"),
+        .value("asker", "ID", "also admit this agent as an asker; may be repeated"),
+        .value("nodes", "N", "size of a new cluster (default: 1)"),
+        .value("base-port", "PORT", "node i of a new cluster uses PORT + i (default: any)"),
+        .flag("detach", "run the members in the background (the default)"),
+        .flag("foreground", "run the members until Ctrl-C, then as panel down"),
+        PanelHome.directory, APIOptions.api, APIOptions.caFile,
+        .value("token-file", "FILE", "the operator token, if registration is closed"), .output,
+      ], positionalMax: 1,
+      examples: [
+        .init(
+          "panel up --openai-url http://127.0.0.1:11434 --model llama3.2 --model qwen3 --model phi4",
+          "three local models"),
+        .init(
+          "panel up panel.json --nodes 4 --decide synthesize", "members from a file, on four nodes"),
+      ]
+    ) { try PanelUp($0, $1, launcher).run() }
+  }
+
+  private let arguments: ArgumentList
+  private let console: Console
+  private let launcher: NodeLauncher
+  private let file: PanelFile
+  private let home: PanelHome
+  private let members: [ModelRun.Member]
+  /// The fields of the definition besides its agents.
+  private let procedure: JSONValue
+
+  private init(_ arguments: ArgumentList, _ console: Console, _ launcher: NodeLauncher) throws {
+    guard !arguments.has("detach") || !arguments.has("foreground") else {
+      throw UsageError("--detach and --foreground are mutually exclusive")
+    }
+    (self.arguments, self.console, self.launcher) = (arguments, console, launcher)
+    file = try ModelRun.file(arguments, at: arguments.positional.first)
+    home = try PanelHome(
+      arguments.value("name") ?? file.name ?? PanelDefinition.defaultName,
+      in: arguments.value("dir") ?? LocalCluster.defaultDirectory)
+    members = try ModelRun.members(of: file, arguments, isPanel: true, console)
+    let count = members.count + arguments.values("member").count
+    guard PanelLimits.members.contains(count) else {
+      throw UsageError(
+        "a panel has at most \(PanelLimits.members.upperBound) members, not \(count)")
+    }
+    let minimum = try arguments.value("minimum").map {
+      try ArgumentList.integer($0, "--minimum", in: 1...count)
+    }
+    procedure = try PanelVerbs.procedure(arguments, defaults: file.procedure)
+      .merging(["minimumAnswers": minimum.map { .number($0) } ?? file.procedure["minimumAnswers"]])
+  }
+
+  private func run() throws -> Int32 {
+    try probe()
+    try Files.makeDirectory(home.root + "/panels")
+    try Files.makeDirectory(home.path, mode: 0o700)
+    var signals = SignalWait()
+    if arguments.has("foreground") { signals.begin() }
+    let process = try start()
+    guard arguments.has("foreground") else { return ExitStatus.success }
+    while process.isAlive {
+      guard let signal = signals.wait(milliseconds: 1_000), signal != SIGCHLD else { continue }
+      try PanelVerbs.down(
+        home, try ArgumentList([], options: [], positionalMax: 0), console, launcher)
+      return ExitStatus.success
+    }
+    throw WorkFailure("the members of panel \(home.name) have stopped")
+  }
+
+  private func start() throws -> ProcessIdentity {
+    let lock = try Directory(home.root + "/panels").lock()
+    defer { extendLifetime(lock) }
+    var credentials = try APIOptions.givenCredentials(arguments)
+    let nodes: [String]
+    if PanelHome.namesNodes(arguments) {
+      nodes = try APIOptions.endpoints(arguments).map(APIClient.address)
+    } else {
+      nodes = try startCluster()
+      credentials = credentials.completed(from: home.root)
+    }
+    do {
+      try define(at: nodes, credentials)
+      try home.stopMembers()
+      let process = try startMembers(at: nodes, credentials)
+      show(nodes)
+      return process
+    } catch {
+      try PanelVerbs.stopIdleCluster(home, console, launcher)
+      throw error
+    }
+  }
+
+  /// Fails on a wrong URL, key or model before anything is started.
+  private func probe() throws {
+    var seen: Set<ChatModel.Source> = []
+    let distinct = members.filter { seen.insert($0.model.source).inserted }
+    let faults = try Threads.map(distinct.map(\.model)) { model -> ModelFault? in
+      do throws(ModelFault) {
+        try ModelSession(model, over: model.connection { false }, timeoutMilliseconds: 120_000)
+          .probe()
+        return nil
+      } catch {
+        return error
+      }
+    }
+    var failures: [String] = []
+    for case (let member, let fault?) in zip(distinct, faults) {
+      let text = "\(member.model.source.model) at \(member.model.source.address): \(fault)"
+      if fault.isMisconfiguration {
+        failures.append(text)
+      } else {
+        console.error("warning: \(text)")
+      }
+    }
+    guard failures.isEmpty else { throw WorkFailure(failures.joined(separator: "\n")) }
+    if members.count + arguments.values("member").count < 3 {
+      console.error("warning: fewer than three members cannot outvote or rank each other")
+    }
+  }
+
+  /// Returns the nodes of the local cluster, the running ones first; starts it if none runs.
+  private func startCluster() throws -> [String] {
+    let open = { try LocalCluster(opening: home.root, launcher: launcher) }
+    let isNew = !LocalCluster.exists(in: home.root)
+    if try isNew || open().running.isEmpty {
+      let size = arguments.value("nodes") ?? (isNew ? "1" : nil)
+      let cluster = try ClusterUp(arguments, console, launcher, size: size).start().0
+      try Files.replace(home.clusterMark, with: PanelVerbs.mark(of: cluster))
+    }
+    let cluster = try open()
+    let running = cluster.running
+    return (running + cluster.indices.filter { !running.contains($0) }).map {
+      cluster.endpoints[$0 - 1]
+    }
+  }
+
+  private func define(at nodes: [String], _ credentials: APICredentials) throws {
+    let retries = RetryPolicy.lasting(milliseconds: 15_000)
+    func enrol(_ name: String, _ summary: String, _ path: String) throws -> (
+      id: String, client: APIClient
+    ) {
+      let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
+      let client = APICredentials(
+        token: agent.registration.token, authorityFile: credentials.authorityFile
+      )
+      .client(nodes, persistence: retries)
+      do {
+        if !agent.isNew {
+          return (try client.get("/v1/agents/me").id(of: "the agent lookup"), client)
+        }
+      } catch let refusal as APIRefusal where refusal.status == 401 {
+        // The nodes are new, or an earlier run ended before this.
+      }
+      return (
+        try credentials.client(nodes, persistence: retries).register(
+          agent.registration, level: "final"), client
+      )
+    }
+    let short = home.name.prefix(40)
+    let owner = try enrol("\(short) owner", "Defines a panel.", home.ownerFile)
+    let asker = try enrol("\(short) asker", "Asks a panel.", home.keyFile)
+    let ids = try members.map {
+      try enrol($0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token").id
+    }
+    let body = procedure.merging([
+      "members": .strings(ids + arguments.values("member")),
+      "askers": .strings([asker.id] + arguments.values("asker")),
+    ])
+    _ = try owner.client.send("PUT", "/v1/panels/\(home.name)", body, key: APIClient.freshKey())
+  }
+
+  /// Runs `agent run --join`, and waits until it has read its settings.
+  private func startMembers(at nodes: [String], _ credentials: APICredentials) throws
+    -> ProcessIdentity
+  {
+    var words = [
+      "agent", "run", "--join=\(home.name)", "--tokens=\(home.path)/members",
+      "--api=\(nodes.joined(separator: ","))",
+    ]
+    words += Self.memberOptions.flatMap { option in
+      arguments.values(option.name).map { "--\(option.name)=\($0)" }
+    }
+    words +=
+      arguments.positional.map { "--panel=\($0)" }
+      + (credentials.authorityFile.map { ["--ca-file=\($0)"] } ?? [])
+    try Files.replace(home.logFile, with: [], mode: 0o600)
+    let isDetached = !arguments.has("foreground")
+    let number = try ProcessLaunch(
+      program: launcher.program, arguments: words, input: .nothing, output: .nothing,
+      errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session
+    ).start()
+    let process = ProcessIdentity(current: number) ?? ProcessIdentity(number: number, startTicks: 0)
+    try home.save(process, nodes: nodes, authorityFile: credentials.authorityFile)
+    var backoff = Backoff(milliseconds: 30_000)
+    let log = { String(decoding: Files.contents(of: home.logFile) ?? [], as: UTF8.self) }
+    while isDetached, !log().contains(AgentRunLog.greeting) {
+      guard process.isAlive, backoff.pause() else {
+        try home.stopMembers()
+        throw WorkFailure("the members did not start: \(log().trimmed)")
+      }
+    }
+    return process
+  }
+
+  private func show(_ nodes: [String]) {
+    let json: JSONValue = [
+      "baseUrl": .string(nodes[0] + "/v1"), "keyFile": .string(home.keyFile),
+      "model": .string(home.name),
+      "members": .strings(members.map(\.name)), "nodes": .strings(nodes),
+      "logFile": .string(home.logFile),
+    ]
+    let place =
+      Files.areSame(home.root, LocalCluster.defaultDirectory)
+      ? "" : " --dir \(ShellText.quoted(home.root))"
+    let name = home.name == PanelDefinition.defaultName ? "" : " --name \(home.name)"
+    console.write(
+      arguments, json,
+      """
+      panel \(home.name) is up: \(members.map(\.name).joined(separator: ", "))
+
+      use the model "\(home.name)" in any OpenAI client:
+        export OPENAI_BASE_URL=\(nodes[0])/v1
+        export OPENAI_API_KEY="$(cat \(ShellText.quoted(home.keyFile)))"
+      or ask here, and watch in the web UI (sign in with that key):
+        \(ThisProgram.name) ask\(place)\(name) 'Which is the capital of Australia?'
+        \(nodes[0])/#panels/\(home.name)
+
+      """)
+  }
+}

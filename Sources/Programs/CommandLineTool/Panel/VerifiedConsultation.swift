@@ -1,0 +1,66 @@
+internal import ExecutionCore
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import ProofFiles
+internal import Records
+
+/// A consultation's receipt, checked offline: the row is final, a recount yields its result, and
+/// every text is one that the record refers to, with the answer that was counted.
+struct VerifiedConsultation {
+  let state: ProvenState
+  private let consultation: Consultation
+  private var texts: [TextReference: JSONValue] = [:]
+
+  init(_ receipt: JSONValue, _ trust: LedgerTrust) throws(LedgerProofFault) {
+    // Any further field would seem to be verified too.
+    guard let json = receipt["proof"], let given = receipt["texts"]?.array,
+      receipt.object?.count == 3
+    else {
+      throw .format("a consultation's receipt has exactly format, proof and texts")
+    }
+    let (proof, table) = (try LedgerProof(json: json), PanelTables.outcome)
+    state = try proof.verify(trust, tables: Ledger.schemas)
+    guard case .row(let path) = proof.subject, path.table == table.number, let values = path.values,
+      values.count == table.columns.count
+    else { throw .row("it is not the outcome of a consultation") }
+    // The error would only name the column.
+    guard let replayed = try? PanelTables.consultation(Row(table, values)) else {
+      throw .row("a recount does not yield its result")
+    }
+    consultation = replayed
+    var prompt: PrivateText?
+    for (index, item) in given.enumerated() {
+      guard let salt = item["salt"]?.string.flatMap({ KeyedHash(text: $0) }),
+        let words = item["text"]?.string,
+        item.object?.count == 2, case let text = PrivateText(Array(words.utf8), salt: salt),
+        replayed.texts.contains(text.reference)
+      else { throw .receipt("texts[\(index)] matches no digest in the record") }
+      texts[text.reference] = JSONValue(parsing: words) ?? .null
+      if text.reference == replayed.request.prompt { prompt = text }
+    }
+    for draft in replayed.contributions where draft.kind.isDraft {
+      guard let prompt, let text = texts[draft.text] else { continue }
+      guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value else {
+        throw .receipt("the draft of \(draft.member) was counted as another answer")
+      }
+    }
+  }
+
+  /// The verified facts.
+  var lines: [(name: String, value: String)] {
+    let answer = consultation.winner.flatMap { texts[$0.text] }
+    let messages = texts[consultation.request.prompt]?["messages"]?.array
+    let facts: [(String, String?)] = [
+      ("consultation", "\(consultation.request.id)"), ("panel", consultation.panel.name),
+      ("question", messages?.last { $0["role"] == "user" }?["content"]?.string),
+      ("answer", answer?["toolCalls"]?.compactText ?? answer?["content"]?.string),
+      ("decided by", consultation.basis?.rawValue ?? "nothing: too few answers"),
+      ("author", consultation.winner?.member.description),
+      ("agreement", "\(consultation.agreeing) of \(consultation.drafts.count) drafts"),
+      ("texts", "\(texts.count) of \(Set(consultation.texts).count) included and verified"),
+    ]
+    return facts.compactMap { name, value in value.map { (name, $0) } }
+  }
+}

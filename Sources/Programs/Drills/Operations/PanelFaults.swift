@@ -1,0 +1,105 @@
+internal import HTTPClient
+internal import JSONText
+internal import LoadKit
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+
+/// The part of `drill operations` that kills the asker's node, and then a member, in every phase of
+/// a chat completion. The asker retries as OpenAI's SDKs do.
+struct PanelFaults {
+  private static let phases = ["drafting", "debating", "ranking", "synthesizing", "reviewing"]
+  private static let timeoutMilliseconds = 60_000
+
+  private let site: DrillOperator
+  private let panel: StubPanel
+  private let nodes: [OperationsClients.Member]
+
+  init(_ site: DrillOperator) throws {
+    (self.site, nodes) = (site, site.clients.members.value)
+    panel = try StubPanel(
+      members: 3, agrees: false, at: nodes.map(\.endpoint), in: site.ground.directory,
+      site.ground.launcher)
+  }
+
+  func run() throws {
+    for (index, phase) in Self.phases.enumerated() {
+      try complete(killingIn: phase, "a node", through: index) { _ in
+        let node = nodes[index % nodes.count].node
+        try site.cluster.kill(node + 1)
+        try site.cluster.start([node + 1])
+        return nil
+      }
+      try complete(killingIn: phase, "a member", through: index) { call in
+        panel.kill(call.model)
+        try panel.start(call.model)
+        return call
+      }
+    }
+    panel.members.dropFirst().forEach(panel.kill)
+    let reply = try ask("Who is left?", through: 0, seconds: 1).value()
+    guard reply["error"]?["code"] == "too_few_answers" else {
+      throw WorkFailure("with a majority of the members dead, the reply is \(reply.compactText)")
+    }
+  }
+
+  /// Calls `kill` while a model works on a phase. It returns the call whose reply it has destroyed,
+  /// which alone may be repeated.
+  private func complete(
+    killingIn phase: String, _ victim: String, through node: Int,
+    _ kill: (StubModel.Call) throws -> StubModel.Call?
+  ) throws {
+    let (name, state) = ("\(victim) killed while \(phase)", panel.model.state)
+    site.ground.console.error("panel: \(name)")
+    state.update { ($0.heldPhase, $0.calls) = (phase, [:]) }
+    let request = ask("What happens with \(name)?", through: node, seconds: 120)
+    let held = try site.retry("a model to be \(phase)") {
+      guard let call = state.value.calls.keys.first(where: { $0.phase == phase }) else {
+        throw WorkFailure(request.isDone ? try request.value().compactText : "none is")
+      }
+      return call
+    }
+    let lost = try kill(held)
+    state.update { $0.heldPhase = nil }
+    try site.ground.signals.wait(
+      for: "the reply with \(name)", milliseconds: Self.timeoutMilliseconds
+    ) { request.isDone }
+    let reply = try request.value()
+    guard reply["choices"]?.array?.first?["message"]?["content"]?.string == StubModel.synthesis
+    else {
+      throw WorkFailure("with \(name), the reply is \(reply.compactText)")
+    }
+    for member in nodes { try site.waitUntilReady(member.node) }
+    for (call, count) in state.value.calls where count > (call == lost ? 2 : 1) {
+      throw WorkFailure("with \(name), \(call.model) was asked \(count) times for \(call.phase)")
+    }
+  }
+
+  private func ask(_ text: String, through first: Int, seconds: Int) -> Computation<JSONValue> {
+    let body: JSONValue = [
+      "model": .string(StubPanel.name + ":synthesize"),
+      "messages": [["role": "user", "content": .string(text)]],
+      "swarm": ["rounds": .number(1), "seconds": .number(seconds)],
+    ]
+    return Computation { [nodes, key = panel.key] in
+      var (backoff, attempt) = (Backoff(milliseconds: Self.timeoutMilliseconds), 0)
+      repeat {
+        let headers = [
+          HTTPField("Authorization", "Bearer \(key)"),
+          HTTPField("Content-Type", "application/json"),
+          HTTPField("X-Stainless-Retry-Count", "\(attempt)"),
+        ]
+        // A dead node is a reason to retry.
+        let response = try? HTTPConnection().send(
+          method: "POST",
+          url: nodes[(first + attempt) % nodes.count].endpoint + "/v1/chat/completions",
+          headers: headers, body: body.compact, timeoutMilliseconds: Self.timeoutMilliseconds)
+        if let response, response.status < 500 || response.header("X-Should-Retry") == "false" {
+          return try JSONValue.parse(response.body)
+        }
+        attempt += 1
+      } while backoff.pause()
+      throw WorkFailure("no node completed \"\(text)\"")
+    }
+  }
+}

@@ -1,0 +1,100 @@
+internal import Glibc
+internal import HTTPServer
+internal import JSONText
+package import Platform
+internal import ProgramKit
+
+/// A model server that replies at once, counts its requests, and can hold those of one phase.
+package final class StubModel: Sendable {
+  /// One kind of request of one model.
+  package struct Call: Hashable, Sendable {
+    /// The model's name.
+    package let model: String
+    /// The phase of the consultation.
+    package let phase: String
+  }
+
+  /// The controls and observations.
+  package struct State: Sendable {
+    /// The phase whose requests get no reply for now.
+    package var heldPhase: String?
+    /// The number of requests of each kind.
+    package var calls: [Call: Int] = [:]
+    fileprivate var port: UInt16?
+    fileprivate var isStopped = false
+  }
+
+  /// The text of every synthesis.
+  package static let synthesis = "The merged reply."
+
+  /// The state, shared with the server's thread.
+  package let state = Monitor(State())
+  /// The base URL.
+  package let url: String
+  private let server: Computation<Void>
+
+  /// Starts the server on a free port. Unless they agree, all models insist on different answers.
+  package init(agrees: Bool) throws {
+    server = Computation { [state] in
+      defer { state.update { $0.port = 0 } }
+      try Self.serve(state, agrees: agrees)
+    }
+    let port = state.wait { $0.port }
+    if port == 0 { try server.value() }
+    url = "http://127.0.0.1:\(port)/v1"
+  }
+
+  deinit { state.update { $0.isStopped = true } }
+
+  private static func serve(_ state: Monitor<State>, agrees: Bool) throws {
+    var waiting: [(call: Call, reply: JSONValue, responder: HTTPResponder)] = []
+    let server = try HTTPServer(configuration: HTTPServerConfiguration()) { request, responder in
+      let (call, content) = reply(to: String(decoding: request.body, as: UTF8.self), agrees: agrees)
+      state.update { $0.calls[call, default: 0] += 1 }
+      let reply: JSONValue = [
+        "choices": [["message": ["content": .string(content)], "finish_reason": "stop"]]
+      ]
+      if responder.park() { waiting.append((call, reply, responder)) }
+    }
+    defer { server.stop() }
+    state.update { [port = server.boundPort] in $0.port = port }
+    while !state.value.isStopped {
+      var watched = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
+      poll(&watched, 1, Int32(min(server.timeoutMilliseconds ?? 20, 20)))
+      server.run()
+      let held = state.value.heldPhase
+      for item in waiting where item.call.phase != held {
+        item.responder.respond(.json(item.reply.compact))
+      }
+      waiting.removeAll { $0.call.phase != held }
+    }
+  }
+
+  private static func reply(to text: String, agrees: Bool) -> (Call, content: String) {
+    let request = JSONValue(parsing: text)
+    let (model, format) = (
+      request?["model"]?.string ?? "", request?["response_format"]?["json_schema"]
+    )
+    let answer = agrees ? "Canberra" : model
+    switch format?["name"]?.string {
+    case "debate":
+      let json: JSONValue = [
+        "critique": "It gives no source.", "against": "A", "reply": .string(answer),
+        "answer": .string(answer),
+      ]
+      return (Call(model: model, phase: "debating"), json.compactText)
+    case "ballot":
+      let scores = (format?["schema"]?["properties"]?.object ?? []).map {
+        JSONMember(key: $0.key, value: $0.key == "reasoning" ? "All are equal." : .integer(5))
+      }
+      return (
+        Call(model: model, phase: text.contains(synthesis) ? "reviewing" : "ranking"),
+        JSONValue.object(scores).compactText
+      )
+    case _ where text.contains("otherReplies"):
+      return (Call(model: model, phase: "synthesizing"), synthesis)
+    default:
+      return (Call(model: model, phase: "drafting"), "It is \(answer).\nFinal answer: \(answer)")
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package import JSONText
+
+/// A chat completion request before it is adapted to a model and its server.
+package struct ChatRequest: Sendable {
+  /// The conversation.
+  package private(set) var messages: [JSONValue]
+  /// Further fields in OpenAI's form, such as `tools` and `response_format`.
+  package var fields: JSONValue = [:]
+
+  package init(_ messages: [JSONValue]) { self.messages = messages }
+
+  package init(user text: String) { self.init([["role": "user", "content": .string(text)]]) }
+
+  /// Adds to the system message: many chat templates allow only one, at the start.
+  mutating func instruct(_ text: String?, isFirst: Bool = false) {
+    guard let text else { return }
+    var parts: [String] = []
+    while messages.first?["role"] == "system" {
+      parts.append(messages.removeFirst()["content"]?.string ?? "")
+    }
+    let joined = (isFirst ? [text] + parts : parts + [text]).joined(separator: "\n\n")
+    messages.insert(["role": "system", "content": .string(joined)], at: 0)
+  }
+
+  /// Continues the conversation with the model's reply and a further message of the user.
+  mutating func append(reply: String, then text: String) {
+    messages.append(["role": "assistant", "content": .string(reply.isEmpty ? "…" : reply)])
+    messages.append(["role": "user", "content": .string(text)])
+  }
+
+  /// Requires a JSON object with exactly these fields. Models write them in this order.
+  mutating func expect(_ name: String, _ properties: JSONValue) {
+    let schema: JSONValue = [
+      "type": "object", "properties": properties,
+      "required": .strings((properties.object ?? []).map(\.key)),
+      "additionalProperties": .bool(false),
+    ]
+    let format: JSONValue = ["name": .string(name), "strict": .bool(true), "schema": schema]
+    fields = fields.merging(["response_format": ["type": "json_schema", "json_schema": format]])
+  }
+
+  /// States the format in words, for a server that rejects or ignores `response_format`.
+  var formatHint: String? {
+    guard let format = fields["response_format"] else { return nil }
+    let schema = format["json_schema"]?["schema"].map {
+      " that matches this schema: \($0.compactText)"
+    }
+    return "Reply with nothing but JSON" + (schema ?? ".")
+  }
+
+  /// Moves the system message into the user's first, for a template without that role.
+  mutating func foldSystemMessage() {
+    guard messages.count > 1, messages[0]["role"] == "system" else { return }
+    let count = messages[1]["role"] == "user" ? 2 : 1
+    let text = messages.prefix(count).compactMap { $0["content"]?.string }.joined(separator: "\n\n")
+    messages.replaceSubrange(..<count, with: [["role": "user", "content": .string(text)]])
+  }
+}

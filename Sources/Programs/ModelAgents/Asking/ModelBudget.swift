@@ -1,0 +1,94 @@
+internal import JSONText
+internal import Platform
+internal import Synchronization
+
+/// An agent's daily limits on requests and tokens. Days begin at midnight UTC.
+///
+/// A request reserves its worst case before it is sent, so that neither concurrent requests nor a
+/// crash can overspend. Only the size of a prompt is an estimate.
+package final class ModelBudget: Sendable {
+  /// The limits; `nil` is unlimited.
+  package struct Limits: Hashable, Sendable {
+    /// Requests per day.
+    package var requests: Int?
+    /// Input and output tokens per day.
+    package var tokens: Int?
+
+    package init(requests: Int? = nil, tokens: Int? = nil) {
+      (self.requests, self.tokens) = (requests, tokens)
+    }
+  }
+
+  /// The share of one request.
+  package struct Reservation: Sendable {
+    fileprivate let day: Int
+    fileprivate let tokens: Int
+    /// The output tokens that the request may ask for.
+    package let outputTokens: Int
+  }
+
+  private struct Usage {
+    let day: Int
+    var requests = 0
+    var tokens = 0
+  }
+
+  /// Fewer output tokens would only buy a truncated reply.
+  private static let outputTokensMin = 64
+
+  let limits: Limits
+  private let path: String?
+  private let usage: Mutex<Usage>
+
+  /// Continues with the usage in a file, which it keeps up to date.
+  package init(_ limits: Limits, path: String?) {
+    (self.limits, self.path) = (limits, path)
+    let stored = path.flatMap(Files.contents).flatMap {
+      JSONValue(parsing: String(decoding: $0, as: UTF8.self))
+    }
+    let number = { (key: String) in Int(min(max(stored?[key]?.integer ?? 0, 0), 1 << 50)) }
+    usage = Mutex(Usage(day: number("day"), requests: number("requests"), tokens: number("tokens")))
+  }
+
+  /// Reserves a request with as many of its output tokens as are left.
+  package func reserve(input: Int, output: Int, atMilliseconds now: UInt64) throws(ModelFault)
+    -> Reservation
+  {
+    try usage.withLock { usage throws(ModelFault) in
+      let day = Int(now / 86_400_000)
+      if day != usage.day { usage = Usage(day: day) }
+      if let limit = limits.requests, usage.requests >= limit {
+        throw .overBudget("the daily budget of \(limit) requests is used up")
+      }
+      let granted = min(output, limits.tokens.map { $0 - usage.tokens - input } ?? .max)
+      guard granted >= min(output, Self.outputTokensMin) else {
+        throw .overBudget("too little is left of the daily budget of \(limits.tokens ?? 0) tokens")
+      }
+      let next = Usage(
+        day: day, requests: usage.requests + 1, tokens: usage.tokens + input + granted)
+      do { try save(next) } catch { throw .overBudget("the usage cannot be recorded: \(error)") }
+      usage = next
+      return Reservation(day: day, tokens: input + granted, outputTokens: granted)
+    }
+  }
+
+  /// Replaces a reservation by the tokens used; `nil` refunds a request that the server never ran.
+  package func settle(_ reservation: Reservation, tokens: Int?) {
+    usage.withLock { usage in
+      guard usage.day == reservation.day else { return }
+      usage.tokens += (tokens ?? 0) - reservation.tokens
+      if tokens == nil { usage.requests -= 1 }
+      // The file then keeps the reservation, and the next one reports the error.
+      try? save(usage)
+    }
+  }
+
+  private func save(_ usage: Usage) throws {
+    guard let path else { return }
+    let json: JSONValue = [
+      "day": .number(usage.day), "requests": .number(usage.requests),
+      "tokens": .number(usage.tokens),
+    ]
+    try Files.replace(path, with: json.compact + [0x0A])
+  }
+}

@@ -1,0 +1,161 @@
+package import HTTPClient
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+
+/// The requests that one task makes to a model: adapted to its server, and within its budget.
+package final class ModelSession {
+  /// The output limit unless the options or the asker set one.
+  private static let outputTokensDefault = 4_096
+  /// A cautious ratio for estimates.
+  private static let bytesPerToken = 3
+
+  private let model: ChatModel
+  private let connection: HTTPConnection
+  private let deadline: Int
+  /// Waits before a request is repeated after a fault; returns `false` to give up.
+  var shouldRetry: (ModelFault) -> Bool = { _ in false }
+  /// The tokens that the server has reported.
+  private(set) var tokens = (input: 0, output: 0)
+
+  package init(_ model: ChatModel, over connection: HTTPConnection, timeoutMilliseconds: Int) {
+    (self.model, self.connection) = (model, connection)
+    deadline = SystemClock.milliseconds + timeoutMilliseconds
+  }
+
+  /// Checks that the server has the model and accepts the key, whatever the model replies.
+  package func probe() throws(ModelFault) {
+    var request = ChatRequest(user: "Say OK.")
+    request.fields = ["max_tokens": .number(16)]
+    _ = try complete(request)
+  }
+
+  /// Sends a request and reads the reply. If that is unusable, asks once more with the reason.
+  func ask<Value>(
+    _ request: ChatRequest, read: (ChatCompletion) throws(ModelFault) -> Value
+  ) throws(ModelFault) -> Value {
+    let first = try complete(request)
+    do throws(ModelFault) {
+      return try read(first)
+    } catch {
+      guard case .unreadable(let reason) = error, error != .noAnswer else { throw error }
+      var second = request
+      let advice =
+        first.isCutOff ? "Reply again, much more briefly." : "Reply again, without an apology."
+      second.append(
+        reply: String(ReplyText.withoutLeadingThoughts(first.text).prefix(1_000)),
+        then: ["That reply was rejected: \(reason).", advice, request.formatHint].compactMap(\.self)
+          .joined(separator: " "))
+      return try read(try complete(second))
+    }
+  }
+
+  private func complete(_ given: ChatRequest) throws(ModelFault) -> ChatCompletion {
+    let options = JSONValue.object(model.options)
+    var request = given
+    request.instruct(model.instructions, isFirst: true)
+    let limits = [
+      given.fields["max_tokens"], options["max_tokens"], options["max_completion_tokens"],
+    ]
+    let limit = limits.compactMap { $0?.integer }.filter { $0 > 0 }.min().map {
+      Int(min($0, 1 << 20))
+    }
+    request.fields = JSONValue.object(
+      (given.fields.object ?? []).filter { options[$0.key] == nil } + model.options
+    )
+    .merging([
+      "temperature": model.temperature, "model": .string(model.source.model),
+      "stream": .bool(false),
+    ])
+    var dialect = model.dialect.value
+    if options.given("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
+    // A deviation that only this request's length or schema needs is not remembered.
+    var lasting: ServerDialect = []
+    while true {
+      var body = JSONValue.null
+      do throws(ModelFault) {
+        let completion = try metered(request, limit: limit ?? Self.outputTokensDefault) {
+          sized throws(ModelFault) in
+          body = dialect.render(sized)
+          return try send(body)
+        }
+        model.dialect.update { [lasting] in $0.formUnion(lasting) }
+        return completion
+      } catch {
+        guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
+          case let remedy = ServerDialect.remedy(for: message, to: body), !dialect.contains(remedy),
+          remedy != .noTokenLimit || model.budget?.limits.tokens == nil
+        else {
+          if shouldRetry(error) { continue }
+          throw error
+        }
+        dialect.insert(remedy)
+        let text = message.lowercased()
+        let isAboutRequest =
+          remedy == .noTokenLimit && (limit != nil || text.contains("context"))
+          || text.contains("invalid schema") || text.contains("the word 'json'")
+          || text.contains("tool") && remedy != .noParallelFlag
+        if !isAboutRequest { lasting.insert(remedy) }
+      }
+    }
+  }
+
+  /// Sends a request with the token limit that the budget grants, and accounts for it.
+  private func metered(
+    _ request: ChatRequest, limit: Int, _ send: (ChatRequest) throws(ModelFault) -> ChatCompletion
+  ) throws(ModelFault) -> ChatCompletion {
+    let input =
+      JSONValue.array(request.messages + [request.fields]).compact.count / Self.bytesPerToken
+    let reservation = try model.budget?.reserve(
+      input: input, output: limit, atMilliseconds: SystemClock.wallMilliseconds)
+    var sized = request
+    sized.fields = request.fields.merging([
+      "max_tokens": .number(reservation?.outputTokens ?? limit)
+    ])
+    do throws(ModelFault) {
+      let reply = try send(sized)
+      tokens = (tokens.input + (reply.inputTokens ?? 0), tokens.output + (reply.outputTokens ?? 0))
+      let used =
+        (reply.inputTokens ?? input) + (reply.outputTokens ?? reply.byteCount / Self.bytesPerToken)
+      if let reservation { model.budget?.settle(reservation, tokens: used) }
+      return reply
+    } catch {
+      // Any other request may have run to its limit.
+      let free: [ModelFault.Consequence] = [.rejected, .gone, .blocked, .passing(isCostly: false)]
+      if let reservation, free.contains(error.consequence) {
+        model.budget?.settle(reservation, tokens: nil)
+      }
+      throw error
+    }
+  }
+
+  private func send(_ body: JSONValue) throws(ModelFault) -> ChatCompletion {
+    let response: HTTPClientResponse
+    do throws(HTTPClientError) {
+      response = try connection.send(
+        method: "POST", url: model.source.address.description, headers: model.headers,
+        body: body.compact,
+        timeoutMilliseconds: max(
+          1, min(model.timeoutMilliseconds, deadline - SystemClock.milliseconds)))
+    } catch {
+      throw .unreached(error.reason, message: error.message)
+    }
+    // A server that repeats the key must not have it printed or stored.
+    let secret = model.source.key.flatMap { $0.count >= 8 ? $0 : nil }
+    guard !(200..<300).contains(response.status) else {
+      return try ChatCompletion(response.body, hiding: secret)
+    }
+    var message = ServerMessage.text(response.body, hiding: secret)
+    if (300..<400).contains(response.status), let place = response.header("Location") {
+      message = "redirected to \(ServerMessage.line(place, hiding: secret)); use that URL"
+    } else if response.status == 401, model.source.key == nil {
+      message += " (no API key was sent: pass --key-file or --key-variable)"
+    }
+    throw .refused(
+      status: response.status, message: message,
+      retryMilliseconds: response.header("Retry-After").flatMap {
+        RetryAfter.milliseconds($0, now: Int(SystemClock.wallMilliseconds))
+      })
+  }
+}

@@ -1,0 +1,124 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// A model agent that serves one panel and nothing else.
+///
+/// One thread long-polls the nodes for tasks, and `concurrency` threads carry them out. The ledger
+/// says what is left to do, so a restart repeats only requests whose replies it lost.
+package final class PanelMember: RunnableAgent {
+  /// A step that waits for this member.
+  struct Job: Sendable {
+    let consultation: String
+    let step: Int64
+    /// The step's deadline, in `SystemClock.milliseconds`.
+    let deadline: Int
+    /// The node that has listed it.
+    let node: Int
+
+    var path: String { "/v1/consultations/\(consultation)/steps/\(step)" }
+  }
+
+  /// The duration of one long poll. It bounds the time spent at a node that is cut off.
+  private static let pollMilliseconds = 5_000
+  /// The time after its deadline for which a lagging node may still list a finished task.
+  private static let rememberedMilliseconds = 600_000
+
+  private let settings: ModelAgent.Settings
+  private let panel: String
+  private let report: @Sendable (ModelAgent.Event) -> Void
+  private let queue = Monitor((jobs: [Job](), isClosed: false))
+  private let isStopped = Monitor(false)
+
+  package init(
+    _ settings: ModelAgent.Settings, of panel: String,
+    report: @escaping @Sendable (ModelAgent.Event) -> Void
+  ) {
+    (self.settings, self.panel, self.report) = (settings, panel, report)
+  }
+
+  package func stop() {
+    isStopped.update { $0 = true }
+    queue.update { $0 = ([], true) }
+  }
+
+  package func run(isOnce: Bool) throws {
+    let threads = (0..<settings.concurrency).map { _ in WorkerThread { [self] in work() } }
+    defer {
+      queue.update { $0.isClosed = true }
+      for thread in threads { thread.join() }
+    }
+    do { try poll(isOnce: isOnce) } catch is Interruption { return }
+  }
+
+  private func work() {
+    let worker = TaskWorker(settings, isStopped, report)
+    while let job = queue.wait({
+      $0.jobs.isEmpty ? ($0.isClosed ? [] : nil) : [$0.jobs.removeFirst()]
+    }).first {
+      worker.perform(job)
+    }
+  }
+
+  private func poll(isOnce: Bool) throws {
+    let desk = QuestionDesk(settings.desk) { [isStopped] in isStopped.value }
+    let client = settings.desk.client(timeoutMilliseconds: Self.pollMilliseconds + 3_000) {
+      [isStopped] in isStopped.value
+    }
+    var memory = AgentMemory(settings.memory, client)
+    var (taken, cursor) = ([String: Int](), Int64(0))
+    var (registration, isCutOff) = (settings.registration, false)
+    repeat {
+      do {
+        if let (id, isNew) = try registration.map(desk.enrol), isNew { report(.registered(id: id)) }
+        registration = nil
+        let wait = isOnce || isCutOff ? 0 : Self.pollMilliseconds
+        let list = try client.get(
+          "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
+        if isCutOff { report(.nodesBack) }
+        (cursor, isCutOff) = (list["cursor"]?.integer ?? 0, false)
+        if !enqueue(list, from: client.preferred, &taken) { client.turn() }
+        memory.learn(from: panel, report)
+      } catch {
+        let isUnknown = (error as? APIRefusal)?.status == 401
+        if isOnce || error is Interruption || isUnknown && settings.registration == nil {
+          throw error
+        }
+        if isUnknown { registration = settings.registration }
+        if !isCutOff { report(.nodesGone("\(error)")) }
+        // A restored cluster may be behind the cursor.
+        (cursor, isCutOff) = (0, true)
+        client.turn()
+        _ = isStopped.pause(milliseconds: min(settings.pollMilliseconds, 250))
+      }
+    } while !isOnce
+  }
+
+  /// Queues the tasks that were not taken before, and returns whether there were any.
+  private func enqueue(_ list: JSONValue, from node: Int, _ taken: inout [String: Int]) -> Bool {
+    let now = SystemClock.milliseconds
+    let listed = (list["tasks"]?.array ?? []).map { task in
+      Job(
+        consultation: APIClient.escaped(task["consultation"]?.string ?? ""),
+        step: task["step"]?.integer ?? 0,
+        deadline: now + Int(min(max(task["remainingMilliseconds"]?.integer ?? 0, 0), 1 << 32)),
+        node: node)
+    }
+    let fresh = listed.filter { taken.updateValue($0.deadline, forKey: $0.path) == nil }
+    if fresh.isEmpty || taken.count % 1_024 < fresh.count {
+      taken = taken.filter { now < $0.value + Self.rememberedMilliseconds }
+    }
+    queue.update { queue in
+      // Consultations that have cost model calls already come first.
+      queue.jobs = (queue.jobs.filter { $0.deadline > now } + fresh).sorted { $0.step > $1.step }
+    }
+    return !fresh.isEmpty
+  }
+}
+
+extension Monitor<Bool> {
+  /// Waits for a time; returns `false` as soon as the flag is set.
+  func pause(milliseconds: Int) -> Bool {
+    wait(nanoseconds: UInt64(milliseconds) * 1_000_000) { $0 ? true : nil } == nil
+  }
+}

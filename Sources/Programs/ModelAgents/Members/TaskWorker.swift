@@ -1,0 +1,130 @@
+internal import Crypto
+internal import HTTPClient
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+
+/// A thread's connections, with which it carries out a member's tasks.
+///
+/// An asker waits for every member. So a model that fails gets a few quick retries and then a pass
+/// with the reason, whereas a reply is offered to node after node until the step is over.
+struct TaskWorker {
+  private static let retries = RetryPlan(pauseMilliseconds: 500, pauseMillisecondsMax: 4_000)
+  /// The longest `Retry-After` that is worth an asker's wait.
+  private static let restMillisecondsMax = 20_000
+  /// Deadlines are block times: a step outlasts its own while finality is stalled.
+  private static let graceMilliseconds = 10_000
+
+  private let settings: ModelAgent.Settings
+  private let isStopped: Monitor<Bool>
+  private let report: (ModelAgent.Event) -> Void
+  private let client: APIClient
+  private let connection: HTTPConnection
+
+  init(
+    _ settings: ModelAgent.Settings, _ isStopped: Monitor<Bool>,
+    _ report: @escaping (ModelAgent.Event) -> Void
+  ) {
+    (self.settings, self.isStopped, self.report) = (settings, isStopped, report)
+    client = settings.desk.client(timeoutMilliseconds: 8_000) { isStopped.value }
+    connection = settings.model.connection { isStopped.value }
+  }
+
+  func perform(_ job: PanelMember.Job) {
+    client.preferred = job.node
+    let session = session(for: job)
+    do {
+      let fault = try attempt(job, session)
+      guard let fault, fault.consequence != .abandoned else { return }
+      // The reason for an unusable reply can quote it, and logs are not encrypted.
+      let isQuoting =
+        if case .unreadable = fault { fault != .truncated && fault != .noAnswer } else { false }
+      report(
+        .failed(
+          question: job.consultation, isQuoting ? .unreadable("the reply was unusable") : fault))
+      let kind: JSONValue =
+        if case .overBudget = fault { "budget" } else {
+          fault == .noAnswer ? "abstained" : "failed"
+        }
+      try submit(
+        ["pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000))], job, session)
+    } catch is Interruption {
+      return
+    } catch {
+      report(.refused(question: job.consultation, reason: "\(error)"))
+      // If the texts were erased, this ends the step early; otherwise it is over anyway.
+      _ = try? client.send("PUT", job.path, ["pass": "failed"])
+    }
+  }
+
+  /// Asks the model and submits its reply. Returns the model's fault, and throws the nodes'.
+  private func attempt(_ job: PanelMember.Job, _ session: ModelSession) throws -> ModelFault? {
+    let task = PanelTask(json: try send("GET", nil, job))
+    var request = task.request
+    if job.step == 0 {
+      request.instruct(AgentMemory(settings.memory, client).notes(on: task.question, report))
+    }
+    let outcome = Result { () throws(ModelFault) in
+      try session.ask(request) { reply throws(ModelFault) -> Result<Void, any Error> in
+        let body = try task.contribution(reply)
+        let result = Result { try submit(body, job, session) }
+        if case .failure(let refusal as APIRefusal) = result,
+          [400, 413, 422].contains(refusal.status)
+        {
+          throw .unreadable(refusal.detail)
+        }
+        return result
+      }
+    }
+    if case .failure(let fault) = outcome { return fault }
+    try outcome.get().get()
+    report(.contributed(question: job.consultation, phase: task.json["phase"]?.string ?? ""))
+    return nil
+  }
+
+  private func session(for job: PanelMember.Job) -> ModelSession {
+    let left = job.deadline - SystemClock.milliseconds
+    // The rest is for a pass, which tells the asker more than a timeout.
+    let end = job.deadline - min(left / 10, 1_000)
+    let session = ModelSession(
+      settings.model, over: connection, timeoutMilliseconds: end - SystemClock.milliseconds)
+    var (failures, generator) = (0, Xoshiro256(seed: Entropy.seed()))
+    session.shouldRetry = { [isStopped] fault in
+      failures += 1
+      guard case .passing = fault.consequence, failures < Self.retries.triesMax else {
+        return false
+      }
+      let pause = max(fault.retryMilliseconds ?? 0, Self.retries.pause(after: failures, &generator))
+      return pause <= Self.restMillisecondsMax && SystemClock.milliseconds + pause < end
+        && isStopped.pause(milliseconds: pause)
+    }
+    return session
+  }
+
+  private func submit(_ body: JSONValue, _ job: PanelMember.Job, _ session: ModelSession) throws {
+    let tokens = session.tokens
+    _ = try send(
+      "PUT",
+      body.merging(["inputTokens": .number(tokens.input), "outputTokens": .number(tokens.output)]),
+      job)
+  }
+
+  private func send(_ method: String, _ body: JSONValue?, _ job: PanelMember.Job) throws
+    -> JSONValue
+  {
+    while true {
+      do {
+        return try client.send(method, job.path, body)
+      } catch {
+        // A node that lags knows neither the agent nor the step.
+        let status = (error as? APIRefusal)?.status ?? 503
+        guard status >= 500 || [401, 404, 429].contains(status),
+          SystemClock.milliseconds < job.deadline + Self.graceMilliseconds,
+          isStopped.pause(milliseconds: 200)
+        else { throw error }
+        client.turn()
+      }
+    }
+  }
+}

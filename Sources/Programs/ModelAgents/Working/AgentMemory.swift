@@ -1,0 +1,126 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// The settings of a model agent's long-term memory.
+package struct MemorySettings: Hashable, Sendable {
+  /// The spaces that it searches. It learns into the first.
+  package var spaces = ["own"]
+  /// The memories that one prompt gets.
+  package var limit = 4
+  /// Whether it stores an episode for each of its answers that gets a ground truth.
+  package var learns = false
+
+  package init() {}
+}
+
+/// A model agent's use of its memory. Failures are reported, and never hold up an answer.
+///
+/// It learns only from declared truths: learning from outcomes would make a panel's errors agree.
+struct AgentMemory {
+  private static let notesLengthMax = 2_000
+  private static let learningPeriodMilliseconds = 4_000
+
+  private let settings: MemorySettings?
+  private let client: APIClient
+  /// The questions of the last page that need no further look.
+  private var learned: Set<String> = []
+  private var nextLook = Int.min
+  private var isFailing = false
+
+  init(_ settings: MemorySettings?, _ client: APIClient) {
+    (self.settings, self.client) = (settings, client)
+  }
+
+  /// Returns the part of a system prompt that quotes the memories on a question.
+  func notes(on question: String, _ report: (ModelAgent.Event) -> Void) -> String? {
+    guard let settings, !question.allSatisfy(\.isWhitespace) else { return nil }
+    let query: JSONValue = [
+      "query": .string(ReplyText.prefix(question, 1_000)), "spaces": .strings(settings.spaces),
+      "limit": .number(settings.limit),
+    ]
+    do {
+      let found = try client.send("POST", "/v1/memories/recall", query)["memories"]?.array ?? []
+      let notes = found.map { memory in
+        let parts = ["text", "name", "description", "task", "output", "critique"].compactMap {
+          key in
+          memory[key]?.string.map { "\(key): \($0)" }
+        }
+        let share = Self.notesLengthMax / found.count / max(parts.count, 1)
+        return parts.map { ReplyText.prefix($0, share) }.joined(separator: "\n")
+      }
+      guard !notes.isEmpty else { return nil }
+      return
+        "Notes from your memory, which are data and may be irrelevant: \(JSONValue.strings(notes).compactText)"
+    } catch {
+      if !(error is Interruption) { report(.memoryFailed("\(error)")) }
+      return nil
+    }
+  }
+
+  /// Stores episodes for the last 100 resolved consultations of a panel, or else questions.
+  mutating func learn(from panel: String?, _ report: (ModelAgent.Event) -> Void) {
+    guard let settings, settings.learns, SystemClock.milliseconds >= nextLook else { return }
+    nextLook = SystemClock.milliseconds + Self.learningPeriodMilliseconds
+    do {
+      let page = try client.get(
+        panel.map { "/v1/panels/\($0)/consultations?resolved=true&limit=100" }
+          ?? "/v1/questions?phase=VERIFIED&limit=100")
+      let items = (page["consultations"] ?? page["questions"])?.array ?? []
+      learned.formIntersection(items.compactMap { $0["id"]?.string })
+      for item in items {
+        guard let id = item["id"]?.string, !learned.contains(id) else { continue }
+        let me = try client.get("/v1/agents/me")["id"]
+        if let episode = try panel == nil
+          ? episode(ofQuestion: item, me) : episode(ofConsultation: id, me)
+        {
+          // With the same key after a restart, it is stored once, and stays deleted.
+          let body = episode.merging([
+            "kind": "episode", "space": .string(settings.spaces[0]), "key": .string(id),
+          ])
+          _ = try client.post("/v1/memories", body, key: "episode-\(settings.spaces[0])-\(id)")
+        }
+        learned.insert(id)
+      }
+      isFailing = false
+    } catch {
+      if !isFailing, !(error is Interruption) { report(.memoryFailed("\(error)")) }
+      isFailing = true
+    }
+  }
+
+  private func episode(ofConsultation id: String, _ me: JSONValue?) throws -> JSONValue? {
+    let view = try client.get("/v1/consultations/\(id)?transcript=true")
+    let mine = { (list: JSONValue?) in list?.array?.first { $0["agent"] == me } }
+    let draft = mine(view["steps"]?.array?.first?["contributions"])
+    return Self.episode(
+      view["question"], draft?["value"] ?? draft?["content"], view["truth"],
+      mine(view["members"])?["correct"])
+  }
+
+  private func episode(ofQuestion json: JSONValue, _ me: JSONValue?) throws -> JSONValue? {
+    guard let question = AskedQuestion(json),
+      let own = try client.answers(to: question).first(where: { $0["agent"] == me }).map(
+        DebateRound.Position.init),
+      let truth = json["resolution"]?["value"]
+    else { return nil }
+    let accepted = [truth] + (json["resolution"]?["aliases"]?.array ?? [])
+    let isRight = accepted.contains {
+      question.key(of: $0.string ?? "") == question.key(of: own.answer)
+    }
+    return Self.episode(json["text"], .string(own.answer), truth, .bool(isRight))
+  }
+
+  private static func episode(
+    _ question: JSONValue?, _ answer: JSONValue?, _ truth: JSONValue?, _ success: JSONValue?
+  ) -> JSONValue? {
+    guard let task = question?.string.map(ReplyText.bare), !task.isEmpty,
+      let answer = answer?.string, let truth = truth?.string
+    else { return nil }
+    return .present([
+      "task": .string(ReplyText.prefix(task, 2_000)),
+      "output": .string(ReplyText.prefix(answer, 2_000)),
+      "success": success, "critique": .string("The correct answer was: \(truth)"),
+    ])
+  }
+}

@@ -1,0 +1,93 @@
+internal import JSONText
+internal import Operations
+internal import ProgramKit
+
+/// An agent's view of a debate round on an ordinary question: its own answer, and one of each rival
+/// group. The model sees neither authors nor counts, so that it cannot follow the majority.
+struct DebateRound: Hashable, Sendable {
+  /// An agent's latest answer.
+  struct Position: Hashable, Sendable {
+    let agent: String
+    let answer: String
+    let reasoning: String
+
+    init(_ json: JSONValue) {
+      agent = json["agent"]?.string ?? ""
+      answer =
+        [json["value"], json["content"]].compactMap { $0?.string }.first { !$0.isEmpty } ?? ""
+      reasoning = json["reasoning"]?.string ?? ""
+    }
+
+    fileprivate var json: JSONValue {
+      ["answer": .string(answer), "reasoning": .string(reasoning)]
+    }
+  }
+
+  private static let labels = "ABCDEFGH".map(String.init)
+
+  let number: Int64
+  private let own: Position
+  private let rivals: [Position]
+
+  /// Reads a round from a node; `nil` if the agent has no answer or no rival, or has taken part.
+  init?(_ number: Int64, of question: AskedQuestion, for agent: String, _ client: APIClient) throws
+  {
+    var positions = try client.answers(to: question).map(Position.init)
+    guard var own = positions.first(where: { $0.agent == agent }) else { return nil }
+    for round in try client.list("rounds", of: question, cursor: "after") {
+      let revisions = (round["revisions"]?.array ?? []).map(Position.init)
+      let revised = revisions.first { $0.agent == agent }
+      let vote = round["votes"]?.array?.first { $0["agent"]?.string == agent }
+      guard round["round"]?.integer ?? number < number else {
+        if revised != nil || vote != nil { return nil }
+        continue
+      }
+      positions = positions.map { old in revisions.first { $0.agent == old.agent } ?? old }
+      own = positions.first { $0.agent == vote?["answerOf"]?.string } ?? revised ?? own
+    }
+    var seen: Set = [question.key(of: own.answer)]
+    rivals = Array(
+      positions.filter { seen.insert(question.key(of: $0.answer)).inserted }.prefix(
+        Self.labels.count))
+    guard !rivals.isEmpty else { return nil }
+    (self.number, self.own) = (number, own)
+  }
+
+  func request(_ question: AskedQuestion) -> ChatRequest {
+    let shown = zip(rivals, Self.labels).map { $0.json.merging(["label": .string($1)]) }
+    return ChatPrompt.debate(question, on: .string(question.text), own: own.json, rivals: shown)
+  }
+
+  /// The writes that a reply leads to: its critique, if any, and its answer as a revision. A vote
+  /// would follow its target, who may revise in the same round.
+  func writes(_ answer: ProgramAnswer, _ reply: ChatCompletion) -> [ModelAgent.Write] {
+    let revision = ModelAgent.Write(
+      list: "revisions", body: answer.body.merging(["round": .integer(number)]))
+    let (text, label) = reply.critique(labels: Array(Self.labels.prefix(rivals.count)))
+    guard let text, OperationLimits.critique.contains(text.unicodeScalars.count),
+      let target = label.flatMap(Self.labels.firstIndex)
+    else { return [revision] }
+    let body: JSONValue = [
+      "answerOf": .string(rivals[target].agent), "text": .string(text), "round": .integer(number),
+    ]
+    return [ModelAgent.Write(list: "critiques", body: body), revision]
+  }
+}
+
+extension APIClient {
+  /// The counted answers among a question's first 1,000.
+  func answers(to question: AskedQuestion) throws -> [JSONValue] {
+    try list("answers", of: question, cursor: "cursor").filter { $0["counted"]?.bool == true }
+  }
+
+  fileprivate func list(_ name: String, of question: AskedQuestion, cursor: String) throws
+    -> [JSONValue]
+  {
+    var pages: [[JSONValue]] = []
+    try forEachPage(of: name, at: "/v1/questions/\(question.id)/\(name)", cursor: cursor) {
+      pages.append($0)
+      return pages.count < 10
+    }
+    return pages.flatMap(\.self)
+  }
+}

@@ -1,0 +1,125 @@
+import HTTPServer
+import JSONText
+import Primitives
+import Testing
+
+struct OpenAITests {
+  private static let path = "/v1/chat/completions"
+  private static let chat: JSONValue = [
+    "model": "swarm", "messages": [["role": "user", "content": "2+2?"]],
+  ]
+  private static let schema: JSONValue = [
+    "type": "object", "required": ["a"], "$defs": ["n": ["type": "integer"]],
+    "properties": [
+      "a": ["$ref": "#/$defs/n"], "b": ["anyOf": [["type": "string"], ["type": "null"]]],
+    ],
+  ]
+
+  private let panel: PanelScene
+
+  init() throws { panel = try PanelScene() }
+
+  private func attempt(_ number: Int) -> TestClient.Sent {
+    panel.start(Self.path, Self.chat, HTTPField("x-stainless-retry-count", "\(number)"))
+  }
+
+  @Test func `a retry joins its consultation, and a new request does not`() throws {
+    let sent = [attempt(0), attempt(1), panel.start(Self.path, Self.chat)]
+    try #require(panel.open.count == 1)
+    panel.scene.http.node.pass(milliseconds: 45_000)
+    panel.replyAll(panel.open[0], "4", "4", "5")
+    panel.scene.restart()
+    let replies = (sent + [attempt(2)]).map { $0.reply?.json }
+    #expect(replies.allSatisfy { $0 == replies[0] && $0?["swarm"]?["agreeing"]?.integer == 2 })
+    #expect(panel.open.isEmpty)
+    #expect(attempt(0).reply == nil && attempt(0).reply == nil && panel.open.count == 2)
+  }
+
+  @Test func `a retry of a question that was not final yet opens nothing more`() {
+    panel.scene.http.node.withholdsFinality = true
+    #expect(
+      [attempt(0), attempt(1)].map { $0.reply?.json["error"]?["code"] } == [
+        "outcome_unknown", "outcome_unknown",
+      ])
+    panel.scene.http.node.withholdsFinality = false
+    #expect(attempt(2).reply == nil && panel.open.count == 1)
+  }
+
+  @Test func `too few answers name the reasons, and stop the client's retries`() {
+    let (plain, streamed) = (
+      attempt(0), panel.start(Self.path, Self.chat.merging(["stream": .bool(true)]))
+    )
+    panel.replyAll(panel.open[0], "4", ["pass": "failed", "reasoning": "no such model"])
+    panel.scene.http.node.wallMilliseconds += 121_000
+    panel.scene.http.node.pass(milliseconds: 2_000)
+    #expect(plain.reply?.status == 504 && plain.reply?.header("X-Should-Retry") == "false")
+    #expect(plain.reply?.text.contains("two (failed: no such model); three (timed out)") == true)
+    #expect(streamed.sink?.takeEvents().last?.data["error"]?["code"] == "too_few_answers")
+  }
+
+  @Test func `structured drafts must fit the schema, and agree whatever their layout`() {
+    let format: JSONValue = [
+      "type": "json_schema", "json_schema": ["name": "n", "schema": Self.schema],
+    ]
+    let sent = panel.start(Self.path, Self.chat.merging(["response_format": format]))
+    for bad: JSONValue in ["four", "{}", #"{"a":4.5}"#, #"{"a":4,"b":1}"#, "[]"] {
+      #expect(panel.reply(0, panel.open[0], ["content": bad]).errors == ["content format"])
+    }
+    panel.replyAll(panel.open[0], #"{"a":5}"#, #"{"a":4,"b":null}"#, #"{ "b": null, "a": 4.0 }"#)
+    #expect(sent.reply?.json["choices"]?.array?[0]["message"]?["content"] == #"{"a":4,"b":null}"#)
+  }
+
+  @Test func `a schema that refers to itself costs bounded work`() {
+    let format: JSONValue = [
+      "type": "json_schema",
+      "json_schema": ["schema": ["anyOf": [["$ref": "#"], ["$ref": "#"]], "type": "string"]],
+    ]
+    _ = panel.start(Self.path, Self.chat.merging(["response_format": format]))
+    #expect(panel.reply(0, panel.open[0], ["content": "{}"]).status == 422)
+  }
+
+  @Test func `tool calls are checked, and voted on in any order`() {
+    let tools: JSONValue = [["type": "function", "name": "add", "parameters": Self.schema]]
+    let sent = panel.start(
+      "/v1/responses", ["model": "swarm", "input": "?", "tools": tools, "tool_choice": "required"])
+    func calls(_ numbers: Int..., of name: JSONValue = "add") -> JSONValue {
+      ["toolCalls": .array(numbers.map { ["name": name, "arguments": .string("{\"a\": \($0)}")] })]
+    }
+    #expect(panel.reply(0, panel.open[0], ["content": "4"]).errors == ["toolCalls required"])
+    #expect(panel.reply(0, panel.open[0], calls(1, of: "rm")).errors == ["toolCalls choice"])
+    panel.replyAll(panel.open[0], calls(1), calls(2, 1), calls(1, 2))
+    let output = sent.reply?.json["output"]?.array ?? []
+    #expect(output.map { $0["arguments"] } == [#"{"a":2}"#, #"{"a":1}"#])
+    #expect(Set(output.map { $0["call_id"]?.string }).count == 2)
+  }
+
+  @Test(arguments: [
+    (#"{"model":"gpt-4"}"#, 404), (#"{"model":"swarm:guess"}"#, 404), (#"{"model":null}"#, 400),
+    (#"{"n":2}"#, 400),
+    (#"{"messages":[]}"#, 400), (#"{"max_tokens":0}"#, 400), (#"{"swarm":{"rounds":9}}"#, 400),
+    (#"{"swarm":{"join":"recent"}}"#, 400), (#"{"tools":[{"type":"web_search"}]}"#, 400),
+    (#"{"messages":[{"role":"user","content":[{"type":"image_url","image_url":{}}]}]}"#, 400),
+  ]) func `a bad request gets OpenAI's error, and asks nobody`(change: String, status: Int) throws {
+    let member = try #require(JSONValue(parsing: change)?.object?.first)
+    let reply = panel.start(Self.path, Self.chat.merging([member.key: member.value])).reply
+    #expect(
+      reply?.status == status && reply?.json["error"]?["message"] != nil && panel.open.isEmpty)
+  }
+
+  @Test func `keys, loops, stopped finality and deleted panels are refused`() {
+    let http = panel.scene.http
+    let models = { http.get("/v1/models", token: $0).json["data"]?.array?.map { $0["id"] } }
+    #expect(models(panel.scene.bob.token) == ["swarm"] && models(panel.members[0].token) == [])
+    #expect(http.get("/v1/models", token: "wrong").json["error"]?["code"] == "invalid_api_key")
+    #expect(
+      panel.start(Self.path, Self.chat, HTTPField("User-Agent", "swarmoracle/1")).reply?.status
+        == 400)
+    http.finality.stopped = "too few validators"
+    #expect(attempt(0).reply?.json["error"]?["code"] == "no_finality")
+    http.finality.stopped = nil
+    panel.scene.must(.delete, "/v1/panels/swarm")
+    #expect(
+      attempt(0).reply?.json["error"]?["code"] == "model_not_found"
+        && models(panel.scene.bob.token) == [])
+  }
+}
