@@ -16,6 +16,7 @@ step 'Playwright' "$work/venv/bin/pip" install --quiet --disable-pip-version-che
   'playwright>=1.50,<2'
 
 rm -rf .build/web-ui
+export PYTHONPATH=Tests/Interop
 step 'the web UI in Chromium' "$work/venv/bin/python" Tests/WebUI/web_ui.py "$program" "$cluster" \
   .build/web-ui "${@:2}"
 cat "$work/output"

@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from fixture import ARABIC, HOSTILE, LONG_NAME, Cluster, wait_for
+from mock_models import Models, Panel
 from playwright.sync_api import expect, sync_playwright
 
 DESKTOP, PHONE = {"width": 1280, "height": 860}, {"width": 390, "height": 844}
@@ -441,6 +442,38 @@ def test_killed_node(ui, cluster):
     ui.press("Restore: node-4")
     ui.submit("Restore", role="learner")
     expect(ui.row("node-4")).to_contain_text("Learner")
+
+
+def test_panels(ui, cluster):
+    models = Models()
+    with Panel(cluster.program, cluster.directory, *models.options, "--api", cluster.url) as panel:
+        ui.open("panels")
+        ui.sign_in(panel.key)
+        ui.row("alpha, beta, gamma").get_by_role("link").click()
+        models.gates["gamma"].clear()
+        ui.press("Ask the panel")
+        ui.submit("Ask", text=f"Which is the capital of Australia? {HOSTILE}", decide="synthesize", rounds="1")
+        expect(ui.main.get_by_label("Drafts")).to_contain_text(re.compile("is Sydney.*is Canberra.*gammaWorking"))
+        models.gates["gamma"].set()
+        expect(ui.main.locator(".result")).to_contain_text(re.compile("Decided.*founded in 1913.*3 of 3 agree"))
+        expect(ui.main.get_by_label("Debate round 1")).to_contain_text("Critique of alpha: It confuses")
+        expect(ui.main.get_by_label("Ballots").get_by_role("table")).to_have_count(3)
+        ui.press("Resolve")
+        ui.submit("Resolve", value="Canberra")
+        expect(ui.main.locator(".result")).to_contain_text("Correct")
+        ui.capture("consultation")
+        ui.press("Receipt")
+        with ui.page.expect_download() as download:
+            ui.submit("Download")
+        assert "founded in 1913" in Path(download.value.path()).read_text()
+        ui.open("panels/swarm")
+        expect(ui.row("capital of Australia")).to_contain_text("Decided")
+        ui.capture("panel")
+        ui.row("capital of Australia").get_by_role("link").click()
+        ui.main.get_by_role("button", name="Erase").click()
+        ui.submit("Erase")
+        expect(ui.main).to_contain_text("The texts were erased")
+        expect(ui.main).not_to_contain_text("Canberra")
 
 
 def test_closed_reads(ui, cluster):

@@ -1,0 +1,106 @@
+"""An OpenAI-compatible server with scripted models, and a panel of them."""
+
+import http.server
+import json
+import subprocess
+import threading
+import urllib.request
+from pathlib import Path
+
+CITIES = {"alpha": "Sydney", "beta": "Canberra", "gamma": "Canberra"}
+
+
+def message(request):
+    """Alpha is wrong until a debate convinces it. Judges prefer Canberra, and syntheses most."""
+    city, last = CITIES[request["model"]], request["messages"][-1]
+    name = request.get("response_format", {}).get("json_schema", {}).get("name")
+    if name == "ballot":
+        replies = json.loads(last["content"])["replies"]
+        scores = {r["label"]: 2 + 6 * ("Canberra" in str(r)) + ("1913" in str(r)) for r in replies}
+        return {"content": json.dumps({"reasoning": "Parliament sits in Canberra.", **scores})}
+    if name == "debate":
+        return {"content": json.dumps({
+            "critique": "It confuses the largest city with the capital.", "against": "A",
+            "reasoning": "Parliament sits there.", "reply": "The capital is Canberra.", "answer": "Canberra"})}
+    if name == "answer":
+        return {"content": json.dumps({"reasoning": f"I remember {city}.", "answer": city, "confidence": 0.8})}
+    if "response_format" in request:
+        return {"content": json.dumps({"city": city})}
+    if last["role"] == "tool":
+        return {"content": f"It is {last['content']}."}
+    if request.get("tools"):
+        function = {"name": request["tools"][0]["function"]["name"], "arguments": json.dumps({"city": city})}
+        return {"content": None, "tool_calls": [{"id": request["model"], "type": "function", "function": function}]}
+    if "otherReplies" in last["content"]:
+        return {"content": "**Canberra**, founded in 1913.\nFinal answer: Canberra"}
+    return {"content": f"The capital is {city}.\nFinal answer: {city}"}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.server.requests.append((request, self.headers))
+        status, reply = 404, {"error": {"message": "no such model"}}
+        if request["model"] in CITIES:
+            self.server.gates[request["model"]].wait()
+            choice = {"message": message(request), "finish_reason": "stop"}
+            status, reply = 200, {"choices": [choice], "usage": {"prompt_tokens": 10, "completion_tokens": 5}}
+        body = json.dumps(reply).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Models(http.server.ThreadingHTTPServer):
+    """Records its `requests`. A model replies while its event in `gates` is set."""
+
+    request_queue_size = 128
+
+    def __init__(self, tls=None):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.requests, self.gates = [], {model: threading.Event() for model in CITIES}
+        for gate in self.gates.values():
+            gate.set()
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
+        self.options = ["--openai-url", self.url, *(f"--model={model}" for model in CITIES)]
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+def run(*command, status=0, **options):
+    result = subprocess.run(command, capture_output=True, text=True, timeout=300, **options)
+    assert result.returncode == status, result
+    return result
+
+
+class Panel:
+    """Runs `panel up`, and `panel down` at the end of its `with` block."""
+
+    def __init__(self, program, directory, *options, name="swarm", env=None):
+        self.program, self.place = program, ["--dir", directory, "--name", name]
+        printed = json.loads(self.run("panel", "up", *options, "-o", "json", env=env).stdout)
+        self.url, self.nodes = printed["baseUrl"], printed["nodes"]
+        self.key = Path(printed["keyFile"]).read_text().strip()
+
+    def run(self, *arguments, **options):
+        return run(self.program, *arguments, *self.place, **options)
+
+    def ask(self, *arguments, **options):
+        return json.loads(self.run("ask", *arguments, "-o", "json", **options).stdout)
+
+    def call(self, method, path, body=None, key=None):
+        headers = {"Authorization": f"Bearer {key or self.key}", "Content-Type": "application/json"}
+        request = urllib.request.Request(self.nodes[0] + path, body and json.dumps(body).encode(), headers, method=method)
+        with urllib.request.urlopen(request, timeout=300) as response:
+            return json.load(response)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.run("panel", "down")

@@ -1,0 +1,206 @@
+"""Tests panels and model agents through the command line.
+
+    panels.py EXECUTABLE Mocks|Llama
+
+Llama needs llama-server on the PATH and a GGUF file in $MODEL. It checks form, never quality.
+"""
+
+import json
+import os
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.request
+from pathlib import Path
+
+from mock_models import Models, Panel, run
+
+PROGRAM = sys.argv.pop(1)
+QUESTION = "Which is the capital of Australia?"
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + 60
+    while not (result := condition()):
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.05)
+    return result
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.swarm, self.receipt = self.work / "swarm", self.work / "receipt.json"
+
+    def up(self, *options, **more):
+        return self.enterContext(Panel(PROGRAM, self.swarm, *options, **more))
+
+    def start(self, *command):
+        process = self.enterContext(subprocess.Popen(command, cwd=self.work, stderr=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+
+    def verify(self, status=0):
+        genesis = self.swarm / "node-1/genesis.json"
+        return run(PROGRAM, "verify-proof", self.receipt, "--genesis", genesis, status=status).stdout
+
+
+class Mocks(Case):
+    def setUp(self):
+        super().setUp()
+        self.models = self.enterContext(Models())
+        self.addCleanup(self.models.shutdown)
+
+    def test_two_commands_and_a_restart(self):
+        panel = self.up(*self.models.options)
+        text = panel.run("ask", QUESTION, "--truth", "canberra").stdout
+        self.assertRegex(text, r"(?s)^The capital is Canberra\.\n\n.*2 of 3 agree.*alpha: .*Sydney.*/receipt\n$")
+        panel.run("panel", "down")
+        self.assertRegex(run(PROGRAM, "panel", "list", "--dir", self.swarm).stdout, "swarm +down")
+        self.assertIn("panel up", panel.run("ask", QUESTION, status=1).stderr)
+        self.assertEqual(self.up(*self.models.options).key, panel.key)
+        debated = panel.ask(QUESTION, "--rounds=2", "--choice=Sydney", "--choice=Canberra")
+        self.assertEqual(debated["summary"], "3 of 3 agree after 1 debate round.")
+        panel.run("panel", "resolve", debated["id"], "Canberra")
+        report = json.loads(panel.run("panel", "report", "-o", "json").stdout)
+        self.assertEqual([row["correct"] for row in [report["panel"], *report["members"]]], [2, 0, 2, 2])
+
+    def test_a_wrong_model_starts_nothing(self):
+        result = run(PROGRAM, "panel", "up", *self.models.options, "--model=delta", "--dir", self.swarm, status=1)
+        self.assertRegex(result.stderr, "delta .*no such model")
+        self.assertFalse(self.swarm.exists())
+
+    def test_receipts_verify_offline_and_show_tampering(self):
+        panel = self.up(*self.models.options)
+        panel.ask(QUESTION, "--decide=synthesize", "--receipt", self.receipt)
+        panel.run("panel", "down")
+        self.assertRegex(self.verify(), r"(?s)founded in 1913.*synthesis.*10 of 10")
+        original = self.receipt.read_text()
+        for old, new in ("founded in 1913", "founded in 1914"), ('"synthesis"', '"vote"'), ("Australia", "Austria"):
+            self.receipt.write_text(original.replace(old, new))
+            self.verify(status=1)
+        self.receipt.write_text(json.dumps(json.loads(original) | {"texts": []}))
+        self.assertIn("0 of 10", self.verify())
+
+    def test_no_text_is_readable_on_disk_in_an_export_or_in_a_backup(self):
+        panel = self.up(*self.models.options, "--nodes=4")
+        panel.call("POST", "/v1/questions", {"text": "A public control question"})
+        first = panel.ask(QUESTION, "--decide=synthesize", "--rounds=1", "--truth=Canberra")
+        panel.ask(QUESTION, "--choice=Sydney", "--choice=Canberra")
+        panel.call("GET", first["receipt"])
+        panel.run("panel", "down")
+        node = self.swarm / "node-1"
+        (self.work / "ledger.jsonl").write_text(run(PROGRAM, "ledger", "export", "--dir", node).stdout)
+        run(PROGRAM, "backup", "create", node, "--to", self.work / "backup")
+        # A backup is compressed, so search what it restores.
+        run(PROGRAM, "cluster", "up", "1", "--from", self.work / "backup", "--genesis", node / "genesis.json",
+            "--dir", self.work / "restored", "--detach")
+        run(PROGRAM, "cluster", "down", "--dir", self.work / "restored")
+        files = {path: path.read_bytes() for path in self.work.rglob("*") if path.is_file()}
+
+        def places(word):
+            return {path.relative_to(self.work).parts[0] for path, content in files.items()
+                    if word in content or word.hex().encode() in content}
+
+        self.assertLessEqual({"swarm", "restored"}, places(b"public control"))
+        for word in b"ustralia", b"anberra", b"ydney", b"arliament", b"largest city":
+            self.assertEqual(places(word), set(), word)
+        self.up(*self.models.options).run("panel", "down", "--erase")
+        again = self.up(*self.models.options)
+        self.assertEqual(again.call("GET", f"/v1/consultations/{first['id']}")["texts"], "erased")
+        self.assertEqual(again.ask(QUESTION)["agreeing"], 2)
+
+    def test_a_budget_survives_a_restart(self):
+        options = *self.models.options, "--requests-per-day=1"
+        self.up(*options).ask(QUESTION)
+        panel = self.up(*options)
+        self.models.requests.clear()
+        self.assertIn("alpha (budget: the daily budget of 1", panel.run("ask", QUESTION, status=1).stderr)
+        self.assertEqual(self.models.requests, [])
+
+    def test_members_learn_from_ground_truth(self):
+        settings = {"url": self.models.url, "memory": {"learn": True}, "agents": [{"model": "alpha"}]}
+        (self.work / "panel.json").write_text(json.dumps(settings))
+        panel = self.up(self.work / "panel.json")
+        panel.ask(QUESTION, "--truth=Canberra")
+        key = (self.swarm / "panels/swarm/members/alpha.token").read_text().strip()
+        [episode] = wait_for(lambda: panel.call("GET", "/v1/memories", key=key)["memories"])
+        self.assertEqual((episode["task"], episode["output"], episode["success"]), (QUESTION, "Sydney", False))
+        panel.ask(QUESTION)
+        self.assertIn("The correct answer was: Canberra", self.models.requests[-1][0]["messages"][0]["content"])
+
+    def test_a_key_goes_only_to_its_server(self):
+        certificate, key = self.work / "tls.crt", self.work / "tls.key"
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=models",
+            "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        other = self.enterContext(Models(tls))
+        self.addCleanup(other.shutdown)
+        (self.work / "panel.json").write_text(json.dumps({
+            "url": self.models.url, "keyVariable": "NAMED", "keyHeader": "api-key",
+            "agents": [{"model": "alpha"}, {"model": "beta", "url": other.url}]}))
+        env = os.environ | {"OPENAI_API_KEY": "secret-1", "NAMED": "secret-2", "SSL_CERT_FILE": str(certificate)}
+        panel = self.up(self.work / "panel.json", env=env)
+        self.assertEqual(panel.ask(QUESTION)["answered"], 2)
+        self.assertEqual({headers["api-key"] for _, headers in self.models.requests}, {"secret-2"})
+        self.assertNotIn("secret", "".join(str(headers) for _, headers in other.requests))
+        panel.call("POST", "/v1/questions", {"text": QUESTION})
+        result = run(PROGRAM, "agent", "run", *other.options, "--once", cwd=self.work, env=env)
+        self.assertEqual(result.stderr.count("warning: sending OPENAI_API_KEY"), 1)
+        self.assertEqual(other.requests[-1][1]["Authorization"], "Bearer secret-1")
+
+    def test_model_agents_debate_an_ordinary_question(self):
+        panel = self.up(*self.models.options)
+        body = {"text": QUESTION, "rounds": 2, "closeAfterAnswers": 2, "minimumAnswers": 2}
+        path = "/v1/questions/" + panel.call("POST", "/v1/questions", body)["id"]
+        command = PROGRAM, "agent", "run", *self.models.options[:4], "--once", "--consistency=final"
+        self.models.requests.clear()
+        for _ in range(3):
+            run(*command, cwd=self.work)
+        self.assertEqual(len(self.models.requests), 4)
+        [first] = panel.call("GET", path + "/rounds")["rounds"]
+        self.assertEqual([item["value"] for item in first["revisions"]], ["Canberra"] * 2)
+        self.assertEqual([item["agent"] != item["answerOf"] for item in first["critiques"]], [True] * 2)
+
+
+class Llama(Case):
+    def test_a_panel_of_a_real_model(self):
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            port = str(probe.getsockname()[1])
+        self.start("llama-server", "-m", os.environ["MODEL"], "--host", "127.0.0.1", "--port", port,
+                   "-t", "1", "-np", "1", "-c", "4096", "--offline")
+
+        def is_healthy():
+            try:
+                with urllib.request.urlopen(f"http://127.0.0.1:{port}/health"):
+                    return True
+            except OSError:
+                return False
+
+        wait_for(is_healthy)
+        (self.work / "panel.json").write_text(json.dumps({
+            "url": f"127.0.0.1:{port}", "temperature": 0, "seconds": 280,
+            "options": {"max_tokens": 200, "repeat_penalty": 1.2}, "agents": [{"model": "smollm2", "count": 3}]}))
+        panel = self.up(self.work / "panel.json")
+        typed = panel.ask("What is the capital of France?", "--choice=Paris", "--choice=Rome", "--decide=rank",
+                          "--receipt", self.receipt)
+        self.assertIn(typed["answer"]["content"], ("Paris", "Rome"))
+        self.assertIn("proof is valid", self.verify())
+        steps = panel.call("GET", f"/v1/consultations/{typed['id']}?transcript=true")["steps"]
+        self.assertIn("ballot", [item["kind"] for item in steps[1]["contributions"]], steps)
+        chat = {"model": "swarm", "messages": [{"role": "user", "content": "Name the capital of France."}]}
+        reply = panel.call("POST", "/v1/chat/completions", chat)
+        self.assertTrue(reply["choices"][0]["message"]["content"].strip())
+        self.assertGreater(reply["usage"]["completion_tokens"], 0)
+        schema = {"type": "object", "properties": {"city": {"type": "string"}}, "required": ["city"],
+                  "additionalProperties": False}
+        chat["response_format"] = {"type": "json_schema", "json_schema": {"name": "capital", "schema": schema}}
+        reply = panel.call("POST", "/v1/chat/completions", chat)
+        self.assertIsInstance(json.loads(reply["choices"][0]["message"]["content"])["city"], str)
+
+
+unittest.main()
