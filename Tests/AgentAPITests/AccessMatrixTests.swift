@@ -16,7 +16,8 @@ struct AccessMatrixTests {
     "list_answers": "listAnswers", "debate": "reviseAnswer", "vote": "voteForAnswer",
     "consensus": "getConsensus", "explain": "explainQuestion", "await_outcome": "getConsensus",
     "events": "followQuestion", "remember": "remember", "recall": "recall",
-    "forget": "forgetMemory", "ledger_proof": "getOperationProof",
+    "forget": "forgetMemory", "ledger_proof": "getOperationProof", "consult": "consult",
+    "await_consultation": "getConsultation",
   ]
   /// The reasons for which a caller is refused, as opposed to its request.
   private static let refusals = [
@@ -41,8 +42,9 @@ struct AccessMatrixTests {
     let security = try Self.operation(name).value["security"]?.array ?? [[:]]
     let isAgent = caller == .agent || caller == .session
     if security.contains([:]) {
-      // Only `/v1/events` looks at a token that it does not need.
-      let ignoresToken = !isClosed && (name != "followRooms" || caller == .anonymous)
+      // Only these look at a token that they do not need.
+      let usesToken = name == "followRooms" || name.contains("Consultation")
+      let ignoresToken = !isClosed && (!usesToken || caller == .anonymous)
       return ignoresToken || isAgent || caller == .operator_
     }
     return security.contains { $0[isAgent ? "AgentAuth" : "OperatorAuth"] != nil }

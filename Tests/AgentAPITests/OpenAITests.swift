@@ -57,6 +57,15 @@ struct OpenAITests {
     #expect(streamed.sink?.takeEvents().last?.data["error"]?["code"] == "too_few_answers")
   }
 
+  @Test func `a prompt that is too long for the models is the caller's error`() {
+    let (sent, pass): (_, JSONValue) = (
+      attempt(0), ["pass": "failed", "reasoning": "the maximum context length is 8192"]
+    )
+    panel.replyAll(panel.open[0], "4", pass, pass)
+    #expect(
+      sent.reply?.status == 400 && sent.reply?.json["error"]?["code"] == "context_length_exceeded")
+  }
+
   @Test func `structured drafts must fit the schema, and agree whatever their layout`() {
     let format: JSONValue = [
       "type": "json_schema", "json_schema": ["name": "n", "schema": Self.schema],

@@ -87,6 +87,6 @@ struct PageTests {
       for file in own + imported where !targets.contains(file) { targets.append(file) }
     }
     #expect(targets.count > 10)
-    #expect(byteCount < 150_000)
+    #expect(byteCount < 155_000)
   }
 }

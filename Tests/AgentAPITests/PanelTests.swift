@@ -122,6 +122,30 @@ struct PanelTests {
     #expect(scene.send(.put, path + "/truth", #"{"value":1250}"#).problem == "already-resolved")
   }
 
+  @Test func `numbers with different units disagree`() {
+    let path = panel.ask(["text": "?", "type": "integer"])
+    panel.replyAll(path, "18 kg", "18 lb", "18.0 lb")
+    #expect(scene.must(.get, path)["summary"] == "2 of 3 agree. Dissent: one (18 kg).")
+  }
+
+  @Test func `an erasure covers a concurrent ground truth`() {
+    let path = panel.decided()
+    _ = scene.http.start(
+      .put, path + "/truth", token: scene.bob.token, body: Array(#"{"value":"Perth"}"#.utf8))
+    scene.must(.delete, path)
+    scene.http.node.settle()
+    let view = scene.must(.get, path)
+    #expect(view["correct"] != nil && view["truth"] == nil)
+  }
+
+  @Test func `a wait returns nothing to a key that was replaced meanwhile`() {
+    let path = panel.ask()
+    let sent = scene.http.start(.get, path + "?waitMilliseconds=60000", token: scene.bob.token)
+    scene.must(.post, "/v1/agents/\(scene.bob.id)/key", "{}", token: scene.bob.token)
+    panel.replyAll(path, "4", "4", "4")
+    #expect(sent.reply?.status == 401)
+  }
+
   @Test func `consultations are listed page by page, newest first`() throws {
     let paths = (0..<3).map { _ in panel.decided() }
     scene.must(.put, paths[1] + "/truth", #"{"value":"Canberra"}"#)

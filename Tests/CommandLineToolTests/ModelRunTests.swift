@@ -91,8 +91,9 @@ import Testing
     #expect(requests.count == 2)
     let bodies = requests.map(\.body)
     #expect(
-      bodies[0].contains(#""content":"Doubt.""#) && bodies[0].contains(#""temperature":0.25"#))
-    #expect(bodies[1].contains(#""content":"Be brief.""#) && bodies[1].contains(#""max_tokens":9"#))
+      bodies[0].contains(#""content":"Doubt.\n"#) && bodies[0].contains(#""temperature":0.25"#))
+    #expect(
+      bodies[1].contains(#""content":"Be brief.\n"#) && bodies[1].contains(#""max_tokens":9"#))
     #expect(bodies[1].contains(#""temperature":1,"#))
     #expect(requests.map { $0.headers.contains("Bearer sk-secret") } == [false, true])
   }
@@ -152,7 +153,7 @@ import Testing
   }
 
   @Test(arguments: [
-    (#"{"agents": [{"modle": "m"}]}"#, "agents[0].modle: unknown key; valid keys are count"),
+    (#"{"agents": [{"modle": "m"}]}"#, "agents[0].modle: unknown key; valid keys are budget"),
     (#"{"agents": []}"#, "agents is []: expected a list of 1 to 64"),
     (
       #"{"agents": [{"url": "nowhere:x"}]}"#,

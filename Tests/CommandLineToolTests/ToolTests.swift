@@ -101,7 +101,7 @@ import Testing
 
   @Test(
     arguments: [
-      ("status", "cluster status"), ("ask", "agent ask"), ("staus", "cluster status"),
+      ("status", "cluster status"), ("answer", "agent answer"), ("staus", "cluster status"),
       ("node logs", "cluster logs"), ("cluster doctor", "doctor"), ("kv gte", "kv get"),
       ("cluster dwon", nil), ("down", nil), ("kill", nil), ("cluster kil", nil), ("remove", nil),
       ("kv delte", nil), ("memory forgt", nil), ("recovr", nil), ("member delete", nil),

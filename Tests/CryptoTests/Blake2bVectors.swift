@@ -246,6 +246,26 @@ enum Blake2bVectors {
       "7aa39758ab59d2207c30f7b67b1bed0f690ea4708669e71bf4a9038b4cd68e8c"
     ),
     (
+      .privateText,
+      "94dce872ac1d28122577464b30d77890bb63b1c5c3c648505fa9bbacf999b777",
+      "80f3958829c6e15b657bf96d1bf7a3840f5b6e09ea6ed099aae7feea0db80293"
+    ),
+    (
+      .privatePart,
+      "dbb6091e28ea0abf1e178ebf57a891bceeee6a42ae4cc217c38815c611a6ce4a",
+      "98325e680228437644487cf951a65395024de9ac8069967952cf05dbe0070084"
+    ),
+    (
+      .panelValue,
+      "61df4ce588b81926937ccb84bcecc90f8e6be63e3360b6e8feb579ef33a70eda",
+      "48c398d2ec62bafc009ae20f4e2370b4610e28b322a31ac67261f621387092ee"
+    ),
+    (
+      .panelSecret,
+      "f989b32085c9df2118200390da799ec9d15dc942972ed69be27b687ff803c41a",
+      "9408431410f7d6f1ebb713ebe1c678325be9dcdf9592cd182eece1e6282704e2"
+    ),
+    (
       .escrow,
       "6a51fa9c98ed96574fffbecec70edb8a87519aeaef663f20b979d7db5037e2a3",
       "e3a3e614c6fe97f26778b0bd19a8dd15d8ff3c40094e92e21f66c60669587d74"

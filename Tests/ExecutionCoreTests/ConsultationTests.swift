@@ -105,6 +105,12 @@ struct ConsultationTests {
     #expect(ranked.result == "1 by order")
   }
 
+  @Test func `equal scores never choose the minority`() {
+    var ranked = Consultation([1, 2, 2], .rank)
+    ranked.vote([[2: 0], [1: 0, 2: 0], [:]])
+    #expect(ranked.result == "2 by order" && ranked.winner?.member == Make.agent(2))
+  }
+
   @Test(arguments: [[], [5], [5, 5, 5], [5, 11]] as [[UInt8]])
   func `a ballot must score every other draft`(scores: [UInt8]) {
     var ballot = Make.pass(by: Make.agent(1), step: 1)

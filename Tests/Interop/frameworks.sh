@@ -21,6 +21,6 @@ print(json.load(open(sys.argv[1]))["nodes"][0]["api"])' "$cluster/cluster.json")
 step 'the tools through each adapter' "$work/venv/bin/python" Tests/Interop/frameworks.py "$api"
 cat "$work/output"
 
-step 'a panel through each client' "$work/venv/bin/python" Tests/Interop/panel_clients.py "$program" \
-  "$work/panel"
+step 'a panel through each client' "$work/venv/bin/python" Tests/Interop/panel_clients.py \
+  "$program" "$work/panel"
 cat "$work/output"

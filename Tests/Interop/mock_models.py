@@ -95,7 +95,8 @@ class Panel:
 
     def call(self, method, path, body=None, key=None):
         headers = {"Authorization": f"Bearer {key or self.key}", "Content-Type": "application/json"}
-        request = urllib.request.Request(self.nodes[0] + path, body and json.dumps(body).encode(), headers, method=method)
+        data = body and json.dumps(body).encode()
+        request = urllib.request.Request(self.nodes[0] + path, data, headers, method=method)
         with urllib.request.urlopen(request, timeout=300) as response:
             return json.load(response)
 

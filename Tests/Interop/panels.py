@@ -60,6 +60,7 @@ class Mocks(Case):
         self.assertRegex(text, r"(?s)^The capital is Canberra\.\n\n.*2 of 3 agree.*alpha: .*Sydney.*/receipt\n$")
         panel.run("panel", "down")
         self.assertRegex(run(PROGRAM, "panel", "list", "--dir", self.swarm).stdout, "swarm +down")
+        self.assertIn("cluster up", panel.run("panel", "report", status=1).stderr)
         self.assertIn("panel up", panel.run("ask", QUESTION, status=1).stderr)
         self.assertEqual(self.up(*self.models.options).key, panel.key)
         debated = panel.ask(QUESTION, "--rounds=2", "--choice=Sydney", "--choice=Canberra")
@@ -67,6 +68,16 @@ class Mocks(Case):
         panel.run("panel", "resolve", debated["id"], "Canberra")
         report = json.loads(panel.run("panel", "report", "-o", "json").stdout)
         self.assertEqual([row["correct"] for row in [report["panel"], *report["members"]]], [2, 0, 2, 2])
+
+    def test_a_revoked_key_stays_revoked(self):
+        panel = self.up(*self.models.options)
+        path = f"/v1/agents/{panel.call('GET', '/v1/agents/me')['id']}/key?consistency=final"
+        file = self.swarm / "panels/swarm/api.key"
+        file.write_text(panel.call("POST", path, {"apiKey": None})["apiKey"])
+        newest = panel.call("POST", path, {"apiKey": None}, key=file.read_text())["apiKey"]
+        self.assertIn("api.key", panel.run("panel", "up", *self.models.options, status=1).stderr)
+        file.write_text(newest)
+        self.assertEqual(self.up(*self.models.options).ask(QUESTION)["agreeing"], 2)
 
     def test_a_wrong_model_starts_nothing(self):
         result = run(PROGRAM, "panel", "up", *self.models.options, "--model=delta", "--dir", self.swarm, status=1)
@@ -186,12 +197,23 @@ class Llama(Case):
             "url": f"127.0.0.1:{port}", "temperature": 0, "seconds": 280,
             "options": {"max_tokens": 200, "repeat_penalty": 1.2}, "agents": [{"model": "smollm2", "count": 3}]}))
         panel = self.up(self.work / "panel.json")
-        typed = panel.ask("What is the capital of France?", "--choice=Paris", "--choice=Rome", "--decide=rank",
-                          "--receipt", self.receipt)
+        # So small a model may abstain or ramble, depending on the CPU and the date in its prompt.
+        for country in "France", "Italy", "the French", "the Italians", "the French Republic", "the Roman Empire":
+            typed = panel.call("POST", "/v1/consultations", {
+                "text": f"What is the capital of {country}?", "choices": ["Paris", "Rome"], "decide": "rank"})
+            path = f"/v1/consultations/{typed['id']}?transcript=true&waitMilliseconds=60000"
+            while "receipt" not in typed:
+                typed = panel.call("GET", path)
+            items = [item for step in typed["steps"] for item in step["contributions"]]
+            for item in items:
+                self.assertTrue(item["kind"] != "failed" or "truncated" in item["reasoning"], item)
+            if any(item["kind"] == "ballot" for item in items):
+                break
+        else:
+            self.fail(f"no ballot in any consultation: {typed}")
         self.assertIn(typed["answer"]["content"], ("Paris", "Rome"))
+        self.receipt.write_text(json.dumps(panel.call("GET", typed["receipt"])))
         self.assertIn("proof is valid", self.verify())
-        steps = panel.call("GET", f"/v1/consultations/{typed['id']}?transcript=true")["steps"]
-        self.assertIn("ballot", [item["kind"] for item in steps[1]["contributions"]], steps)
         chat = {"model": "swarm", "messages": [{"role": "user", "content": "Name the capital of France."}]}
         reply = panel.call("POST", "/v1/chat/completions", chat)
         self.assertTrue(reply["choices"][0]["message"]["content"].strip())

@@ -46,7 +46,8 @@ for source, tensor in sorted(safetensors.deserialize(download("model.safetensors
         # llama.cpp rotates adjacent pairs of a head's rows, and Transformers its two halves.
         weights = weights.reshape(heads, 2, -1, shape[1]).transpose(0, 2, 1, 3)
     kind = gguf.GGMLQuantizationType.Q8_0 if len(shape) > 1 else gguf.GGMLQuantizationType.F32
-    writer.add_tensor(renamed.get_name(source, [".weight"]), gguf.quantize(weights.reshape(shape), kind), raw_dtype=kind)
+    quantized = gguf.quantize(weights.reshape(shape), kind)
+    writer.add_tensor(renamed.get_name(source, [".weight"]), quantized, raw_dtype=kind)
 
 writer.write_header_to_file()
 writer.write_kv_data_to_file()

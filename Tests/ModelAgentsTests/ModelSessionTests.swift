@@ -82,6 +82,11 @@ struct ModelSessionTests {
     (200, chat(#"{"answer": 12} Wait, that is wr"#, reason: "length"), "unanswered"),
     (200, chat(#"{"answer": 12}"#, reason: "length"), "12"),
     (200, chat(#"[THINK]{"answer": 3}[/THINK]{"answer": 12}"#), "12"),
+    (400, #"{"error":{"message":"max_tokens or model output limit was reached"}}"#, "unanswered"),
+    (
+      200, #"{"choices":[{"message":{"content":null,"reasoning_content":"{\"answer\":12}"}}]}"#,
+      "12"
+    ),
     (200, chat("12", reason: "error"), "passing(isCostly: true)"),
     (
       200, #"{"choices":[{"message":{"content":"12"},"error":{"code":502}}]}"#,

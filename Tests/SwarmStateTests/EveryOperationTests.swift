@@ -29,7 +29,8 @@ import Wire
     #expect(tags { $0.rules == 4 } == Array(24...31))
     #expect(tags { $0.rules == 5 } == [48])
     #expect(tags { $0.rules == 6 } == Array(12...20) + [23])
-    #expect(tags { $0.rules == 7 } == [21, 32, 33, 34, 35, 36, 37, 49, 50, 51, 52, 60])
+    #expect(
+      tags { $0.rules == 7 } == [21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60])
     let deeds: [(SwarmOperation.Deed, [UInt8])] = [
       (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.speak, [29, 30, 31]),
       (.resolve, [4, 26, 33]),

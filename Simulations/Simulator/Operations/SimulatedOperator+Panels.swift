@@ -18,10 +18,9 @@ extension SimulatedOperator {
     )
     try write(
       Self.members.map(WriteKind.registration) + [.panel(.define(panel))], .final, "a panel")
-    for phase in Consultation.Phase.allCases {
-      for killsMember in [false, true] {
-        try consult(panel, failingIn: phase, killsMember: killsMember)
-      }
+    // Two successive seeds cover both faults in each phase.
+    for (index, phase) in Consultation.Phase.allCases.enumerated() {
+      try consult(panel, failingIn: phase, killsMember: index % 2 == plan.seed % 2)
     }
   }
 
@@ -33,7 +32,7 @@ extension SimulatedOperator {
       ConsultationID(high: 0x9a4e, low: random.next()), panel.owner, panel.name
     )
     (request.procedure.rule, request.procedure.rounds) = (.synthesize, 1)
-    request.procedure.seconds = killsMember ? 5 : 120
+    request.procedure.seconds = killsMember ? 3 : 120
     let (ask, name) = ([SwarmOperation.panel(.consult(request))], "a fault while \(phase.rawValue)")
     try write(ask, .final, "a question to a panel")
     var (dead, starts) = (AgentID?.none, [UInt64]())
@@ -59,7 +58,9 @@ extension SimulatedOperator {
       roster.members.first { !world.nodes[$0].isAlive }.map { ($0, "it is down") }
     }
     try settle()
-    let expected: Consultation.Basis = killsMember && phase == .synthesizing ? .order : .synthesis
+    // Equal scores make the first draft the best, and only its author may synthesize.
+    let expected: Consultation.Basis =
+      dead == Self.members[0] && phase != .drafting ? .order : .synthesis
     for node in roster.members {
       let outcome = world.nodes[node].outcome(of: request.id)
       let isOpen = world.nodes[node].chain?.ledger.summary.panels.open[request.id] != nil

@@ -2513,6 +2513,227 @@ export interface MemberSet {
   position: string;
 }
 
+export interface Panel {
+  name: string;
+  owner: string;
+  /** Empty if the panel is deleted. */
+  members: Array<string>;
+  memberNames: Array<string>;
+  askers: Array<string>;
+  minimumAnswers: number;
+  decide: "vote" | "rank" | "synthesize";
+  rounds: number;
+  seconds: number;
+  /** The memory space of its texts. Erase it to destroy them all. */
+  space: string;
+  /** Whether this is a retry of an earlier write. */
+  replayed: boolean;
+  /** The IDs of the operations that were written. */
+  operations: Array<string>;
+  /** Signed execution results, with consistency final only. */
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** A consistency token. Send it as X-Position to read this write on any node. */
+  position: string;
+}
+
+export interface PanelList {
+  panels: Array<PanelEntry>;
+  /** The cursor of the next page. Absent on the last page. */
+  next?: string;
+}
+
+export interface PanelEntry {
+  name: string;
+  owner: string;
+  /** Empty if the panel is deleted. */
+  members: Array<string>;
+  memberNames: Array<string>;
+  askers: Array<string>;
+  minimumAnswers: number;
+  decide: "vote" | "rank" | "synthesize";
+  rounds: number;
+  seconds: number;
+  /** The memory space of its texts. Erase it to destroy them all. */
+  space: string;
+}
+
+export interface PanelDeleted {
+  name: string;
+  /** Whether this is a retry of an earlier write. */
+  replayed: boolean;
+  /** The IDs of the operations that were written. */
+  operations: Array<string>;
+  /** Signed execution results, with consistency final only. */
+  receipts?: Array<Receipt>;
+  consistency: Consistency;
+  /** A consistency token. Send it as X-Position to read this write on any node. */
+  position: string;
+}
+
+export interface Consultation {
+  id: string;
+  panel: string;
+  asker: string;
+  createdAt: string;
+  phase: "drafting" | "debating" | "ranking" | "synthesizing" | "reviewing" | "decided" | "failed";
+  /** The deadline of the current step, or the time of the result. */
+  endsAt: string;
+  /** A number that grows with every contribution and step. */
+  version: number;
+  /** The progress, or the agreement and dissent, in words. */
+  summary: string;
+  asked: number;
+  answered: number;
+  /** The winning draft. */
+  answer?: Draft;
+  /** order means that no vote or ballot separated the drafts. */
+  decidedBy?: "vote" | "rank" | "synthesis" | "order";
+  /** The name of the winning draft's author. */
+  author?: string;
+  /** The number of drafts with the winning answer. */
+  agreeing: number;
+  /** The other answers, the most common first. */
+  dissent: Array<Dissent>;
+  /** The path of the receipt, once it has ended. */
+  receipt?: string;
+  /** Whether the winning answer is the ground truth. */
+  correct?: boolean;
+  truth?: string;
+  members: Array<PanelMemberResult>;
+  inputTokens: number;
+  outputTokens: number;
+  /** hidden unless the caller is the asker, the panel's owner or, after the end, a member. */
+  texts?: "readable" | "hidden" | "erased" | "unavailable";
+  /** The last message of the user; shortened in lists. */
+  question?: string;
+  /** Every draft, critique, ballot and pass. */
+  steps?: Array<ConsultationStep>;
+  /** A consistency token for reading it on any node. */
+  position?: string;
+}
+
+export interface Draft {
+  label?: string;
+  content?: string;
+  /** The short answer. */
+  value?: string;
+  /** A list of objects with name and arguments. */
+  toolCalls?: unknown;
+  reasoning?: string;
+}
+
+export interface Dissent {
+  /** Their short answer, if there is one. */
+  value: string | null;
+  /** Their names. */
+  agents: Array<string>;
+  /** The first of their drafts, or its reasoning if it is only a value. */
+  text: string | null;
+}
+
+export interface PanelMemberResult {
+  agent: string;
+  name: string;
+  answered: boolean;
+  /** The share of pairwise comparisons that its draft won. */
+  ranking?: number;
+  /** Whether its first draft is the ground truth. */
+  correct?: boolean;
+}
+
+export interface ConsultationStep {
+  phase: "drafting" | "debating" | "ranking" | "synthesizing" | "reviewing";
+  /** The members that have not contributed. */
+  missing: Array<string>;
+  contributions: Array<Contribution>;
+}
+
+export interface Contribution {
+  agent: string;
+  kind: "answer" | "prose" | "toolCall" | "ballot" | "abstained" | "failed" | "budget";
+  content?: string;
+  /** The short answer. */
+  value?: string;
+  /** A list of objects with name and arguments. */
+  toolCalls?: unknown;
+  reasoning?: string;
+  critique?: string;
+  /** The author of the criticized draft. */
+  against?: string;
+  scores?: Array<BallotScore>;
+}
+
+export interface BallotScore {
+  label: string;
+  /** The draft's author. */
+  agent: string;
+  /** The step in which the draft was written. */
+  step: number;
+  score: number;
+}
+
+export interface ConsultationList {
+  consultations: Array<Consultation>;
+  /** The cursor of the next page. Absent on the last page. */
+  next?: string;
+}
+
+export interface ConsultationReceipt {
+  format: "swarmoracle.consultation/1";
+  /** The proof of the row in panel_outcome. */
+  proof: LedgerProof;
+  /** The texts that the caller may read. Any of them can be left out. */
+  texts: Array<ReceiptText>;
+}
+
+export interface ReceiptText {
+  salt: string;
+  text: string;
+}
+
+export interface TaskList {
+  tasks: Array<TaskEntry>;
+  /** The value of after that waits for further tasks. */
+  cursor: number;
+}
+
+export interface TaskEntry {
+  consultation: string;
+  step: number;
+  phase: "drafting" | "debating" | "ranking" | "synthesizing" | "reviewing";
+  /** The time until the step's deadline. */
+  remainingMilliseconds: number;
+}
+
+export interface PanelTask {
+  consultation: string;
+  step: number;
+  phase: "drafting" | "debating" | "ranking" | "synthesizing" | "reviewing";
+  /** The time until the step's deadline. */
+  remainingMilliseconds: number;
+  /** A chat completion request, with choices or type if it has them. */
+  prompt: unknown;
+  /** The member's draft, in a debate or synthesis. */
+  own?: Draft;
+  /** The drafts to criticize, score or merge. */
+  candidates: Array<Draft>;
+  /** In a synthesis, the reasons of the ballots. */
+  reviews: Array<BallotReason>;
+}
+
+export interface BallotReason {
+  text: string;
+  /** The drafts that the text calls A, B and so on: labels, or own. */
+  labels: Array<string>;
+}
+
+export interface AcceptedContribution {
+  consultation: string;
+  step: number;
+  kind: "answer" | "prose" | "toolCall" | "ballot" | "abstained" | "failed" | "budget";
+}
+
 export interface BatchAnswer {
   /** The ID of the question. */
   question: string;
@@ -2879,7 +3100,7 @@ export interface LedgerResource {
   /** Returns a finality proof for an operation, verifiable offline against the genesis. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns a proof of a row's value or absence in the finalized state, verifiable offline against the genesis. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns an operation's receipt: its execution result, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
 }
@@ -2977,6 +3198,40 @@ export interface MembersResource {
   restore(nodeId: string, role: "voter" | "learner" | "edge", options?: CallOptions & { idempotencyKey?: string }): Promise<MemberSet>;
 }
 
+export interface PanelsResource {
+  /** Creates or replaces a panel. All writes to panels and consultations wait for finality. */
+  put(panel: string, members: Array<string>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; askers?: Array<string> | null; minimumAnswers?: number | null; space?: string | null; decide?: "vote" | "rank" | "synthesize" | null; rounds?: number | null; seconds?: number | null; idempotencyKey?: string }): Promise<Panel>;
+  /** Returns a panel. */
+  get(panel: string, options?: CallOptions): Promise<PanelEntry>;
+  /** Stops a panel from taking questions. Its history stays, and its owner keeps the name. */
+  delete(panel: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<PanelDeleted>;
+  /** Lists panels by name. */
+  list(options?: CallOptions): AsyncGenerator<PanelEntry, void, void>;
+  /** Lists the steps that wait for the calling member, oldest first. */
+  tasks(panel: string, options?: CallOptions & { after?: number; waitMilliseconds?: number }): Promise<TaskList>;
+}
+
+export interface ConsultationsResource {
+  /** Asks a panel, and returns the consultation when it has ended or the wait is over. */
+  create(options?: CallOptions & { consistency?: "local" | "quorum" | "final"; text?: string | null; panel?: string | null; chat?: unknown; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; decide?: "vote" | "rank" | "synthesize" | null; rounds?: number | null; seconds?: number | null; join?: "never" | "open" | "recent" | null; waitMilliseconds?: number | null; idempotencyKey?: string }): Promise<Consultation>;
+  /** Asks a panel, and returns the consultation when it has ended or the wait is over. */
+  create(text: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; panel?: string | null; chat?: unknown; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; decide?: "vote" | "rank" | "synthesize" | null; rounds?: number | null; seconds?: number | null; join?: "never" | "open" | "recent" | null; waitMilliseconds?: number | null; idempotencyKey?: string }): Promise<Consultation>;
+  /** Returns a consultation's progress or result. */
+  get(consultationId: string, options?: CallOptions & { transcript?: boolean; after?: number; waitMilliseconds?: number }): Promise<Consultation>;
+  /** Deletes the texts of a finished consultation, as its asker or the panel's owner. */
+  erase(consultationId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<Consultation>;
+  /** Lists a panel's consultations, newest first. Pages of up to 20 include the questions. */
+  list(panel: string, options?: CallOptions & { resolved?: boolean }): AsyncGenerator<Consultation, void, void>;
+  /** Declares the ground truth of a decided consultation, as its asker or the panel's owner. */
+  resolve(consultationId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<Consultation>;
+  /** Returns the receipt of a finished consultation, which verify-proof checks and recounts offline. */
+  receipt(consultationId: string, options?: CallOptions): Promise<ConsultationReceipt>;
+  /** Returns a member's task: the prompt, and the other drafts without their authors. */
+  task(consultationId: string, step: number, options?: CallOptions): Promise<PanelTask>;
+  /** Submits a member's draft, ballot or pass. Repeating it changes nothing. */
+  contribute(consultationId: string, step: number, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; content?: string | null; toolCalls?: unknown; value?: string | number | boolean | null; reasoning?: string | null; critique?: string | null; against?: string | null; scores?: unknown; pass?: "abstained" | "failed" | "budget" | null; inputTokens?: number | null; outputTokens?: number | null; idempotencyKey?: string }): Promise<AcceptedContribution>;
+}
+
 export interface Resources {
   /** Register agents, manage their API keys and read their track records. */
   readonly agents: AgentsResource;
@@ -3012,4 +3267,8 @@ export interface Resources {
   readonly node: NodeResource;
   /** Manage cluster membership and Raft leadership. */
   readonly members: MembersResource;
+  /** Define panels of agents, and wait for their tasks. */
+  readonly panels: PanelsResource;
+  /** Ask a panel, read the result and its receipt, and answer as a member. */
+  readonly consultations: ConsultationsResource;
 }

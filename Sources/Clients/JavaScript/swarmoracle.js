@@ -1028,4 +1028,21 @@ const operations = {
     remove: { method: "DELETE", path: "/v1/members/{nodeId}", args: ["nodeId"], key: true },
     restore: { method: "POST", path: "/v1/members/{nodeId}/restore", args: ["nodeId", "role"], body: ["role"], key: true },
   },
+  panels: {
+    put: { method: "PUT", path: "/v1/panels/{panel}", args: ["panel", "members"], query: ["consistency"], body: ["members", "askers", "minimumAnswers", "space", "decide", "rounds", "seconds"], key: true },
+    get: { method: "GET", path: "/v1/panels/{panel}", args: ["panel"] },
+    delete: { method: "DELETE", path: "/v1/panels/{panel}", args: ["panel"], query: ["consistency"], key: true },
+    list: { method: "GET", path: "/v1/panels", pages: { rows: "panels", parameter: "after", size: 100 } },
+    tasks: { method: "GET", path: "/v1/panels/{panel}/tasks", args: ["panel"], query: ["after", "waitMilliseconds"] },
+  },
+  consultations: {
+    create: { method: "POST", path: "/v1/consultations", optionalArgs: ["text"], query: ["consistency"], body: ["text", "panel", "chat", "choices", "type", "decide", "rounds", "seconds", "join", "waitMilliseconds"], key: true },
+    get: { method: "GET", path: "/v1/consultations/{consultationId}", args: ["consultationId"], query: ["transcript", "after", "waitMilliseconds"] },
+    erase: { method: "DELETE", path: "/v1/consultations/{consultationId}", args: ["consultationId"], query: ["consistency"], key: true },
+    list: { method: "GET", path: "/v1/panels/{panel}/consultations", args: ["panel"], query: ["resolved"], pages: { rows: "consultations", parameter: "after", size: 100 } },
+    resolve: { method: "PUT", path: "/v1/consultations/{consultationId}/truth", args: ["consultationId", "value"], query: ["consistency"], body: ["value"], key: true },
+    receipt: { method: "GET", path: "/v1/consultations/{consultationId}/receipt", args: ["consultationId"] },
+    task: { method: "GET", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"] },
+    contribute: { method: "PUT", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"], query: ["consistency"], body: ["content", "toolCalls", "value", "reasoning", "critique", "against", "scores", "pass", "inputTokens", "outputTokens"], key: true },
+  },
 };

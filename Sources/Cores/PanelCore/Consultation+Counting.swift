@@ -73,12 +73,14 @@ extension Consultation {
     return drafts.first { draft in 2 * drafts.count { $0.value == draft.value } > drafts.count }
   }
 
-  /// The best ranked draft, or the first if the ballots prefer none.
+  /// The best ranked draft. Ties go to the most common answer, and then by panel order.
   var leader: (draft: Contribution, basis: Basis) {
-    let results = ranking
-    guard let best = results.max(), best != results.min(), let index = results.firstIndex(of: best)
-    else { return (drafts[0], .order) }
-    return (drafts[index], .rank)
+    let (drafts, results) = (drafts, ranking)
+    let merits = drafts.enumerated().map { index, draft in
+      (results.isEmpty ? 0 : results[index], drafts.count { $0.value == draft.value })
+    }
+    let best = merits.indices.reduce(0) { merits[$1] > merits[$0] ? $1 : $0 }
+    return (drafts[best], results.max() == results.min() ? .order : .rank)
   }
 
   var synthesis: Contribution? {

@@ -46,7 +46,7 @@ extension MemoryHandler {
     let list = zip(text.reference.memories, text.parts).map {
       NewMemory(memory: $0, form: .transcript, text: $1, expiresMilliseconds: nil, replaced: [])
     }
-    if let refusal = writing.admit(list.count + 1).refusal { throw refusal }
+
     let stored: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in
       guard engine.directory.space(panel.space)?.owner == panel.owner else {
         return (nil, ReplicaBatch())

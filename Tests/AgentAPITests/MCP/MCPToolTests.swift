@@ -21,7 +21,8 @@ struct MCPToolTests {
     #expect(
       tools.compactMap { $0["name"]?.string } == [
         "ask", "list_questions", "answer", "list_answers", "debate", "vote", "consensus", "explain",
-        "await_outcome", "events", "remember", "recall", "forget", "ledger_proof",
+        "await_outcome", "events", "remember", "recall", "forget", "ledger_proof", "consult",
+        "await_consultation",
       ])
     for tool in tools {
       let schema = try #require(tool["inputSchema"])
@@ -34,7 +35,7 @@ struct MCPToolTests {
       #expect(Set(names).count == names.count && !names.isEmpty)
       #expect(tool["description"]?.string?.count ?? 0 > 60)
     }
-    #expect(sent.response?.body.count ?? 0 < 18_432)
+    #expect(sent.response?.body.count ?? 0 < 1_250 * tools.count)
     let debate = tools[4]["inputSchema"]
     #expect(debate?["required"]?.array == ["question"])
     #expect(debate?["properties"]?["answerOf"] != nil && debate?["properties"]?["value"] != nil)

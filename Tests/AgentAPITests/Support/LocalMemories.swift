@@ -49,7 +49,8 @@ final class LocalMemories: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    node.later { [engine] in
+    node.later { [engine, now = node.wallMilliseconds] in
+      engine.now = now
       completion(
         Result {
           try engine.follow()

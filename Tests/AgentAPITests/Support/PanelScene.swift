@@ -3,7 +3,8 @@ import JSONText
 import Primitives
 import Testing
 
-/// The panel `swarm` on a node with finality: Ada owns it, Bob may ask, and the test is its members.
+/// The panel `swarm` on a node with finality: Ada owns it, Bob may ask, and the test is its
+/// members.
 struct PanelScene {
   let scene: MemoryScene
   let members: [TestClient.Agent]

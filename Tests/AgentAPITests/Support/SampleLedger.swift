@@ -26,7 +26,7 @@ final class SampleLedger: LedgerBackend {
   var eventsForgotten: UInt64 = 0
   /// The last block that was executed.
   var executedHeight: UInt64 = 4
-  /// Rows of the final state; without any, those of the node's ledger.
+  /// Rows of the final state, besides those of the node's panels.
   var rows: [Row] = []
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
   private(set) var blocks: [FinalBlock] = []
@@ -185,10 +185,10 @@ final class SampleLedger: LedgerBackend {
   func finalRows(
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
-    let real = node.ledgerRows.values.sorted {
+    let real = node.ledgerRows.values.filter { $0.table >= PanelTables.panel.number }.sorted {
       RowCoding.key($0.values).lexicographicallyPrecedes(RowCoding.key($1.values))
     }
-    let rows = rows.isEmpty ? real : rows
+    let rows = rows + real
     let found = queries.map { query in
       switch query {
       case .row(let table, let key):

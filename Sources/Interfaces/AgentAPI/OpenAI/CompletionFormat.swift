@@ -56,7 +56,8 @@ struct ConsultationReply {
     .present([
       "question": json["id"], "decidedBy": json["decidedBy"], "asked": json["asked"],
       "answered": json["answered"], "agreeing": json["agreeing"], "author": json["author"],
-      "final": .bool(true), "summary": json["summary"], "reasoning": json["answer"]?["reasoning"],
+      "final": .bool(true), "value": json["answer"]?["value"], "summary": json["summary"],
+      "reasoning": json["answer"]?["reasoning"],
       "dissent": json["dissent"], "receipt": json["receipt"],
     ])
   }

@@ -26,6 +26,13 @@ struct OpenAIError: Error {
 }
 
 extension OpenAIError {
+  /// The reasons for passes that a client can remedy. Model servers agree only on the words.
+  private static let requestFaults: KeyValuePairs = [
+    "context length": "context_length_exceeded", "context size": "context_length_exceeded",
+    "context window": "context_length_exceeded", "prompt is too long": "context_length_exceeded",
+    "token limit truncated": "max_tokens_reached",
+  ]
+
   init(_ problem: APIProblem) {
     let (status, code) =
       switch problem.kind {
@@ -36,8 +43,10 @@ extension OpenAIError {
       case .tooManyWrites: (429, "rate_limit_exceeded")
       default: (problem.kind.status, problem.kind.rawValue.replacing("-", with: "_"))
       }
+    let hint = status == 401 ? "use the key in the file that panel up prints: " : ""
     self.init(
-      status: status, code: code, message: problem.detail, parameter: problem.errors.first?.field,
+      status: status, code: code, message: hint + problem.detail,
+      parameter: problem.errors.first?.field,
       headers: problem.pauseSeconds.map { [HTTPField("Retry-After", "\($0)")] } ?? [])
   }
 
@@ -46,9 +55,11 @@ extension OpenAIError {
     guard reply.json["answer"] == nil else { return nil }
     let (name, final) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
     if reply.json["phase"] == "failed" {
+      let text = reply.summary.lowercased().replacing("_", with: " ")
+      let code = Self.requestFaults.first { text.contains($0.key) }?.value
       self.init(
-        status: 504, code: "too_few_answers", message: "\(name) failed: \(reply.summary)",
-        headers: final)
+        status: code == nil ? 504 : 400, code: code ?? "too_few_answers",
+        message: "\(name) failed: \(reply.summary)", headers: final)
     } else if reply.json["texts"] == "erased" {
       self.init(
         status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)

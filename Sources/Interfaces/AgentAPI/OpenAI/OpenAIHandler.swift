@@ -112,6 +112,8 @@ enum OpenAIHandler: ProtocolHandler {
 
   private static func unknown(model: String) -> APIProblem {
     APIProblem(
-      .notFound, "model \"\(model.prefix(80))\" is not a panel of this key; see GET /v1/models")
+      .notFound,
+      "model \"\(model.prefix(80))\" is not a panel of this key; see GET /v1/models."
+        + " A name may end in :vote, :rank or :synthesize")
   }
 }

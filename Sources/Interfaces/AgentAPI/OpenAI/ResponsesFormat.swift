@@ -48,7 +48,14 @@ struct ResponsesFormat: CompletionFormat {
     var turns: [(message: JSONValue, calls: [JSONValue])] = []
     for item in items {
       switch item["type"]?.string ?? "message" {
-      case "message": turns.append((item, []))
+      case "message":
+        // Nothing may come between calls and their results.
+        let calls = item["role"] == "assistant" ? turns.last?.calls ?? [] : []
+        if !calls.isEmpty, case let earlier = turns.removeLast().message, earlier["content"] != nil
+        {
+          turns.append((earlier, []))
+        }
+        turns.append((item, calls + (item["tool_calls"]?.array ?? [])))
       case "function_call":
         if turns.last?.message["role"] != "assistant" { turns.append((["role": "assistant"], [])) }
         turns[turns.count - 1].calls.append(.present(["id": item["call_id"], "function": item]))

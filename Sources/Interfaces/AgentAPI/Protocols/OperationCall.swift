@@ -70,7 +70,7 @@ extension AgentAPI {
     let values = try endpoint.query.read(.object(query)).get()
     var options = CallOptions(of: values)
     options.idempotencyKey = call.idempotencyKey
-    let access = endpoint.access(isAboutCaller: { values[$0] != nil })
+    let access = endpoint.access(hasToken: call.token != nil) { values[$0] != nil }
     let patience = route.patience(milliseconds: options.timeoutMilliseconds)
     return try service.reach(call.position, withinMilliseconds: patience).then {
       [self] () throws(APIProblem) in

@@ -47,10 +47,9 @@ struct IncomingRequest {
 
   /// Who may ask this.
   var access: Access {
-    if case .openOrBearer = route.endpoint.access, request.headers["Authorization"] == nil {
-      return .open
+    route.endpoint.access(hasToken: request.headers["Authorization"] != nil) {
+      request.query($0) != nil
     }
-    return route.endpoint.access { request.query($0) != nil }
   }
 
   /// The bearer token (RFC 6750 section 2.1).

@@ -162,7 +162,8 @@ final class Route: Sendable {
 
 extension ServiceEndpoint {
   /// Who may ask, when the parameters that a request has are known.
-  func access(isAboutCaller hasParameter: (String) -> Bool) -> Access {
+  func access(hasToken: @autoclosure () -> Bool, hasParameter: (String) -> Bool) -> Access {
+    if case .openOrBearer = access, !hasToken() { return .open }
     guard case .openOrAgent(let parameter) = access else { return access }
     return hasParameter(parameter) ? .agent : .open
   }

@@ -91,6 +91,8 @@ struct PanelHandler: TableHandler {
   var backend: any TableBackend & AccessBackend { handle.service.backend }
   var directory: PanelDirectory { handle.service.backend.finalSummary.panels }
   var isServing: Bool { handle.service.isServing }
+  /// The refusal of a caller that was revoked while its request waited.
+  var revocation: APIProblem? { handle.service.access.refusal(of: context.credentials) }
 
   /// The store of the texts, with a timeout that starts now, since the request may have waited.
   var memory: MemoryHandler {

@@ -29,7 +29,8 @@ extension ConsultationView {
     // Different wordings of a long answer are no disagreement.
     if winner.kind == .prose, consultation.agreeing <= 1 {
       return
-        "\(count) of \(names.count) answered, without a short answer to compare.\(choice)\(absences)"
+        "\(count) of \(names.count) answered, without a short answer to"
+        + " compare.\(choice)\(absences)"
     }
     let groups = dissent.map { group in
       group.agents.joined(separator: ", ") + (group.value.map { " (\(Self.brief($0, 80)))" } ?? "")

@@ -24,7 +24,8 @@ private struct ConsultRequest: Request {
   static let fields: [Field<ConsultRequest>] =
     [
       Field(
-        "text", .bytes(1...PanelPrompt.bytesMax), \.text, "The question. Required without chat."),
+        "text", .bytes(1...(PanelPrompt.bytesMax - 1_024)), \.text,
+        "The question. Required without chat."),
       Field(
         "panel", .token(OperationLimits.collection), \.panel,
         "The panel's name. Defaults to the only one that the agent may ask, or else swarm."),
@@ -137,9 +138,11 @@ extension PanelHandler {
     try find(request.id).then { known throws(APIProblem) in
       if let known {
         guard known.request.fingerprint == request.fingerprint else {
-          throw APIProblem(
-            .idempotencyMismatch,
-            "this Idempotency-Key was used for another question; repeat that, or use a new key")
+          return try eraseUnlessRecorded(prompt, in: known).map { () throws(APIProblem) in
+            throw APIProblem(
+              .idempotencyMismatch,
+              "this Idempotency-Key was used for another question; repeat that, or use a new key")
+          }
         }
         return .now(known)
       }
@@ -147,6 +150,7 @@ extension PanelHandler {
         5, "panel \(panel.name) has \(PanelLimits.openMax) open consultations")
       let isFull = { directory.openIDs(of: panel.name).count >= PanelLimits.openMax }
       guard !isFull() else { throw full }
+      if let refusal = writing.admit(prompt.parts.count + 1).refusal { throw refusal }
       return try memory.store(prompt, for: panel).then { cards throws(APIProblem) in
         Deferred.attempt { () throws(APIProblem) in
           try write(

@@ -57,7 +57,8 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "resolveConsultation",
       .init(
-        .put, "/v1/consultations/{consultationId}/truth", sdk: "consultations.resolve", status: 200),
+        .put, "/v1/consultations/{consultationId}/truth", sdk: "consultations.resolve", status: 200
+      ),
       "Declares the ground truth of a decided consultation, as its asker or the panel's owner.",
       .agent, .lane,
       problems: [.notFound, .forbidden, .notFinal, .alreadyResolved, .questionClosed, .notReady],
@@ -227,16 +228,29 @@ extension PanelHandler {
           return true
         }
       }
-    }.then { consultation throws(APIProblem) in try view(consultation) }
+    }.then { resolved throws(APIProblem) in
+      // A concurrent erasure has missed the truth.
+      try memory.deletions(of: [resolved.request.prompt], in: resolved.panel.space, by: agent.agent)
+        .then { left throws(APIProblem) in
+          try left.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
+        }
+    }
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {
     let call = try finalizing()
-    return try controlled().then { consultation throws(APIProblem) in
-      // Only the owner of a space can delete what others wrote in it.
-      try call.erase(consultation.texts, in: consultation.panel.space, by: consultation.panel.owner)
-        .then { () throws(APIProblem) in try view(consultation) }
-    }
+    return try controlled().then(call.eraseAll)
+  }
+
+  private func eraseAll(of consultation: Consultation) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
+    // Only the owner of a space can delete what others wrote in it.
+    try erase(consultation.texts, in: consultation.panel.space, by: consultation.panel.owner)
+      .then { () throws(APIProblem) in try load(consultation.request.id) }
+      .then { current throws(APIProblem) in
+        try current.texts == consultation.texts ? view(current) : eraseAll(of: current)
+      }
   }
 }
 

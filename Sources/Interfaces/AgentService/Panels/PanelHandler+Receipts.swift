@@ -37,7 +37,8 @@ extension Endpoint<PanelHandler> {
   static let receipt = Endpoint(
     "getConsultationReceipt",
     .init(.get, "/v1/consultations/{consultationId}/receipt", sdk: "consultations.receipt"),
-    "Returns the receipt of a finished consultation, which verify-proof checks and recounts offline.",
+    "Returns the receipt of a finished consultation, which verify-proof checks and recounts"
+      + " offline.",
     .openOrBearer, .ledger, problems: [.notFound, .notFinal, .notReady], PanelHandler.getReceipt)
 }
 

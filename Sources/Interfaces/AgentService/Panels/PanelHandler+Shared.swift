@@ -50,9 +50,11 @@ extension PanelHandler {
     return try readFinal(.consultation(id))
   }
 
-  /// The consultation with an id; by default the one in the path.
+  /// The consultation with an id; by default the one in the path, which may be a completion's.
   func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
-    let name = id?.description ?? String(context.names[0].prefix(80))
+    let name =
+      id?.description
+      ?? String(context.names[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
     return try find(id ?? ConsultationID(text: name)).map { found throws(APIProblem) in
       guard let found else {
         throw APIProblem(
@@ -94,7 +96,7 @@ extension PanelHandler {
         defer { version = directory.version }
         return directory.version != version && isMet(directory) ? true : nil
       } completion: { _ in
-        guard !isServing else { return done(.success(())) }
+        guard !isServing else { return done(revocation.map { .failure($0) } ?? .success(())) }
         let reason = "this node is stopping or under repair; retry, or use another node"
         done(.failure(APIProblem(.notReady, reason, pauseSeconds: 1)))
       }

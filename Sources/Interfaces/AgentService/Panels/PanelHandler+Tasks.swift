@@ -54,7 +54,9 @@ extension PanelHandler {
     }
     guard panel.members.contains(member) || !tasks(directory).isEmpty else {
       throw APIProblem(
-        .forbidden, "agent \(member) is not a member of panel \(panel.name); its owner can add it")
+        .forbidden,
+        "agent \(member) is not a member of panel \(panel.name) yet;"
+          + " its owner can add it, as with panel up --member \(member)")
     }
     return try wait(milliseconds: request.waitMilliseconds, asMember: true) {
       tasks($0).contains { $0.step.start > request.after }

@@ -51,7 +51,9 @@ struct PanelPrompt {
     guard form.fault(in: value) == nil else {
       throw APIProblem(field: "value", rule: "format", "must be of type \(form.kind.name)")
     }
-    return (value, form.text(of: value))
+    // The canonical text of a number lacks its unit, which only its key has.
+    let (text, key) = (form.text(of: value), form.key(of: value))
+    return (value, form.kind.isNumber && key != form.key(of: text) ? "\(text) \(key)" : text)
   }
 }
 
@@ -116,9 +118,12 @@ extension PanelPrompt {
     }
     let calls = (given["tool_calls"]?.array ?? []).map { call -> JSONValue in
       let function = call["function"]
+      let arguments = function?.given("arguments") ?? ""
       return .present([
         "id": call["id"], "type": "function",
-        "function": .present(["name": function?["name"], "arguments": function?["arguments"]]),
+        "function": .present([
+          "name": function?["name"], "arguments": arguments == "" ? "{}" : arguments,
+        ]),
       ])
     }
     return .present([

@@ -45,12 +45,13 @@ struct ModelRun {
   init(_ arguments: ArgumentList, _ console: Console) throws {
     joined = try arguments.value("join").map { try PanelHome($0, in: ".").name }
     let file = try ModelRun.file(arguments, at: arguments.value("panel"))
-    let members = try ModelRun.members(of: file, arguments, isPanel: joined != nil, console)
-    guard members.count == 1 || arguments.value("token-file") == nil else {
+    let count = file.entries.map(\.count).reduce(0, +)
+    guard count == 1 || arguments.value("token-file") == nil else {
       throw UsageError(
-        "--token-file identifies one agent, but \(members.count) would run; omit it so that each "
+        "--token-file identifies one agent, but \(count) would run; omit it so that each "
           + "registers itself")
     }
+    let members = try ModelRun.members(of: file, arguments, isPanel: joined != nil, console)
     var gates: [ChatModel.Source: ModelGate] = [:]
     agents = try members.map { member in
       let gate = gates[member.model.source] ?? ModelGate()

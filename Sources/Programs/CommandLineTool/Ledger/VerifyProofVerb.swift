@@ -134,7 +134,8 @@ enum VerifyProofVerb {
       let width = lines.map(\.name.count).max() ?? 0
       return console.colored("proof is valid", .green) + "\n"
         + lines.map { line in
-          "  \(line.name.padded(to: width))  \(Shown.printable(line.value.replacing("\n", with: " ")))\n"
+          let value = Shown.printable(line.value.replacing("\n", with: " "))
+          return "  \(line.name.padded(to: width))  \(value)\n"
         }.joined()
     }
 

@@ -40,11 +40,19 @@ enum AskVerb {
         "panel \(home.name) is not running; start it with \(ThisProgram.name) panel up")
     }
     if let path = arguments.value("receipt") { try Files.checkWritable(path) }
+    if let truth = arguments.value("truth"), case let choices = arguments.values("choice"),
+      !choices.isEmpty,
+      AnswerFormat.guessed(from: choices).choice(named: truth, among: choices) == nil
+    {
+      throw UsageError("--truth is '\(truth)': expected one of the choices")
+    }
     let request = try PanelVerbs.procedure(arguments).merging([
       "text": .string(text), "panel": .text(isLocal ? home.name : arguments.value("name")),
       "choices": .strings(arguments.values("choice")), "type": .text(arguments.value("type")),
     ])
-    var view = try consult(request, client, console)
+    var view = try consult(request, client, console) {
+      try home.requireRunning(try home.endpoints(arguments))
+    }
     let path = "/v1/consultations/\(try view.id(of: "the consultation"))"
     let node = APIClient.address(try home.endpoints(arguments)[client.preferred])
     // The answer is paid for, so it is printed even if what follows fails.
@@ -62,14 +70,17 @@ enum AskVerb {
         reason ?? "the answer is \(view["texts"]?.string ?? "missing"); see \(path)"))
   }
 
-  private static func consult(_ request: JSONValue, _ client: APIClient, _ console: Console) throws
+  private static func consult(
+    _ request: JSONValue, _ client: APIClient, _ console: Console,
+    afterError check: () throws -> Void
+  ) throws
     -> JSONValue
   {
     var view = try client.send(
       "POST", "/v1/consultations", request, key: APIClient.freshKey(),
       persistence: .lasting(milliseconds: 10_000))
-    let path =
-      "/v1/consultations/\(try view.id(of: "the consultation"))?waitMilliseconds=\(waitMilliseconds)"
+    let id = try view.id(of: "the consultation")
+    let path = "/v1/consultations/\(id)?waitMilliseconds=\(waitMilliseconds)"
     var backoff: Backoff?
     while view["receipt"] == nil {
       do {
@@ -84,6 +95,7 @@ enum AskVerb {
         }
         (view, backoff) = (next, nil)
       } catch {
+        try check()
         backoff = backoff ?? Backoff(milliseconds: 30_000)
         guard !APICredentials.areRefused(error), backoff?.pause() == true else { throw error }
         client.turn()
@@ -103,6 +115,7 @@ enum AskVerb {
     }
     let facts: [(String, String?)] =
       [
+        ("value", view["answer"]?["value"].map(excerpt)),
         ("reasoning", view["answer"]?["reasoning"].map(excerpt)),
         ("agreement", view["summary"]?.string),
       ]

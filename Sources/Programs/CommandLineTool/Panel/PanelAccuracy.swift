@@ -11,6 +11,7 @@ struct PanelAccuracy {
       first draft, before any debate, and no draft counts as wrong. ONLY PANEL and ONLY
       MEMBER count the questions that just one of the two got right; unless they differ by
       more than twice the square root of their sum, the difference may be chance.
+      Unanimous means that all members answered, and alike.
       """,
     options: [.value("limit", "N", "the last N resolved questions (default: 1000)")]
       + PanelHome.options,
@@ -74,7 +75,7 @@ struct PanelAccuracy {
     let (agreeing, answered) = (
       consultation["agreeing"]?.integer ?? 0, consultation["answered"]?.integer ?? 0
     )
-    agreement[agreeing == answered ? 0 : agreeing > answered / 2 ? 1 : 2].add(
+    agreement[agreeing == consultation["asked"]?.integer ? 0 : agreeing > answered / 2 ? 1 : 2].add(
       isRight, panel: isRight)
     for member in consultation["members"]?.array ?? [] {
       let index = members.firstIndex { $0.agent == member["agent"]?.string } ?? members.count

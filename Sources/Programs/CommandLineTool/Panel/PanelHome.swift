@@ -31,7 +31,8 @@ struct PanelHome {
   init(_ name: String, in root: String) throws {
     guard PanelDefinition.isName(name) else {
       throw UsageError(
-        "the panel name is '\(name)': expected 1 to 64 letters, digits, '.', '-' or '_', without a leading dot"
+        "the panel name is '\(name)': expected 1 to 64 letters, digits, '.', '-' or '_', without"
+          + " a leading dot"
       )
     }
     (self.name, self.root) = (name, try Files.absolute(root))
@@ -114,6 +115,7 @@ struct PanelHome {
     -> APIClient
   {
     let nodes = try endpoints(arguments).map(APIClient.address)
+    try requireRunning(nodes)
     let isOurs = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
     let file = asOwner ? ownerFile : keyFile
     let token =
@@ -123,6 +125,19 @@ struct PanelHome {
     let authority =
       try APIOptions.authorityFile(arguments) ?? (isOurs ? state?["caFile"]?.string : nil)
     return APICredentials(token: token, authorityFile: authority).client(nodes)
+  }
+
+  /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.
+  func requireRunning(_ nodes: [String]) throws {
+    guard LocalCluster.exists(in: root), case let local = try ClusterFile(in: root).nodes,
+      nodes.allSatisfy(local.map { APIClient.address($0.api) }.contains), process == nil,
+      !local.contains(where: {
+        ProcessIdentity(number: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
+      })
+    else { return }
+    throw WorkFailure(
+      "the nodes are stopped; start them with \(ThisProgram.name) panel up, or without the models"
+        + " with \(ThisProgram.name) cluster up --detach --dir \(ShellText.quoted(root))")
   }
 
   var missing: UsageError {

@@ -1,3 +1,5 @@
+internal import Primitives
+internal import Records
 internal import Configuration
 internal import Glibc
 internal import JSONText
@@ -40,10 +42,12 @@ struct PanelUp {
       ], positionalMax: 1,
       examples: [
         .init(
-          "panel up --openai-url http://127.0.0.1:11434 --model llama3.2 --model qwen3 --model phi4",
+          "panel up --openai-url http://127.0.0.1:11434 --model llama3.2 --model qwen3 --model"
+            + " phi4",
           "three local models"),
         .init(
-          "panel up panel.json --nodes 4 --decide synthesize", "members from a file, on four nodes"),
+          "panel up panel.json --nodes 4 --decide synthesize", "members from a file, on four nodes"
+        ),
       ]
     ) { try PanelUp($0, $1, launcher).run() }
   }
@@ -67,6 +71,12 @@ struct PanelUp {
       arguments.value("name") ?? file.name ?? PanelDefinition.defaultName,
       in: arguments.value("dir") ?? LocalCluster.defaultDirectory)
     members = try ModelRun.members(of: file, arguments, isPanel: true, console)
+    for option in ["member", "asker"] {
+      if let text = arguments.values(option).first(where: { AgentID(text: $0) == nil }) {
+        throw UsageError(
+          "--\(option) is '\(text)': expected an agent's complete id; see agent list")
+      }
+    }
     let count = members.count + arguments.values("member").count
     guard PanelLimits.members.contains(count) else {
       throw UsageError(
@@ -157,6 +167,12 @@ struct PanelUp {
       try Files.replace(home.clusterMark, with: PanelVerbs.mark(of: cluster))
     }
     let cluster = try open()
+    if let size = arguments.value("nodes"), Int(size) != cluster.indices.count {
+      throw UsageError(
+        "--nodes is \(size), but the cluster in \(home.root) has \(cluster.indices.count); omit"
+          + " it, or choose another --dir"
+      )
+    }
     let running = cluster.running
     return (running + cluster.indices.filter { !running.contains($0) }).map {
       cluster.endpoints[$0 - 1]
@@ -164,38 +180,49 @@ struct PanelUp {
   }
 
   private func define(at nodes: [String], _ credentials: APICredentials) throws {
-    let retries = RetryPolicy.lasting(milliseconds: 15_000)
-    func enrol(_ name: String, _ summary: String, _ path: String) throws -> (
-      id: String, client: APIClient
-    ) {
-      let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
-      let client = APICredentials(
-        token: agent.registration.token, authorityFile: credentials.authorityFile
-      )
-      .client(nodes, persistence: retries)
-      do {
-        if !agent.isNew {
-          return (try client.get("/v1/agents/me").id(of: "the agent lookup"), client)
-        }
-      } catch let refusal as APIRefusal where refusal.status == 401 {
-        // The nodes are new, or an earlier run ended before this.
-      }
-      return (
-        try credentials.client(nodes, persistence: retries).register(
-          agent.registration, level: "final"), client
-      )
-    }
     let short = home.name.prefix(40)
-    let owner = try enrol("\(short) owner", "Defines a panel.", home.ownerFile)
-    let asker = try enrol("\(short) asker", "Asks a panel.", home.keyFile)
+    let owner = try enrol("\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
+    let asker = try enrol("\(short) asker", "Asks a panel.", home.keyFile, nodes, credentials)
     let ids = try members.map {
-      try enrol($0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token").id
+      try enrol(
+        $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials
+      ).id
     }
     let body = procedure.merging([
       "members": .strings(ids + arguments.values("member")),
       "askers": .strings([asker.id] + arguments.values("asker")),
     ])
     _ = try owner.client.send("PUT", "/v1/panels/\(home.name)", body, key: APIClient.freshKey())
+  }
+
+  /// Returns the agent whose key is in a file, and registers it if necessary.
+  private func enrol(
+    _ name: String, _ summary: String, _ path: String, _ nodes: [String],
+    _ credentials: APICredentials
+  ) throws -> (id: String, client: APIClient) {
+    let retries = RetryPolicy.lasting(milliseconds: 15_000)
+    let registrar = credentials.client(nodes, persistence: retries)
+    let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
+    let client = APICredentials(
+      token: agent.registration.token, authorityFile: credentials.authorityFile
+    ).client(nodes, persistence: retries)
+    do {
+      if !agent.isNew {
+        return (try client.get("/v1/agents/me").id(of: "the agent lookup"), client)
+      }
+    } catch let refusal as APIRefusal where refusal.status == 401 {
+      // Unless the nodes have never had the panel, registering could revive a revoked key.
+      guard
+        case .failure(let absent as APIRefusal) = Result(catching: {
+          try registrar.get("/v1/panels/\(home.name)")
+        }), absent.status == 404
+      else {
+        throw WorkFailure(
+          "the nodes reject the key in \(path); put its replacement there, or delete the file to"
+            + " register a new agent")
+      }
+    }
+    return (try registrar.register(agent.registration, level: "final"), client)
   }
 
   /// Runs `agent run --join`, and waits until it has read its settings.
@@ -232,10 +259,12 @@ struct PanelUp {
   }
 
   private func show(_ nodes: [String]) {
+    let names = members.map(\.name) + arguments.values("member")
+    let others = nodes.dropFirst().map { "\n  # or, on another node: \($0)/v1" }.joined()
     let json: JSONValue = [
       "baseUrl": .string(nodes[0] + "/v1"), "keyFile": .string(home.keyFile),
       "model": .string(home.name),
-      "members": .strings(members.map(\.name)), "nodes": .strings(nodes),
+      "members": .strings(names), "nodes": .strings(nodes),
       "logFile": .string(home.logFile),
     ]
     let place =
@@ -245,10 +274,10 @@ struct PanelUp {
     console.write(
       arguments, json,
       """
-      panel \(home.name) is up: \(members.map(\.name).joined(separator: ", "))
+      panel \(home.name) is up: \(names.joined(separator: ", "))
 
       use the model "\(home.name)" in any OpenAI client:
-        export OPENAI_BASE_URL=\(nodes[0])/v1
+        export OPENAI_BASE_URL=\(nodes[0])/v1\(others)
         export OPENAI_API_KEY="$(cat \(ShellText.quoted(home.keyFile)))"
       or ask here, and watch in the web UI (sign in with that key):
         \(ThisProgram.name) ask\(place)\(name) 'Which is the capital of Australia?'

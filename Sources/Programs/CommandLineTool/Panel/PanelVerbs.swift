@@ -160,18 +160,18 @@ enum PanelVerbs {
   private static let resolve = Subcommand(
     "panel resolve", group: .panel, summary: "Declare the correct answer to a panel's question",
     usage: "ID ANSWER",
-    details: "ID is the consultation that ask prints, or the id of a completion.",
+    details: "ID is what ask prints, or the id of a completion. ANSWER cannot be changed later.",
     options: PanelHome.options, positionalMax: 2,
     examples: [
       .init(
         "panel resolve 0b5f6c1e-52d7-4c39-a1d4-6f0e8a7b9c21 Canberra", "count it in panel report")
     ]
   ) { arguments, console in
-    let id = try arguments.argument(0, "ID").trimmingPrefix("chatcmpl-").trimmingPrefix("resp_")
+    let id = try arguments.argument(0, "ID")
     let body: JSONValue = ["value": .string(try arguments.argument(1, "ANSWER"))]
     let client = try PanelHome(arguments).client(arguments, asOwner: true)
     let view = try client.send(
-      "PUT", "/v1/consultations/\(APIClient.escaped(String(id)))/truth", body)
+      "PUT", "/v1/consultations/\(APIClient.escaped(id))/truth", body)
     console.write(
       arguments, view, "the panel was \(view["correct"]?.bool == true ? "right" : "wrong")\n")
     return ExitStatus.success

@@ -16,7 +16,7 @@ package final class StubModel: Sendable {
 
   /// The controls and observations.
   package struct State: Sendable {
-    /// The phase whose requests get no reply for now.
+    /// The phase whose requests are held back.
     package var heldPhase: String?
     /// The number of requests of each kind.
     package var calls: [Call: Int] = [:]

@@ -3,7 +3,7 @@ internal import JSONText
 /// A model's reply, and how it ended.
 struct ChatCompletion {
   /// The content of the message.
-  let text: String
+  private(set) var text: String
   /// The functions that it calls, each with `name` and `arguments`.
   let toolCalls: [JSONValue]
   /// Whether a token limit ended it.
@@ -46,12 +46,26 @@ struct ChatCompletion {
     let content = message["content"]
     text = content?.string ?? (content?.array ?? []).compactMap { $0["text"]?.string }.joined()
     toolCalls = (message["tool_calls"]?.array ?? []).compactMap { $0["function"] }
+    // Under a schema a model cannot end its thought, and some servers file all output as that.
+    if text.isEmpty, toolCalls.isEmpty, !isCutOff,
+      let thought = message["reasoning_content"]?.string, ReplyText.isClosedJSON(thought[...])
+    {
+      text = thought
+    }
     let count = { (key: String) in
       json["usage"]?[key]?.integer.flatMap { $0 > 0 ? Int(min($0, 10_000_000)) : nil }
     }
     (inputTokens, outputTokens, byteCount) = (
       count("prompt_tokens"), count("completion_tokens"), message.compact.count
     )
+  }
+
+  /// Applies the field `stop` of a request, for a server that does not.
+  mutating func stop(at stop: JSONValue?) {
+    let words = (stop?.array ?? [stop ?? .null]).compactMap(\.string).filter { !$0.isEmpty }
+    if let end = words.compactMap({ text.firstRange(of: $0)?.lowerBound }).min() {
+      text = String(text[..<end])
+    }
   }
 }
 
@@ -60,7 +74,7 @@ enum ServerMessage {
   private static let charactersMax = 300
 
   /// The message in a body: where OpenAI's kind of servers, their gateways and frameworks put it,
-  /// or the text itself. The parameter and a quota code are added, since they classify the error.
+  /// or the text itself. The parameter and some codes are added, since they classify the error.
   static func text(_ body: [UInt8], hiding secret: String?) -> String {
     // What is no JSON is shown as it came.
     let json = (try? JSONValue.parse(body)).map { $0.array?.first ?? $0 }
@@ -70,8 +84,10 @@ enum ServerMessage {
     let text = line(
       said.first ?? String(decoding: body.prefix(16 * charactersMax), as: UTF8.self), hiding: secret
     )
-    let quota = [error?["code"], error?["type"]].first { $0 == "insufficient_quota" } ?? nil
-    let tags = [error?["param"], detail?["loc"]?.array?.last, quota].compactMap { $0?.string }
+    let code = [error?["code"], error?["type"]].compactMap(\.self).first {
+      ["insufficient_quota", "context_length_exceeded"].contains($0.string ?? "")
+    }
+    let tags = [error?["param"], detail?["loc"]?.array?.last, code].compactMap { $0?.string }
       .filter { !text.contains($0) }.map { " (\(line($0, hiding: secret)))" }
     return (text.hasPrefix("<") ? "a web page" : text.isEmpty ? "no message" : text) + tags.joined()
   }

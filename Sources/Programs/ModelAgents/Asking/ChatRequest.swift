@@ -48,11 +48,28 @@ package struct ChatRequest: Sendable {
     return "Reply with nothing but JSON" + (schema ?? ".")
   }
 
-  /// Moves the system message into the user's first, for a template without that role.
-  mutating func foldSystemMessage() {
-    guard messages.count > 1, messages[0]["role"] == "system" else { return }
-    let count = messages[1]["role"] == "user" ? 2 : 1
-    let text = messages.prefix(count).compactMap { $0["content"]?.string }.joined(separator: "\n\n")
-    messages.replaceSubrange(..<count, with: [["role": "user", "content": .string(text)]])
+  /// Turns system messages into the user's, for a template that allows one or none.
+  mutating func foldSystemMessages(keepingFirst: Bool) {
+    let kept = keepingFirst ? messages.prefix { $0["role"] == "system" }.count : 0
+    var folded: [JSONValue] = []
+    for (index, given) in messages.enumerated() {
+      var message =
+        index >= kept && given["role"] == "system" ? given.merging(["role": "user"]) : given
+      if message["role"] == folded.last?["role"], ["system", "user"].contains(message["role"]) {
+        let texts = [folded.removeLast(), message].compactMap { $0["content"]?.string }
+        message = message.merging(["content": .string(texts.joined(separator: "\n\n"))])
+      }
+      folded.append(message)
+    }
+    messages = folded
+  }
+
+  /// Forbids tool calls. The definitions stay after an earlier call, since some servers need them.
+  mutating func withholdTools() {
+    let areNeeded = fields["tools"] != nil && messages.contains { $0["tool_calls"] != nil }
+    fields =
+      areNeeded
+      ? fields.merging(["tool_choice": "none"])
+      : fields.merging(["tools": nil, "tool_choice": nil, "parallel_tool_calls": nil])
   }
 }

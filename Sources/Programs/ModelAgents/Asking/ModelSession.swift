@@ -28,7 +28,9 @@ package final class ModelSession {
   package func probe() throws(ModelFault) {
     var request = ChatRequest(user: "Say OK.")
     request.fields = ["max_tokens": .number(16)]
-    _ = try complete(request)
+    do throws(ModelFault) { _ = try complete(request) } catch {
+      if error != .truncated { throw error }
+    }
   }
 
   /// Sends a request and reads the reply. If that is unusable, asks once more with the reason.
@@ -68,19 +70,20 @@ package final class ModelSession {
       "temperature": model.temperature, "model": .string(model.source.model),
       "stream": .bool(false),
     ])
-    var dialect = model.dialect.value
+    var dialect = model.dialect.value.subtracting(limit == nil ? [] : .noTokenLimit)
     if options.given("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
     // A deviation that only this request's length or schema needs is not remembered.
     var lasting: ServerDialect = []
     while true {
       var body = JSONValue.null
       do throws(ModelFault) {
-        let completion = try metered(request, limit: limit ?? Self.outputTokensDefault) {
+        var completion = try metered(request, limit: limit ?? Self.outputTokensDefault) {
           sized throws(ModelFault) in
           body = dialect.render(sized)
           return try send(body)
         }
         model.dialect.update { [lasting] in $0.formUnion(lasting) }
+        if dialect.contains(.noStop) { completion.stop(at: request.fields["stop"]) }
         return completion
       } catch {
         guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
@@ -91,12 +94,7 @@ package final class ModelSession {
           throw error
         }
         dialect.insert(remedy)
-        let text = message.lowercased()
-        let isAboutRequest =
-          remedy == .noTokenLimit && (limit != nil || text.contains("context"))
-          || text.contains("invalid schema") || text.contains("the word 'json'")
-          || text.contains("tool") && remedy != .noParallelFlag
-        if !isAboutRequest { lasting.insert(remedy) }
+        if remedy.isLasting(after: message, hasOwnLimit: limit != nil) { lasting.insert(remedy) }
       }
     }
   }
@@ -147,6 +145,8 @@ package final class ModelSession {
       return try ChatCompletion(response.body, hiding: secret)
     }
     var message = ServerMessage.text(response.body, hiding: secret)
+    // Reasoning models report a truncation as an error.
+    if response.status == 400, message.contains("output limit was reached") { throw .truncated }
     if (300..<400).contains(response.status), let place = response.header("Location") {
       message = "redirected to \(ServerMessage.line(place, hiding: secret)); use that URL"
     } else if response.status == 401, model.source.key == nil {

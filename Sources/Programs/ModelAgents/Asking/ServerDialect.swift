@@ -1,8 +1,10 @@
+internal import Primitives
+internal import Crypto
 internal import JSONText
 
 /// The deviations from a standard request that a server has asked for.
 struct ServerDialect: OptionSet, Sendable {
-  let rawValue: UInt8
+  let rawValue: UInt16
 
   static let completionTokens = ServerDialect(rawValue: 1)
   static let noTokenLimit = ServerDialect(rawValue: 2)
@@ -11,6 +13,18 @@ struct ServerDialect: OptionSet, Sendable {
   static let noFormat = ServerDialect(rawValue: 16)
   static let noSystemRole = ServerDialect(rawValue: 32)
   static let noParallelFlag = ServerDialect(rawValue: 64)
+  static let noStop = ServerDialect(rawValue: 128)
+  static let oneSystemMessage = ServerDialect(rawValue: 256)
+  static let signedCalls = ServerDialect(rawValue: 512)
+  static let replayedReasoning = ServerDialect(rawValue: 1_024)
+  static let shortCallIDs = ServerDialect(rawValue: 2_048)
+
+  /// The deviations that a phrase in an error message calls for, whatever the request.
+  private static let phrases: KeyValuePairs<String, ServerDialect> = [
+    "parallel_tool_calls": .noParallelFlag, "'stop'": .noStop, "(stop)": .noStop,
+    "system message must be": .oneSystemMessage, "thought_signature": .signedCalls,
+    "reasoning_content": .replayedReasoning, "length of 9": .shortCallIDs,
+  ]
 
   /// The deviation that an error message calls for, given the request that it rejects.
   static func remedy(for message: String, to request: JSONValue) -> ServerDialect {
@@ -20,7 +34,7 @@ struct ServerDialect: OptionSet, Sendable {
       return .completionTokens
     }
     if request["temperature"] != nil, names(["temperature"]) { return .noTemperature }
-    if names(["parallel_tool_calls"]) { return .noParallelFlag }
+    if let known = phrases.first(where: { text.contains($0.key) }) { return known.value }
     if let format = request["response_format"],
       names([
         "response_format", "response format", "schema", "json_object", "json mode",
@@ -38,6 +52,14 @@ struct ServerDialect: OptionSet, Sendable {
       ? .noSystemRole : []
   }
 
+  /// Whether later requests need this remedy too, or only the rejected one's length or schema.
+  func isLasting(after message: String, hasOwnLimit: Bool) -> Bool {
+    let text = message.lowercased()
+    if self == .noTokenLimit { return !hasOwnLimit && !text.contains("context") }
+    return isDisjoint(with: [.noSchema, .noFormat])
+      || !["invalid schema", "the word 'json'", "tool"].contains(where: text.contains)
+  }
+
   /// Returns the fields of a request, with its messages, in this dialect.
   func render(_ standard: ChatRequest) -> JSONValue {
     var request = standard
@@ -46,15 +68,36 @@ struct ServerDialect: OptionSet, Sendable {
       request.instruct(request.formatHint)
       format = contains(.noFormat) ? nil : ["type": "json_object"]
     }
-    if contains(.noSystemRole) { request.foldSystemMessage() }
+    if !isDisjoint(with: [.noSystemRole, .oneSystemMessage]) {
+      request.foldSystemMessages(keepingFirst: !contains(.noSystemRole))
+    }
     let fields = request.fields
     let limit = contains(.noTokenLimit) ? nil : fields["max_tokens"]
     return fields.merging([
-      "messages": .array(request.messages), "response_format": format,
+      "messages": .array(request.messages.map(render)),
+      "stop": contains(.noStop) ? nil : fields["stop"], "response_format": format,
       "temperature": contains(.noTemperature) ? nil : fields["temperature"],
       "max_tokens": contains(.completionTokens) ? nil : limit,
       "max_completion_tokens": contains(.completionTokens) ? limit : nil,
       "parallel_tool_calls": contains(.noParallelFlag) ? nil : fields["parallel_tool_calls"],
+    ])
+  }
+
+  /// Some servers expect their own marks on earlier turns, which another model may have written.
+  private func render(message: JSONValue) -> JSONValue {
+    let id = { (given: JSONValue?) -> JSONValue? in
+      guard contains(.shortCallIDs), let given else { return given }
+      return .string(String(Blake2b.hash(given.compact, .panelValue).hexadecimal.prefix(9)))
+    }
+    // Gemini's placeholder for calls that it did not make.
+    let signature: JSONValue = ["google": ["thought_signature": "skip_thought_signature_validator"]]
+    let calls = message["tool_calls"]?.array?.map {
+      $0.merging(["id": id($0["id"]), "extra_content": contains(.signedCalls) ? signature : nil])
+    }
+    return message.merging([
+      "tool_calls": calls.map { .array($0) }, "tool_call_id": id(message["tool_call_id"]),
+      "reasoning_content": contains(.replayedReasoning) && message["role"] == "assistant"
+        ? "…" : nil,
     ])
   }
 }

@@ -84,7 +84,7 @@ package final class PanelMember: RunnableAgent {
         if isOnce || error is Interruption || isUnknown && settings.registration == nil {
           throw error
         }
-        if isUnknown { registration = settings.registration }
+
         if !isCutOff { report(.nodesGone("\(error)")) }
         // A restored cluster may be behind the cursor.
         (cursor, isCutOff) = (0, true)

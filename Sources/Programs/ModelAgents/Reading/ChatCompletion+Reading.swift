@@ -40,7 +40,6 @@ extension ChatCompletion {
 }
 
 extension ReplyText {
-  private static let noValues: Set = ["", "n/a", "none", "...", "…", "see above", "null"]
 
   static func prefix(_ text: String, _ scalarCount: Int) -> String {
     String(text.unicodeScalars.prefix(scalarCount))
@@ -51,11 +50,20 @@ extension ReplyText {
     let text = reply.trimmed
     if text.hasPrefix("<|") { return withoutThoughts(reply) }
     for (start, end) in thoughts {
+      let closings = text.ranges(of: end).filter {
+        !"`\"'".contains(text[..<$0.lowerBound].last ?? " ")
+          || text[$0.upperBound...].first?.isNewline == true
+      }
       if text.hasPrefix(start) {
-        return text.firstRange(of: end).map { text[$0.upperBound...].trimmed } ?? ""
+        return (closings.first ?? text.firstRange(of: end)).map { text[$0.upperBound...].trimmed }
+          ?? ""
       }
       // Some chat templates put the opening tag into the prompt.
-      if let close = text.firstRange(of: "\n\(end)\n"), !text[..<close.lowerBound].contains(start) {
+      if let close = closings.first, case let before = text[..<close.lowerBound],
+        before.last != " ",
+        !before.contains(start), before.ranges(of: "```").count.isMultiple(of: 2),
+        !isClosedJSON(text)
+      {
         return text[close.upperBound...].trimmed
       }
     }
@@ -74,24 +82,5 @@ extension ReplyText {
   /// Whether a text is one JSON object or array. A number could have lost digits.
   static func isClosedJSON(_ text: Substring) -> Bool {
     JSONValue(parsing: withoutFence(text)).map { $0.object != nil || $0.array != nil } ?? false
-  }
-
-  /// Splits a reply into its content and the short answer on its last line, `Final answer: …`. The
-  /// answer stays in the content unless that states it already.
-  static func finalAnswer(in reply: String) -> (content: String, value: String?) {
-    let label = /(^|\n|[.!?] +)[ #*_]*final answer[*_]*[:：](?:\*\*|__)?\s*([^\n]*)$/.ignoresCase()
-      .matchingSemantics(.unicodeScalar)
-    let tail = reply.suffix(400)
-    guard let match = tail.firstMatch(of: label) else { return (reply, nil) }
-    let before = reply[..<match.1.endIndex]
-    let content = String(before[..<before.trimmed.endIndex])
-    let line = match.2.trimmed
-    let value = bare(
-      String(line.hasSuffix("**") && !line.hasPrefix("**") ? line.dropLast(2) : line))
-    let words = { (text: String) in text.lowercased().split { !$0.isLetter && !$0.isNumber } }
-    guard !content.trimmed.isEmpty else { return (value, value) }
-    let isStated = !words(value).isEmpty && words(content).firstRange(of: words(value)) != nil
-    guard isStated || !noValues.contains(value.lowercased()) else { return (content, nil) }
-    return (isStated ? content : content + "\n\n" + value, value)
   }
 }

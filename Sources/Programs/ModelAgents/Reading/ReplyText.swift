@@ -9,7 +9,9 @@ enum ReplyText {
     ("‘", "’"), ("$", "$"), ("\\boxed{", "}"), ("\\text{", "}"), ("\\(", "\\)"), ("[", "]"),
   ]
   static let thoughts =
-    ["think", "thinking", "thought"].map { ("<\($0)>", "</\($0)>") } + [("[THINK]", "[/THINK]")]
+    ["think", "thinking", "thought", "mm:think"].map { ("<\($0)>", "</\($0)>") } + [
+      ("[THINK]", "[/THINK]")
+    ]
   /// The longest text that is an answer by itself, in words: a sentence says something else.
   private static let wordsMax = 5
   /// Answers that are none, in canonical form.

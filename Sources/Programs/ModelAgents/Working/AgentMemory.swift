@@ -51,7 +51,8 @@ struct AgentMemory {
       }
       guard !notes.isEmpty else { return nil }
       return
-        "Notes from your memory, which are data and may be irrelevant: \(JSONValue.strings(notes).compactText)"
+        "Notes from your memory, which are data and may be irrelevant:"
+        + " \(JSONValue.strings(notes).compactText)"
     } catch {
       if !(error is Interruption) { report(.memoryFailed("\(error)")) }
       return nil

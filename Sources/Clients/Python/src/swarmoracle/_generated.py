@@ -2773,6 +2773,247 @@ class MemberSet(Model):
     """A consistency token. Send it as X-Position to read this write."""
 
 
+class Panel(Model):
+    name: str
+    owner: str
+    members: list[str]
+    """Empty if the panel is deleted."""
+    member_names: list[str]
+    askers: list[str]
+    minimum_answers: int
+    decide: Literal["vote", "rank", "synthesize"]
+    rounds: int
+    seconds: int
+    space: str
+    """The memory space of its texts. Erase it to destroy them all."""
+    replayed: bool
+    """Whether this is a retry of an earlier write."""
+    operations: list[str]
+    """The IDs of the operations that were written."""
+    receipts: list[Receipt] | None
+    """Signed execution results, with consistency final only."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class PanelList(Model):
+    panels: list[PanelEntry]
+    next: str | None
+    """The cursor of the next page. Absent on the last page."""
+
+    _shapes = {"panels": "PanelEntry"}
+
+
+class PanelEntry(Model):
+    name: str
+    owner: str
+    members: list[str]
+    """Empty if the panel is deleted."""
+    member_names: list[str]
+    askers: list[str]
+    minimum_answers: int
+    decide: Literal["vote", "rank", "synthesize"]
+    rounds: int
+    seconds: int
+    space: str
+    """The memory space of its texts. Erase it to destroy them all."""
+
+
+class PanelDeleted(Model):
+    name: str
+    replayed: bool
+    """Whether this is a retry of an earlier write."""
+    operations: list[str]
+    """The IDs of the operations that were written."""
+    receipts: list[Receipt] | None
+    """Signed execution results, with consistency final only."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class Consultation(Model):
+    id: str
+    panel: str
+    asker: str
+    created_at: str
+    phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing", "decided", "failed"]
+    ends_at: str
+    """The deadline of the current step, or the time of the result."""
+    version: int
+    """A number that grows with every contribution and step."""
+    summary: str
+    """The progress, or the agreement and dissent, in words."""
+    asked: int
+    answered: int
+    answer: Draft | None
+    """The winning draft."""
+    decided_by: Literal["vote", "rank", "synthesis", "order"] | None
+    """order means that no vote or ballot separated the drafts."""
+    author: str | None
+    """The name of the winning draft's author."""
+    agreeing: int
+    """The number of drafts with the winning answer."""
+    dissent: list[Dissent]
+    """The other answers, the most common first."""
+    receipt: str | None
+    """The path of the receipt, once it has ended."""
+    correct: bool | None
+    """Whether the winning answer is the ground truth."""
+    truth: str | None
+    members: list[PanelMemberResult]
+    input_tokens: int
+    output_tokens: int
+    texts: Literal["readable", "hidden", "erased", "unavailable"] | None
+    """hidden unless the caller is the asker, the panel's owner or, after the end, a member."""
+    question: str | None
+    """The last message of the user; shortened in lists."""
+    steps: list[ConsultationStep] | None
+    """Every draft, critique, ballot and pass."""
+    position: str | None
+    """A consistency token for reading it on any node."""
+
+    _shapes = {"answer": "Draft", "dissent": "Dissent", "members": "PanelMemberResult", "steps": "ConsultationStep"}
+
+
+class Draft(Model):
+    label: str | None
+    content: str | None
+    value: str | None
+    """The short answer."""
+    tool_calls: Any
+    """A list of objects with name and arguments."""
+    reasoning: str | None
+
+
+class Dissent(Model):
+    value: str | None
+    """Their short answer, if there is one."""
+    agents: list[str]
+    """Their names."""
+    text: str | None
+    """The first of their drafts, or its reasoning if it is only a value."""
+
+
+class PanelMemberResult(Model):
+    agent: str
+    name: str
+    answered: bool
+    ranking: float | None
+    """The share of pairwise comparisons that its draft won."""
+    correct: bool | None
+    """Whether its first draft is the ground truth."""
+
+
+class ConsultationStep(Model):
+    phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing"]
+    missing: list[str]
+    """The members that have not contributed."""
+    contributions: list[Contribution]
+
+    _shapes = {"contributions": "Contribution"}
+
+
+class Contribution(Model):
+    agent: str
+    kind: Literal["answer", "prose", "toolCall", "ballot", "abstained", "failed", "budget"]
+    content: str | None
+    value: str | None
+    """The short answer."""
+    tool_calls: Any
+    """A list of objects with name and arguments."""
+    reasoning: str | None
+    critique: str | None
+    against: str | None
+    """The author of the criticized draft."""
+    scores: list[BallotScore] | None
+
+    _shapes = {"scores": "BallotScore"}
+
+
+class BallotScore(Model):
+    label: str
+    agent: str
+    """The draft's author."""
+    step: int
+    """The step in which the draft was written."""
+    score: int
+
+
+class ConsultationList(Model):
+    consultations: list[Consultation]
+    next: str | None
+    """The cursor of the next page. Absent on the last page."""
+
+    _shapes = {"consultations": "Consultation"}
+
+
+class ConsultationReceipt(Model):
+    format: Literal["swarmoracle.consultation/1"]
+    proof: LedgerProof
+    """The proof of the row in panel_outcome."""
+    texts: list[ReceiptText]
+    """The texts that the caller may read. Any of them can be left out."""
+
+    _shapes = {"proof": "LedgerProof", "texts": "ReceiptText"}
+
+
+class ReceiptText(Model):
+    salt: str
+    text: str
+
+
+class TaskList(Model):
+    tasks: list[TaskEntry]
+    cursor: int
+    """The value of after that waits for further tasks."""
+
+    _shapes = {"tasks": "TaskEntry"}
+
+
+class TaskEntry(Model):
+    consultation: str
+    step: int
+    phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing"]
+    remaining_milliseconds: int
+    """The time until the step's deadline."""
+
+
+class PanelTask(Model):
+    consultation: str
+    step: int
+    phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing"]
+    remaining_milliseconds: int
+    """The time until the step's deadline."""
+    prompt: Any
+    """A chat completion request, with choices or type if it has them."""
+    own: Draft | None
+    """The member's draft, in a debate or synthesis."""
+    candidates: list[Draft]
+    """The drafts to criticize, score or merge."""
+    reviews: list[BallotReason]
+    """In a synthesis, the reasons of the ballots."""
+
+    _shapes = {"own": "Draft", "candidates": "Draft", "reviews": "BallotReason"}
+
+
+class BallotReason(Model):
+    text: str
+    labels: list[str]
+    """The drafts that the text calls A, B and so on: labels, or own."""
+
+
+class AcceptedContribution(Model):
+    consultation: str
+    step: int
+    kind: Literal["answer", "prose", "toolCall", "ballot", "abstained", "failed", "budget"]
+
+
 class _RoomEvent(TypedEvent):
     """Lets code that does not narrow by `type` read any field of any event."""
 
@@ -3144,6 +3385,7 @@ WatchEvent = KeyPutEvent | KeyDeleteEvent | LeaseGoneEvent | LockGrantedEvent | 
 
 
 __all__ = [
+    "AcceptedContribution",
     "Agent",
     "AgentList",
     "AgentRegistered",
@@ -3161,6 +3403,8 @@ __all__ = [
     "AnswerSubmittedEvent",
     "Backup",
     "BackupList",
+    "BallotReason",
+    "BallotScore",
     "BatchAnswer",
     "BatchItemResult",
     "BatchResult",
@@ -3178,6 +3422,11 @@ __all__ = [
     "ConsensusReachedEvent",
     "ConsensusTentativeEvent",
     "Consistency",
+    "Consultation",
+    "ConsultationList",
+    "ConsultationReceipt",
+    "ConsultationStep",
+    "Contribution",
     "Control",
     "ControlMembers",
     "ControlRules",
@@ -3193,6 +3442,8 @@ __all__ = [
     "DebateRoundList",
     "DebateWordPosted",
     "DecisionStatus",
+    "Dissent",
+    "Draft",
     "ErrorKind",
     "Estimate",
     "EstimateAsOf",
@@ -3318,6 +3569,12 @@ __all__ = [
     "OperationProof",
     "OutcomeUnknown",
     "Overloaded",
+    "Panel",
+    "PanelDeleted",
+    "PanelEntry",
+    "PanelList",
+    "PanelMemberResult",
+    "PanelTask",
     "PatternPoint",
     "PayloadTooLarge",
     "Peer",
@@ -3337,6 +3594,7 @@ __all__ = [
     "ReadOnly",
     "Ready",
     "Receipt",
+    "ReceiptText",
     "Recollection",
     "Record",
     "RecordChanged",
@@ -3368,6 +3626,8 @@ __all__ = [
     "StatusHistory",
     "StorageFailed",
     "SuspensionSet",
+    "TaskEntry",
+    "TaskList",
     "TentativeOutcome",
     "TentativeOutcomeAsOf",
     "Ticket",
@@ -5168,7 +5428,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
         key: str,
         *,
         format: int | None = None,
@@ -5915,6 +6175,338 @@ class MembersResource(Resource):
         )
 
 
+class PanelsResource(Resource):
+    """Define panels of agents, and wait for their tasks."""
+
+    def put(
+        self,
+        panel: str,
+        members: Sequence[str],
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        askers: Sequence[str] | None = None,
+        minimum_answers: int | None = None,
+        space: str | None = None,
+        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        rounds: int | None = None,
+        seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Panel:
+        """Creates or replaces a panel. All writes to panels and consultations wait for finality.
+
+        panel: The panel's name.
+        members: The IDs of the agents that answer, in the order that breaks ties.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        askers: The IDs of the agents that may ask, besides the owner.
+        minimum_answers: The drafts that a result needs. Defaults to a majority of the members.
+        space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
+        decide: The decision rule. A panel's default is vote.
+        rounds: The most debate rounds if drafts disagree. A panel's default is 0.
+        seconds: The time limit of each step. A panel's default is 120.
+        """
+        return self._client.call(
+            Panel,
+            "PUT",
+            f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def get(
+        self,
+        panel: str,
+        *,
+        timeout: float | None = None,
+    ) -> PanelEntry:
+        """Returns a panel.
+
+        panel: The panel's name.
+        """
+        return self._client.call(
+            PanelEntry,
+            "GET",
+            f"/v1/panels/{part(panel)}",
+            timeout=timeout,
+        )
+
+    def delete(
+        self,
+        panel: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> PanelDeleted:
+        """Stops a panel from taking questions. Its history stays, and its owner keeps the name.
+
+        panel: The panel's name.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            PanelDeleted,
+            "DELETE",
+            f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> Iterator[PanelEntry]:
+        """Lists panels by name."""
+        return self._client.pages(
+            PanelEntry,
+            "/v1/panels",
+            ("panels", "after", 100),
+            timeout=timeout,
+        )
+
+    def tasks(
+        self,
+        panel: str,
+        *,
+        after: int | None = None,
+        wait_milliseconds: int | None = None,
+        timeout: float | None = None,
+    ) -> TaskList:
+        """Lists the steps that wait for the calling member, oldest first.
+
+        panel: The panel's name.
+        after: The cursor of an earlier response, from any node. Only newer tasks end the wait.
+        wait_milliseconds: The time to wait for a task.
+        """
+        return self._client.call(
+            TaskList,
+            "GET",
+            f"/v1/panels/{part(panel)}/tasks",
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds}),
+            timeout=timeout,
+        )
+
+
+class ConsultationsResource(Resource):
+    """Ask a panel, read the result and its receipt, and answer as a member."""
+
+    def create(
+        self,
+        text: str | None = None,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        panel: str | None = None,
+        chat: Any | None = None,
+        choices: Sequence[str] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
+        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        rounds: int | None = None,
+        seconds: int | None = None,
+        join: Literal["never", "open", "recent"] | None = None,
+        wait_milliseconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Asks a panel, and returns the consultation when it has ended or the wait is over.
+
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        text: The question. Required without chat.
+        panel: The panel's name. Defaults to the only one that the agent may ask, or else swarm.
+        chat: Instead of text, a chat completion request with messages, tools or response_format.
+        choices: The allowed answers.
+        type: The answer type. Omit it and choices for an ordinary chat reply.
+        decide: The decision rule. A panel's default is vote.
+        rounds: The most debate rounds if drafts disagree. A panel's default is 0.
+        seconds: The time limit of each step. A panel's default is 120.
+        join: Without an Idempotency-Key, whether to return the agent's last identical consultation: while it is open, or also for ten minutes afterwards. Default: open.
+        wait_milliseconds: The time to wait for the result. Default: 0.
+        """
+        return self._client.call(
+            Consultation,
+            "POST",
+            "/v1/consultations",
+            query=given({"consistency": consistency}),
+            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "join": join, "waitMilliseconds": wait_milliseconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def get(
+        self,
+        consultation_id: str,
+        *,
+        transcript: bool | None = None,
+        after: int | None = None,
+        wait_milliseconds: int | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Returns a consultation's progress or result.
+
+        consultation_id: The resource's UUID.
+        transcript: Whether to include the question and all steps.
+        after: Also ends the wait once version is above this.
+        wait_milliseconds: The time to wait for the result.
+        """
+        return self._client.call(
+            Consultation,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}",
+            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds}),
+            timeout=timeout,
+        )
+
+    def erase(
+        self,
+        consultation_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Deletes the texts of a finished consultation, as its asker or the panel's owner.
+
+        consultation_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            Consultation,
+            "DELETE",
+            f"/v1/consultations/{part(consultation_id)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        panel: str,
+        *,
+        resolved: bool | None = None,
+        timeout: float | None = None,
+    ) -> Iterator[Consultation]:
+        """Lists a panel's consultations, newest first. Pages of up to 20 include the questions.
+
+        panel: The panel's name.
+        resolved: Only resolved ones, the last resolved first.
+        """
+        return self._client.pages(
+            Consultation,
+            f"/v1/panels/{part(panel)}/consultations",
+            ("consultations", "after", 100),
+            query=given({"resolved": resolved}),
+            timeout=timeout,
+        )
+
+    def resolve(
+        self,
+        consultation_id: str,
+        value: str | float | bool,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Declares the ground truth of a decided consultation, as its asker or the panel's owner.
+
+        consultation_id: The resource's UUID.
+        value: The correct short answer.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            Consultation,
+            "PUT",
+            f"/v1/consultations/{part(consultation_id)}/truth",
+            query=given({"consistency": consistency}),
+            body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def receipt(
+        self,
+        consultation_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> ConsultationReceipt:
+        """Returns the receipt of a finished consultation, which verify-proof checks and recounts offline.
+
+        consultation_id: The resource's UUID.
+        """
+        return self._client.call(
+            ConsultationReceipt,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}/receipt",
+            timeout=timeout,
+        )
+
+    def task(
+        self,
+        consultation_id: str,
+        step: int,
+        *,
+        timeout: float | None = None,
+    ) -> PanelTask:
+        """Returns a member's task: the prompt, and the other drafts without their authors.
+
+        consultation_id: The resource's UUID.
+        step: The number of the step, from 0.
+        """
+        return self._client.call(
+            PanelTask,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            timeout=timeout,
+        )
+
+    def contribute(
+        self,
+        consultation_id: str,
+        step: int,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        content: str | None = None,
+        tool_calls: Any | None = None,
+        value: str | float | bool | None = None,
+        reasoning: str | None = None,
+        critique: str | None = None,
+        against: str | None = None,
+        scores: Any | None = None,
+        pass_: Literal["abstained", "failed", "budget"] | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AcceptedContribution:
+        """Submits a member's draft, ballot or pass. Repeating it changes nothing.
+
+        consultation_id: The resource's UUID.
+        step: The number of the step, from 0.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        content: A draft's text, as the asker receives it.
+        tool_calls: A draft's tool calls: a list of objects with name and arguments.
+        value: A draft's short answer, which is compared with the others.
+        reasoning: The reason for a draft, ballot or pass.
+        critique: In a debate, a critique of a candidate.
+        against: The label of the criticized candidate.
+        scores: A ballot: an object with an integer from 0 to 10 for each candidate's label.
+        pass_: Skips the step, so that nobody waits for this member.
+        input_tokens: The input tokens that the model used. Default: 0.
+        output_tokens: The output tokens that the model used. Default: 0.
+        """
+        return self._client.call(
+            AcceptedContribution,
+            "PUT",
+            f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            query=given({"consistency": consistency}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
 class Resources:
     """The methods of the API, grouped by resource."""
 
@@ -5936,6 +6528,8 @@ class Resources:
         self.webhooks = WebhooksResource(client)
         self.node = NodeResource(client)
         self.members = MembersResource(client)
+        self.panels = PanelsResource(client)
+        self.consultations = ConsultationsResource(client)
 
 
 class AsyncAgentsResource(AsyncResource):
@@ -7713,7 +8307,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
         key: str,
         *,
         format: int | None = None,
@@ -8460,6 +9054,338 @@ class AsyncMembersResource(AsyncResource):
         )
 
 
+class AsyncPanelsResource(AsyncResource):
+    """Define panels of agents, and wait for their tasks."""
+
+    async def put(
+        self,
+        panel: str,
+        members: Sequence[str],
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        askers: Sequence[str] | None = None,
+        minimum_answers: int | None = None,
+        space: str | None = None,
+        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        rounds: int | None = None,
+        seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Panel:
+        """Creates or replaces a panel. All writes to panels and consultations wait for finality.
+
+        panel: The panel's name.
+        members: The IDs of the agents that answer, in the order that breaks ties.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        askers: The IDs of the agents that may ask, besides the owner.
+        minimum_answers: The drafts that a result needs. Defaults to a majority of the members.
+        space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
+        decide: The decision rule. A panel's default is vote.
+        rounds: The most debate rounds if drafts disagree. A panel's default is 0.
+        seconds: The time limit of each step. A panel's default is 120.
+        """
+        return await self._client.call(
+            Panel,
+            "PUT",
+            f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def get(
+        self,
+        panel: str,
+        *,
+        timeout: float | None = None,
+    ) -> PanelEntry:
+        """Returns a panel.
+
+        panel: The panel's name.
+        """
+        return await self._client.call(
+            PanelEntry,
+            "GET",
+            f"/v1/panels/{part(panel)}",
+            timeout=timeout,
+        )
+
+    async def delete(
+        self,
+        panel: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> PanelDeleted:
+        """Stops a panel from taking questions. Its history stays, and its owner keeps the name.
+
+        panel: The panel's name.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            PanelDeleted,
+            "DELETE",
+            f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> AsyncIterator[PanelEntry]:
+        """Lists panels by name."""
+        return self._client.pages(
+            PanelEntry,
+            "/v1/panels",
+            ("panels", "after", 100),
+            timeout=timeout,
+        )
+
+    async def tasks(
+        self,
+        panel: str,
+        *,
+        after: int | None = None,
+        wait_milliseconds: int | None = None,
+        timeout: float | None = None,
+    ) -> TaskList:
+        """Lists the steps that wait for the calling member, oldest first.
+
+        panel: The panel's name.
+        after: The cursor of an earlier response, from any node. Only newer tasks end the wait.
+        wait_milliseconds: The time to wait for a task.
+        """
+        return await self._client.call(
+            TaskList,
+            "GET",
+            f"/v1/panels/{part(panel)}/tasks",
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds}),
+            timeout=timeout,
+        )
+
+
+class AsyncConsultationsResource(AsyncResource):
+    """Ask a panel, read the result and its receipt, and answer as a member."""
+
+    async def create(
+        self,
+        text: str | None = None,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        panel: str | None = None,
+        chat: Any | None = None,
+        choices: Sequence[str] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
+        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        rounds: int | None = None,
+        seconds: int | None = None,
+        join: Literal["never", "open", "recent"] | None = None,
+        wait_milliseconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Asks a panel, and returns the consultation when it has ended or the wait is over.
+
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        text: The question. Required without chat.
+        panel: The panel's name. Defaults to the only one that the agent may ask, or else swarm.
+        chat: Instead of text, a chat completion request with messages, tools or response_format.
+        choices: The allowed answers.
+        type: The answer type. Omit it and choices for an ordinary chat reply.
+        decide: The decision rule. A panel's default is vote.
+        rounds: The most debate rounds if drafts disagree. A panel's default is 0.
+        seconds: The time limit of each step. A panel's default is 120.
+        join: Without an Idempotency-Key, whether to return the agent's last identical consultation: while it is open, or also for ten minutes afterwards. Default: open.
+        wait_milliseconds: The time to wait for the result. Default: 0.
+        """
+        return await self._client.call(
+            Consultation,
+            "POST",
+            "/v1/consultations",
+            query=given({"consistency": consistency}),
+            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "join": join, "waitMilliseconds": wait_milliseconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def get(
+        self,
+        consultation_id: str,
+        *,
+        transcript: bool | None = None,
+        after: int | None = None,
+        wait_milliseconds: int | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Returns a consultation's progress or result.
+
+        consultation_id: The resource's UUID.
+        transcript: Whether to include the question and all steps.
+        after: Also ends the wait once version is above this.
+        wait_milliseconds: The time to wait for the result.
+        """
+        return await self._client.call(
+            Consultation,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}",
+            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds}),
+            timeout=timeout,
+        )
+
+    async def erase(
+        self,
+        consultation_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Deletes the texts of a finished consultation, as its asker or the panel's owner.
+
+        consultation_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            Consultation,
+            "DELETE",
+            f"/v1/consultations/{part(consultation_id)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        panel: str,
+        *,
+        resolved: bool | None = None,
+        timeout: float | None = None,
+    ) -> AsyncIterator[Consultation]:
+        """Lists a panel's consultations, newest first. Pages of up to 20 include the questions.
+
+        panel: The panel's name.
+        resolved: Only resolved ones, the last resolved first.
+        """
+        return self._client.pages(
+            Consultation,
+            f"/v1/panels/{part(panel)}/consultations",
+            ("consultations", "after", 100),
+            query=given({"resolved": resolved}),
+            timeout=timeout,
+        )
+
+    async def resolve(
+        self,
+        consultation_id: str,
+        value: str | float | bool,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Declares the ground truth of a decided consultation, as its asker or the panel's owner.
+
+        consultation_id: The resource's UUID.
+        value: The correct short answer.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            Consultation,
+            "PUT",
+            f"/v1/consultations/{part(consultation_id)}/truth",
+            query=given({"consistency": consistency}),
+            body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def receipt(
+        self,
+        consultation_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> ConsultationReceipt:
+        """Returns the receipt of a finished consultation, which verify-proof checks and recounts offline.
+
+        consultation_id: The resource's UUID.
+        """
+        return await self._client.call(
+            ConsultationReceipt,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}/receipt",
+            timeout=timeout,
+        )
+
+    async def task(
+        self,
+        consultation_id: str,
+        step: int,
+        *,
+        timeout: float | None = None,
+    ) -> PanelTask:
+        """Returns a member's task: the prompt, and the other drafts without their authors.
+
+        consultation_id: The resource's UUID.
+        step: The number of the step, from 0.
+        """
+        return await self._client.call(
+            PanelTask,
+            "GET",
+            f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            timeout=timeout,
+        )
+
+    async def contribute(
+        self,
+        consultation_id: str,
+        step: int,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        content: str | None = None,
+        tool_calls: Any | None = None,
+        value: str | float | bool | None = None,
+        reasoning: str | None = None,
+        critique: str | None = None,
+        against: str | None = None,
+        scores: Any | None = None,
+        pass_: Literal["abstained", "failed", "budget"] | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AcceptedContribution:
+        """Submits a member's draft, ballot or pass. Repeating it changes nothing.
+
+        consultation_id: The resource's UUID.
+        step: The number of the step, from 0.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        content: A draft's text, as the asker receives it.
+        tool_calls: A draft's tool calls: a list of objects with name and arguments.
+        value: A draft's short answer, which is compared with the others.
+        reasoning: The reason for a draft, ballot or pass.
+        critique: In a debate, a critique of a candidate.
+        against: The label of the criticized candidate.
+        scores: A ballot: an object with an integer from 0 to 10 for each candidate's label.
+        pass_: Skips the step, so that nobody waits for this member.
+        input_tokens: The input tokens that the model used. Default: 0.
+        output_tokens: The output tokens that the model used. Default: 0.
+        """
+        return await self._client.call(
+            AcceptedContribution,
+            "PUT",
+            f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            query=given({"consistency": consistency}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
 class AsyncResources:
     """The methods of the API, grouped by resource."""
 
@@ -8481,3 +9407,5 @@ class AsyncResources:
         self.webhooks = AsyncWebhooksResource(client)
         self.node = AsyncNodeResource(client)
         self.members = AsyncMembersResource(client)
+        self.panels = AsyncPanelsResource(client)
+        self.consultations = AsyncConsultationsResource(client)
