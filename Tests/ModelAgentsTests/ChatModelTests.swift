@@ -65,7 +65,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     let text = try #require(
       JSONValue(parsing: server.requests[0].body)?["messages"]?.array?[0]["content"]?.string)
     #expect(
-      text.contains(#"(a number, in the unit "km\n", to the nearest multiple of 0.5; null"#),
+      text.contains(#"(a number, in the unit "km\n", to the nearest multiple of 0.5), then"#),
       "\(text)")
   }
 
