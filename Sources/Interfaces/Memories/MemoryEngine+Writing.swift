@@ -54,7 +54,7 @@ package struct KeptMemories: Sendable {
 
 /// Writing: the text is on the disk before anybody hears of the memory.
 extension MemoryEngine {
-  /// How long events and transcripts last that do not say it: 30 days.
+  /// The default TTL of events and transcripts: 30 days.
   private static let eventMilliseconds: UInt64 = 30 * 86_400_000
   /// Older versions that are kept of a key.
   package static let versionsMax = 10
