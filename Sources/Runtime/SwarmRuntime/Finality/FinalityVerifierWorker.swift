@@ -58,14 +58,15 @@ final class FinalityVerifierWorker: Sendable {
 
   /// Hands over a frame without its tag; false when too much waits.
   func submit(_ bytes: [UInt8], from peer: PeerIndex) -> Bool {
-    byteCounts.withLock { counts in
+    let isWithinShare = byteCounts.withLock { counts in
       let own = counts[peer, default: 0] + Self.weight(bytes)
-      guard own <= Self.pendingBytesPerPeerMax,
-        worker.submit(.frame(bytes, from: peer)) == .accepted
-      else { return false }
+      guard own <= Self.pendingBytesPerPeerMax else { return false }
       counts[peer] = own
       return true
     }
+    // Outside the lock: the thread that this wakes takes it first, and would spin. A refused frame
+    // stays counted only until the full queue is emptied.
+    return isWithinShare && worker.submit(.frame(bytes, from: peer)) == .accepted
   }
 
   func stop() { worker.cancel() }
