@@ -205,7 +205,8 @@ let interfaces: [Target] = [
     "AgentAPI", in: "Interfaces",
     [
       "Primitives", "Records", "JSONText", "GraphQLText", "HTTPServer", "WebSockets", "ControlCore",
-      "AgentService", "Assets", "ControlService", "Operations", "ServiceKit", "SwarmState",
+      "AgentService", "Crypto", "Assets", "ControlService", "Operations", "ServiceKit",
+      "SwarmState",
     ]),
   module(
     "ControlService", in: "Interfaces",
@@ -308,8 +309,8 @@ let programs: [Target] = [
     "Drills", in: "Programs",
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "Platform", "LaneStorage", "Configuration", "Simulator", "Histories", "ScenarioKit",
-      "HTTPClient", "Database",
+      "Platform", "ControlCore", "LaneStorage", "Configuration", "Simulator", "Histories",
+      "ScenarioKit", "HTTPClient", "Database",
     ]),
   module(
     "Demo", in: "Programs",

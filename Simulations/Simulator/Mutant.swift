@@ -46,6 +46,8 @@ package enum Mutant: String, CaseIterable, Sendable {
   case readyAtOnce = "ready-at-once"
   /// Nodes accept connections of founders only.
   case refuseJoiners = "refuse-joiners"
+  /// Hosts confirm a change of hosts as soon as they hear of it.
+  case confirmAtOnce = "confirm-at-once"
   /// Local writes are reported when their batch is handed to the disk.
   case acknowledgeBeforeDurable = "acknowledge-before-durable"
 }

@@ -61,6 +61,9 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
     .init(.confirmUnsyncedTexts, in: "memories", by: [.memoriesSurvive]),
     .init(.skipForgetting, in: "memories", by: [.erasedStaysErased]),
     .init(.denyTexts, in: "memories", by: [.replicasConverge]),
+    .init(
+      .confirmAtOnce, in: "moving-swarm", seeds: 1...20,
+      by: [.acknowledgedIsDurable, .convergence, .writesAreReportedOnce]),
     .init(.readyAtOnce, in: OperationsPlan.name, seeds: 1...20, by: [.writesSucceed]),
     .init(.refuseJoiners, in: OperationsPlan.name, seeds: 1...20, by: [.proceduresComplete]),
   ]

@@ -65,6 +65,8 @@ enum Action {
   case follow(Int)
   /// An agent answers such a question.
   case answerPunctually(QuestionID, by: Int, near: Int)
+  /// The hosts of a moving swarm and its operator act.
+  case placement
   /// A planned fault.
   case fault(Fault)
   /// The first phase ends.
@@ -90,6 +92,8 @@ final class World {
   unowned let main: World?
   /// The worlds of other swarms in the same processes; each draws by chance for itself.
   var guests: [World] = []
+  /// What moves this swarm between hosts; `nil` when all nodes host it.
+  var placement: SimulatedPlacement?
 
   var now = Instant.origin
   var queue = EventQueue<Action>()
@@ -178,12 +182,13 @@ final class World {
     if options.isDrawn { picture = RunPicture(scenario.name, nodeCount: scenario.nodeCount) }
     makeNodes()
     makeChains()
+    if let main, scenario.movingHosts != nil { placement = SimulatedPlacement(self, of: main) }
     if scenario.usesRelays { makeRoutes() }
     for number in 1..<max(1, scenario.swarmCount) {
       guests.append(
         World(
           scenario.part(ofSwarm: number), seed: ofNodes, options: options.withoutRecords,
-          place: SwarmIndex(UInt8(number)), of: self))
+          place: SwarmIndex(UInt16(number)), of: self))
     }
   }
 
@@ -254,6 +259,7 @@ final class World {
     if scenario.memoriesPerSecond > 0 { queue.add(.writeAnyKind, at: now) }
     if scenario.questions != nil { queue.add(.askPunctually, at: now + .seconds(1)) }
     planCommands()
+    if placement != nil { queue.add(.placement, at: now) }
     for client in followers.clients.indices {
       queue.add(.follow(client), at: now + .milliseconds(100))
     }
@@ -322,6 +328,7 @@ final class World {
     case .questionDue(let question, let latest): checkPunctuality(question, latest: latest)
     case .fault(let fault): inflict(fault)
     case .healAll: healAll()
+    case .placement: placement?.tick()
     case .check: checkConvergence()
     }
   }

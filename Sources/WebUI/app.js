@@ -15,11 +15,12 @@ import * as panels from './panels.js'
 import * as questions from './questions.js'
 import { checkToken, drawSign, signIn, signInTo, signOut } from './sign.js'
 import { ago, count, isLockedOut, look, nodeName, spare, swarm, verdict } from './swarm.js'
+import * as swarms from './swarms.js'
 import * as webhooks from './webhooks.js'
-import { follow, listen, me, Trouble, wire } from './wire.js'
+import { follow, listen, me, scope, Trouble, wire } from './wire.js'
 
 const menu = {
-  Cluster: { cluster, members, ledger, backups, drills },
+  Cluster: { cluster, swarms, members, ledger, backups, drills },
   Swarm: { panels, questions, agents, memory },
   Coordination: { keys, locks },
   Integration: { webhooks, docs }
@@ -105,9 +106,9 @@ function draw() {
   show(part('views'), Object.entries(menu).map(([group, entries]) => h('div', { role: 'group', 'aria-label': group },
     h('small', { 'aria-hidden': 'true' }, group), Object.entries(entries).map(([name, view]) =>
       h('a', { href: `#${name}`, 'aria-current': view === open.view && 'page' }, view.title)))))
-  show(part('who'), me.agent
+  show(part('who'), scope && h('a', { href: '/#swarms', title: 'Choose another swarm' }, `Swarm: ${scope}`), me.agent
     ? [h('a', { href: `#agents/${me.agent.id}`, dir: 'auto' }, me.agent.name), button('Sign out', signOut)]
-    : me.token ? [h('b', 'Operator'), button('Sign out', signOut)] : button('Sign in', signIn))
+    : me.token ? [h('b', scope ? 'Admin' : 'Operator'), button('Sign out', signOut)] : button('Sign in', signIn))
   show(part('main'), h('div.view', { key: `${open.view.title}/${open.id}` }, content()))
   show(part('foot'), foot())
   drawSign()

@@ -19,7 +19,7 @@ export const isOperator = () => !!me.token && !me.agent
 
 /** The agent of a token; null for the operator's. */
 async function owner(token) {
-  if (!token.startsWith('so_operator_')) return ask('/v1/agents/me', { token })
+  if (!/^so_(operator|admin)_/.test(token)) return ask('/v1/agents/me', { token })
   // Only the operator may read the settings. A local read also works without a quorum.
   await ask('/v1/settings?consistency=local', { token })
   return null

@@ -4,8 +4,12 @@
 /** Who is signed in. An agent has both; the operator has only a token. */
 export const me = { token: '', agent: null }
 
+/** The swarm that the page shows; empty for main. */
+export const scope = /[?&]swarm=(?!main(?![\w-]))([a-z0-9-]+)/.exec(location.search)?.[1] ?? ''
+const scoped = path => scope ? path.replace(/^\/v1(?!\/swarms)/, `/v1/swarms/${scope}`) : path
+
 // Session storage survives a reload, but not the tab. Browsers can be set to deny it.
-const storageKey = 'swarmoracle.identity'
+const storageKey = `swarmoracle.identity${scope}`
 try {
   Object.assign(me, JSON.parse(sessionStorage.getItem(storageKey)))
 } catch { /* Start signed out. */ }
@@ -45,7 +49,7 @@ export async function ask(path, { method = 'GET', body, key, raw, token = me.tok
   if (key) headers['Idempotency-Key'] = key
   let answer
   try {
-    answer = await fetch(path, {
+    answer = await fetch(scoped(path), {
       method, headers, body: body && JSON.stringify(body), cache: 'no-store',
       signal: AbortSignal.timeout(15000)
     })
@@ -104,7 +108,7 @@ function send(message) {
 }
 
 function connect() {
-  socket = new WebSocket(`${location.protocol.replace('http', 'ws')}//${location.host}/v1/ws`, 'swarmoracle.v1')
+  socket = new WebSocket(`${location.protocol.replace('http', 'ws')}//${location.host}${scoped('/v1/ws')}`, 'swarmoracle.v1')
   socket.onopen = () => {
     if (me.token) send({ type: 'auth', token: me.token })
     for (const [room, after] of rooms) send({ type: 'join', room, after })

@@ -20,7 +20,11 @@ struct IdempotencyTests {
     "submitAnswers": ["status", "accepted"], "putRecord": ["context"], "deleteRecord": ["context"],
   ]
 
+  /// Those of swarms need real nodes: `Tests/Clients/swarms.py` retries each of them.
   private static let writes = TestClient.contract.operations.filter { $0.method != "get" }
+    .filter {
+      !["/v1/swarms", "/v1/outbox", "/v1/inbox", "/v1/pool"].contains(where: $0.template.hasPrefix)
+    }
     .compactMap { $0.value["operationId"]?.string }.filter { readOnly[$0] == nil }
 
   /// Everything that a request can change.

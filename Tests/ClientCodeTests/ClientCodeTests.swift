@@ -17,7 +17,7 @@ struct ClientCodeTests {
   /// What stands in the reference is what the interface gives; a test of the interface sees to it.
   private static func description() throws -> JSONValue {
     let bytes = try Data(contentsOf: root.appending(path: "docs/reference/openapi.json"))
-    return try JSONValue.parse([UInt8](bytes))
+    return try JSONValue.parse([UInt8](bytes), limits: .document)
   }
 
   @Test(arguments: places) func `clients are level with the description`(
@@ -157,5 +157,14 @@ struct ClientCodeTests {
       #expect(names.insert("\(resource) \(name)").inserted || name == "__init__", "\(name)")
     }
     #expect(names.count > 120)
+  }
+}
+
+extension JSONLimits {
+  /// Limits that the indented OpenAPI document fits.
+  static var document: JSONLimits {
+    var limits = JSONLimits()
+    limits.bytesMax = 4 << 20
+    return limits
   }
 }

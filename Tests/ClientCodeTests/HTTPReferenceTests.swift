@@ -9,7 +9,8 @@ struct HTTPReferenceTests {
     .appending(path: "../../docs/reference").standardizedFileURL
 
   private static func description() throws -> JSONValue {
-    try JSONValue.parse([UInt8](Data(contentsOf: folder.appending(path: "openapi.json"))))
+    try JSONValue.parse(
+      [UInt8](Data(contentsOf: folder.appending(path: "openapi.json"))), limits: .document)
   }
 
   @Test func `the page is generated from the description`() throws {

@@ -160,6 +160,7 @@ extension PlainState {
       case .egressBytesPerSecond: value >= 65_536 && value <= 1_000_000_000_000
       case .rules: value >= settings[setting] ?? 1 && value <= 65_535
       case .writesPerMinute: value <= 1_000_000
+      case .swarmsMax: value <= 64
       case .registration, .reads, .ownership: value <= 1
       }
     if !isAllowed { return .refused(.settingOutOfRange) }
@@ -174,6 +175,7 @@ extension PlainState {
     case .votersMax: 5
     case .egressBytesPerSecond: 25_000_000
     case .rules: 1
+    case .swarmsMax: 64
     case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }

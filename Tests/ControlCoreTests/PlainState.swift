@@ -153,8 +153,9 @@ struct PlainState {
       endWait(name, lease, wait, isAbandoned)
     case .forgetNames(let last):
       forget(through: last)
-    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent:
-      preconditionFailure("random commands know no webhooks, which have tests of their own")
+    case .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
+      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
+      preconditionFailure("random commands omit webhooks and swarms, which have their own tests")
     }
   }
 

@@ -227,6 +227,10 @@ import Wire
       + ControlLimits.membersMax * 33 + bounds.sessions * (8 + 3 * number)
       + bounds.results * (number + result) + bounds.namesKept * (48 + number + result)
       + bounds.webhooks * webhook + 1_024
-    #expect(total < RaftSnapshotHead.chunksMax * RaftSnapshotHead.chunkBytes)
+    let swarm = 64 * webhook + 4_000 * 4 * number + 10_000 * 16 + ControlLimits.membersMax * 40
+    let swarms =
+      bounds.scopeBytes + bounds.scopeBytes / 64 * (22 + 3 * number) + bounds.queueBytes
+      + ControlLimits.swarmsMax * swarm
+    #expect(total + swarms < RaftSnapshotHead.chunksMax * RaftSnapshotHead.chunkBytes)
   }
 }

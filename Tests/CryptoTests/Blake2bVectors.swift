@@ -71,6 +71,11 @@ enum Blake2bVectors {
       "09f77cc106c5528e5d51fdbbf9067a84a013daf20bc564506e5f0385b807e84e"
     ),
     (
+      .swarmGenesis,
+      "534ae6eb9da3a268068cb16548c687e0c0a484b3cf85d2f3db4e65a9f5340878",
+      "d57ab9665b8a409c911aa7da37613210ede3eb4840f208c635c88a78f7c46770"
+    ),
+    (
       .bearerToken,
       "0e5170cc863ba780cdc9064840007ff2d9f6980f774ecb5e4f48f62becc23e10",
       "596b035519cf54f4a46ce99757d353cf4c5fa9613b3d8364383c5b15b302c32d"

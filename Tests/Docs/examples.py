@@ -66,6 +66,11 @@ def python(page, expected, count=None):
     assert expected in run(sys.executable, "-c", source), (page, expected)
 
 
+def in_order(page, expected):
+    runners = {"sh": ["bash", "-euo", "pipefail"], "python": [sys.executable]}
+    assert expected in "".join(run(*runners[language], "-c", body) for language, body in blocks(page)), page
+
+
 BASE = free_base()
 try:
     tutorial()
@@ -73,5 +78,7 @@ try:
     python("README.md", "CONSENSUS no")
     python("docs/memory.md", "PostgreSQL 15", count=2)
     python("docs/clients.md", "Canberra", count=1)
+    run("swarmoracle", "cluster", "down")
+    in_order("docs/swarms.md", "Is the build ready?")
 finally:
     run("swarmoracle", "cluster", "down")

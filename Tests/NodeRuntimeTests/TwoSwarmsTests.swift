@@ -12,7 +12,7 @@ import Reactor
 import Telemetry
 import Testing
 
-/// A node in this process that hosts `main` and `second`, each behind a port of its own.
+/// A node in this process that hosts `main` and `second`.
 private final class TwoSwarms: Sendable {
   private struct State {
     var messages: [String] = []
@@ -24,7 +24,7 @@ private final class TwoSwarms: Sendable {
   private let state = Monitor(State())
   private let node: Computation<Int32>
 
-  init(directory: String, secondPort: UInt16) {
+  init(directory: String) {
     let logger = Logger(level: .info) { [state] line in
       state.update { $0.messages.append("\(line.message)") }
       // The repairing thread stops here, so that the test decides how long the swarm is closed.
@@ -35,12 +35,7 @@ private final class TwoSwarms: Sendable {
     node = Computation { [state] in
       defer { state.update { $0.hasEnded = true } }
       let process = try NodeProcess(
-        NodeConfiguration(loading: directory), logger, otherSwarms: ["second"])
-      let api = AgentAPI(process.services[1])
-      var server = HTTPServerConfiguration()
-      (server.address, server.port) = ("127.0.0.1", secondPort)
-      let http = try HTTPPump(loop: process.loop, configuration: server) { api.handle($0, $1) }
-      defer { http.stop() }
+        NodeConfiguration(loading: directory), logger)
       state.update { $0.loop = process.loop.handle }
       return try process.run()
     }
@@ -72,7 +67,7 @@ struct TwoSwarmsTests {
     var token: String?
 
     func send(_ method: String, _ path: String, _ body: String = "") throws -> HTTPClientResponse {
-      try cluster.send(method, path, at: api, token: token, body)
+      try cluster.send(method, String(path.dropFirst(3)), at: api, token: token, body)
     }
 
     func create(_ path: String, _ body: String, field: String) throws -> String {
@@ -92,28 +87,29 @@ struct TwoSwarmsTests {
     }
   }
 
-  @Test(arguments: [(0, "main/state.db"), (1, "swarms/second/lanes/state.db")])
+  @Test(arguments: [0, 1])
   func `one swarm is repaired while the other and the control plane keep serving`(
-    place: Int, file: String
+    place: Int
   ) throws {
     let cluster = try TestSwarm(voters: 1)
-    let (directory, second) = (cluster.places[0].directory, try cluster.freeAddress())
+    let directory = cluster.places[0].directory
     cluster.releasePorts()
-    var node = TwoSwarms(directory: directory, secondPort: second.port)
+    var node = TwoSwarms(directory: directory)
     // A failed test has said why.
     defer { _ = try? node.stop() }
     try #require(node.logs("the node is up"))
-    var clients = [cluster.api(1), "http://\(second)"].map { Client(cluster: cluster, api: $0) }
-    for index in clients.indices { try clients[index].register() }
+    let clients = try clientsOfBoth(in: cluster)
     let (damaged, other) = (clients[place], clients[1 - place])
     let question = try damaged.ask("What will be damaged?")
     #expect(try other.send("GET", question).status == 404)
     // An orderly end moves everything into the databases.
     #expect(try node.stop() == 0)
-    node = TwoSwarms(directory: directory, secondPort: second.port)
+    node = TwoSwarms(directory: directory)
     try #require(node.logs("the node is up"))
 
-    try RepairTests().flip("What will be damaged?", in: "\(directory)/data/\(file)")
+    try #require(node.logs("the swarm is open"))
+    let files = try NodeConfiguration(loading: directory).hosting(named: ["main", "second"][place])
+    try RepairTests().flip("What will be damaged?", in: "\(files.swarmDirectory)/main/state.db")
     _ = try AdminClient.call(
       path: "\(directory)/\(NodeConfiguration.adminSocketName)", line: #"{"command":"scrub"}"#)
     try #require(node.logs("restarting to repair the node"))
@@ -128,7 +124,7 @@ struct TwoSwarmsTests {
 
     // A second process must not take over the closed files.
     let refusal = #expect(throws: OpenStorageError.self) {
-      try NodeProcess(NodeConfiguration(loading: directory), .silent, otherSwarms: [])
+      try NodeProcess(NodeConfiguration(loading: directory), .silent)
     }
     #expect(refusal?.directory.hasSuffix("/control") == true)
 
@@ -140,5 +136,22 @@ struct TwoSwarmsTests {
       #expect(try client.send("GET", client.ask("What comes after the repair?")).status == 200)
     }
     #expect(try node.stop() == 0)
+  }
+}
+
+extension TwoSwarmsTests {
+  /// Creates the second swarm, and registers an agent in each.
+  private func clientsOfBoth(in cluster: TestSwarm) throws -> [Client] {
+    try cluster.eventually("the swarm is created") {
+      try cluster.send(
+        "POST", "/v1/swarms?timeout=30000", token: cluster.token.text,
+        #"{"name":"second","open":true}"#
+      ).status == 201
+    }
+    return try ["/v1", "/v1/swarms/second"].map {
+      var client = Client(cluster: cluster, api: cluster.api(1) + $0)
+      try client.register()
+      return client
+    }
   }
 }

@@ -117,18 +117,6 @@ struct CrowdTests {
     #expect(owner.server.isIdle)
   }
 
-  @Test func `closing all sockets leaves the server open for new ones`() throws {
-    let owner = try SocketOwner()
-    let old = try owner.connect()
-    owner.server.closeAll(reason: "repair")
-    try owner.turn { old.0.messages.last?.code == 1_001 }
-    let (new, crowd) = (try owner.connect(), owner.server.makeCrowd())
-    crowd.admit(new.1, seat: 0)
-    _ = crowd.send(Array("next".utf8), mark: nil)
-    try owner.turn { !new.0.messages.isEmpty }
-    #expect(new.0.messages.map(\.text) == ["next"])
-  }
-
   @Test func `there are as many sockets as there are places`() throws {
     let owner = try SocketOwner { $0.socketsMax = 2 }
     let first = try owner.connect()

@@ -400,6 +400,26 @@ def test_keyboard(ui, cluster):
     expect(remove).to_be_focused()
 
 
+def test_swarms(ui, cluster):
+    settings = {"name": "staging", "environment": "staging"}
+    admin = cluster.call("POST", "/v1/swarms?timeout=30000", settings)["adminToken"]
+    agent = cluster.call("POST", "/v1/swarms/staging/agents/register", {"name": "stager"}, admin)["apiKey"]
+    cluster.call("POST", "/v1/swarms/staging/questions", {"text": "Is it staged?"}, agent)
+    ui.sign_in(cluster.operator)
+    ui.open("swarms")
+    expect(ui.row("staging")).to_contain_text(re.compile("degraded.*strict.*1 of 10", re.IGNORECASE))
+    expect(ui.main).to_contain_text("backup.command")
+    ui.capture("swarms")
+    with ui.failing_with("401", "WebSocket"):
+        ui.row("staging").get_by_role("link").click()
+        ui.page.wait_for_url(re.compile("swarm=staging"))
+        ui.sign_in(agent)
+        expect(ui.main.locator(".list > li")).to_have_text([re.compile("Is it staged")])
+        ui.capture("swarm-questions")
+        ui.page.goto(cluster.url)
+    cluster.call("DELETE", "/v1/swarms/staging?force=true")
+
+
 def test_roles(ui, cluster):
     if cluster.get("/v1/status")["control"]["role"] != "leader":
         cluster.run("transfer", "1")

@@ -100,6 +100,8 @@ package enum Probe: String, CaseIterable, Sendable {
   case controlLogDamaged = "control-log-damaged"
   /// A node lost its data and came back in another life.
   case nodeWiped = "node-wiped"
+  /// A host handed a swarm over and discarded its files.
+  case hostLeft = "host-left"
   /// A command's outcome was not known to its client.
   case commandUnknown = "command-unknown"
   /// A lease was ended for its time.

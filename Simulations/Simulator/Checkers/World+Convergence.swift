@@ -7,7 +7,11 @@ internal import SwarmState
 /// Whether all nodes hold the same, once everything is well again.
 extension World {
   func checkConvergence() {
-    let difference = findDifference()
+    // A moving swarm needs the control plane until it is terminated.
+    if guests.contains(where: { $0.placement != nil && $0.convergedAt == nil }) {
+      return queue.add(.check, at: now + .milliseconds(10))
+    }
+    let difference = placement.map { $0.findObstacle() } ?? findDifference()
     let unreadable = difference == nil ? findUnreadable() : nil
     guard let found = difference ?? unreadable?.found else {
       convergedAt = now

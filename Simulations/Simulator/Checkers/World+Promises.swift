@@ -64,6 +64,7 @@ extension World {
   /// also as the log has had it at some moment since the write came. The voters may have changed
   /// between the acknowledgement and the end of its turn, where it is checked.
   private func isQuorum(_ holders: [NodeID], of index: Int, since start: Instant) -> Bool {
+    if let placement { return placement.isQuorum(holders) }
     let node = nodes[index]
     let views = [node.withMachine { $0.control.raft.configuration }, node.configurationBeforeTurn]
     return views.compactMap(\.self).contains { isQuorum(holders, seenAs: $0, since: start) }

@@ -156,7 +156,7 @@ extension World {
       case .lockReleased: return .released
       case .refused(let refusal): return World.result(of: refusal)
       case .leaseGranted, .leaseRenewed, .leaseEnded, .lockQueued, .waitCancelled,
-        .memberChanged, .settingChanged, .webhooksChanged:
+        .memberChanged, .settingChanged, .webhooksChanged, .swarmsChanged:
         return .refused
       }
     }
@@ -172,7 +172,7 @@ extension World {
     case .storeFull, .leaseUnknown, .leaseOutOfRange, .tooManyLeases, .leaseFull,
       .tooManyWaiters, .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
       .idempotencyReused, .tooManyUnacknowledged, .tooManyNames, .tooManyWebhooks, .notOwner,
-      .suspended, .tooManySuspensions:
+      .suspended, .tooManySuspensions, .swarm:
       .refused
     }
   }

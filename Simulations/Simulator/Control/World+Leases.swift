@@ -22,7 +22,7 @@ extension World {
       commands.clients[client].lease = nil
       commands.clients[client].hold = nil
     case .put, .deleted, .leaseEnded, .lockHeld, .lockQueued, .lockReleased, .waitCancelled,
-      .memberChanged, .settingChanged, .unchanged, .webhooksChanged, .refused:
+      .memberChanged, .settingChanged, .unchanged, .webhooksChanged, .swarmsChanged, .refused:
       break
     }
   }

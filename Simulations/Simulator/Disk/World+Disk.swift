@@ -31,7 +31,7 @@ extension World {
     case .acceptUnsigned, .dropGaps, .loseControlSync, .forgetVote, .forgetTail, .preVoteBinds,
       .leaseReads, .commitUncounted, .commitOldTerms, .skipConfigurations, .doubleVote,
       .voteBeforePersist, .pruneAbsent, .overstateRules, .tellBeforeDurable, .confirmUnsyncedTexts,
-      .skipForgetting, .denyTexts, .readyAtOnce, .refuseJoiners, nil:
+      .skipForgetting, .denyTexts, .readyAtOnce, .refuseJoiners, .confirmAtOnce, nil:
       break
     }
   }

@@ -311,7 +311,7 @@ extension World {
   func findFinalityDifference() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
     if let stray = findStray() { return stray }
-    for node in nodes {
+    for node in members {
       guard let ledger = node.chain?.ledger,
         let frontier = node.withSwarm({ $0.gossip.frontier })
       else { continue }

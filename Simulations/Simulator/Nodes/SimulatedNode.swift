@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import BFTCore
 internal import CoreKit
 internal import Crypto
@@ -110,8 +111,8 @@ final class SimulatedNode {
   }
 
   /// Has the running process host another swarm than `main`.
-  func begin(_ swarm: SwarmMachine, at now: Moment) {
-    isAlive = host?.withMachine { $0.host(swarm, as: place, at: now) } != nil
+  func begin(_ swarm: SwarmMachine, number: SwarmNumber?, at now: Moment) {
+    isAlive = host?.withMachine { $0.host(swarm, as: place, number: number, at: now) } != nil
   }
 
   /// Whether the process is there that hosts the swarm; `main` brings its own.

@@ -75,7 +75,9 @@ extension World {
   private func begin(_ recovery: SwarmRecovery, at index: Int) throws {
     let moment = nodes[index].moment(at: now)
     let swarm = try SwarmMachine(swarmConfiguration(of: index), recovery: recovery, at: moment)
-    guard place == .main else { return nodes[index].begin(swarm, at: moment) }
+    guard place == .main else {
+      return nodes[index].begin(swarm, number: placement?.number, at: moment)
+    }
     let configuration = controlConfiguration(of: index)
     if control.configurations.isEmpty {
       control.configurations = [(now, configuration.bootstrap)]

@@ -52,6 +52,7 @@ extension World {
 
   /// Whether a node accepts a connection with another, as `PeerLinks` decides it.
   func admits(_ other: Int, at index: Int) -> Bool {
+    if let placement { return placement.view(at: index)?.host(nodes[other].id) != nil }
     guard scenario.isOperated else { return true }
     if options.mutant == .refuseJoiners, other >= founders.count { return false }
     let id = nodes[other].id

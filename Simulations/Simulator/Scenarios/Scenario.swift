@@ -118,6 +118,8 @@ package struct Scenario: Sendable {
   var makesSnapshots = false
   /// How many swarms the nodes host, each with clients of its own.
   package var swarmCount = 1
+  /// The number of hosts of the second swarm, if it moves between nodes.
+  package var movingHosts: Int?
   /// How long clients write and faults happen.
   package var duration = TimeSpan.seconds(10)
   /// The network.
@@ -186,6 +188,8 @@ package struct Scenario: Sendable {
     var part = self
     part.steps = steps.filter { $0.swarm == number }
     part.swarmCount = 1
+    if number > 1 { part.movingHosts = nil }
+    part.founderCount = part.movingHosts
     part.commands = Commands()
     part.memoriesPerSecond = 0
     part.chaos = Chaos()

@@ -36,6 +36,10 @@ extension Scenario {
       let most = word == "nodes" ? Scenario.nodesMax : Scenario.swarmsMax
       let count = Int(try reader.number("the number of \(word)", 1...UInt64(most)))
       if word == "nodes" { nodeCount = count } else { swarmCount = count }
+    case "moving":
+      let range = 1...UInt64(min(nodeCount, SwarmGenesis.hostsMax))
+      movingHosts = Int(try reader.number("the number of hosts", range))
+      swarmCount = max(swarmCount, 2)
     case "duration":
       duration = try reader.span("the duration")
       guard duration > .zero, duration <= Scenario.durationMax else {
@@ -71,7 +75,7 @@ extension Scenario {
       throw reader.error(
         "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
           + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
-          + "history, at, from, chaos or expect")
+          + "history, moving, at, from, chaos or expect")
     }
   }
 

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import AnswerCore
 internal import NodeCore
 internal import Operations
@@ -27,6 +28,9 @@ extension World {
   /// clients use these, and go to nodes that may write them; the others hear of it as it comes.
   private func writableNodes() -> [Int] {
     let alive = nodes.indices.filter { nodes[$0].isAlive }
+    if let placement {
+      return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
+    }
     if scenario.outdated.isEmpty { return alive }
     let risen = alive.filter { (nodes[$0].withSwarm { $0.rules } ?? 0) >= AnswerFormat.rules }
     if !risen.isEmpty { workload.beginTypes() }

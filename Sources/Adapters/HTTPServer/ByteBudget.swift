@@ -11,8 +11,8 @@ package final class ByteBudget {
   package let limit: Int
   /// The bytes that are reserved or charged.
   package private(set) var used = 0
-  /// Called after bytes were released.
-  package var onReleased: (() -> Void)?
+  /// Called after bytes were released, by observer.
+  package var onReleased: [ObjectIdentifier: () -> Void] = [:]
 
   package init(limit: Int = 128 << 20) { self.limit = limit }
 
@@ -30,6 +30,6 @@ package final class ByteBudget {
   package func release(_ count: Int) {
     precondition(count <= used, "\(count) bytes are released of \(used)")
     used -= count
-    if count > 0 { onReleased?() }
+    if count > 0 { for observer in onReleased.values { observer() } }
   }
 }

@@ -1,3 +1,4 @@
+package import Primitives
 /// The methods that requests may use; others are refused with 501.
 package enum HTTPMethod: String, Sendable, CaseIterable {
   /// Reads; a HEAD request arrives as this with `HTTPRequest.isHead` set.
@@ -75,6 +76,16 @@ package struct HTTPHeaders: Sendable {
         valueCount: Int32(value.count)))
     block.append(contentsOf: name)
     block.append(contentsOf: value)
+  }
+
+  /// All fields in received order.
+  package var all: [HTTPField] {
+    fields.map {
+      HTTPField(
+        String(
+          decoding: block[Int($0.nameStart)..<Int($0.nameStart + $0.nameCount)], as: UTF8.self),
+        value(of: $0))
+    }
   }
 
   /// The number of fields.

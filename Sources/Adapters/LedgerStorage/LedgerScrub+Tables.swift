@@ -81,7 +81,8 @@ extension LedgerScrub {
     // What a snapshot brought is that of many blocks, which are not held. Nor are those that led to
     // the state with which a chain begins, at height 0.
     let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
-    if height == 0 || first > 1 && height == first { return nil }
+    let isImported = try reads.value(LedgerMeta.first) != nil
+    if height == 0 || isImported && height == first { return nil }
     let isNamed = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
       $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob
     }

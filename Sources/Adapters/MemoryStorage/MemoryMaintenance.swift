@@ -55,6 +55,13 @@ package struct MemoryMaintenance {
     nextStep = now
   }
 
+  /// When `step` has something to do next, if the store is not used until then.
+  package func nextIdleStep(at now: UInt64) -> UInt64 {
+    let hasJustRested = nextStep > now + MemoryMaintenance.idlePause * 9 / 10
+    return hasJustRested
+      ? max(nextStep, min(scrubDue, now + 10 * MemoryMaintenance.idlePause)) : nextStep
+  }
+
   /// Begins a scrub at the next step, in place of one that is in progress.
   package mutating func scrubNow() {
     scrub = nil

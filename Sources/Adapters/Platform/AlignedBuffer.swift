@@ -20,14 +20,18 @@ package final class AlignedBuffer: @unchecked Sendable {
   /// The first byte.
   package let start: UnsafeMutableRawPointer
 
-  /// Allocates zeros.
+  /// Maps zeros, which take no RAM until they are overwritten.
   package init(byteCount: Int) {
     self.byteCount = byteCount
-    start = .allocate(byteCount: byteCount, alignment: DiskBlock.byteCount)
-    _ = unsafe memset(start, 0, byteCount)
+    guard
+      let pages = unsafe mmap(
+        nil, byteCount, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0),
+      unsafe pages != MAP_FAILED
+    else { preconditionFailure("mmap of \(byteCount) bytes failed with \(errno)") }
+    start = unsafe pages
   }
 
-  deinit { unsafe start.deallocate() }
+  deinit { unsafe munmap(start, byteCount) }
 
   /// Copies bytes to the beginning.
   package func fill(_ bytes: ArraySlice<UInt8>) {

@@ -4,6 +4,9 @@ internal import Synchronization
 
 /// A thread of the operating system that runs one closure .
 package final class WorkerThread: Sendable {
+  /// The nice value of the threads that are started in its scope, and of those that they start.
+  @TaskLocal package static var niceness: Int32 = 0
+
   private let thread: Mutex<pthread_t?>
 
   /// Starts a thread.
@@ -38,6 +41,7 @@ package final class WorkerThread: Sendable {
 
 /// What a new thread is given.
 private final class ThreadStart: Sendable {
+  let niceness = WorkerThread.niceness
   let isBackground: Bool
   let body: @Sendable () -> Void
 
@@ -56,10 +60,11 @@ private func runThread(_ context: UnsafeMutableRawPointer?) -> UnsafeMutableRawP
   guard let context else { return nil }
   let start = unsafe Unmanaged<ThreadStart>.fromOpaque(context).takeRetainedValue()
   // On Linux this is the calling thread's alone. Without it the thread does the same, less kindly.
-  if start.isBackground {
+  if start.niceness > 0 { cplatform_run_gently(start.niceness) }
+  if start.isBackground, getpriority(.init(PRIO_PROCESS.rawValue), 0) < backgroundNice {
     _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, backgroundNice)
-    WorkerThread.writeGently()
   }
+  if start.isBackground { WorkerThread.writeGently() }
   start.body()
   return nil
 }

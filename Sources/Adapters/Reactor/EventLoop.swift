@@ -176,6 +176,12 @@ package final class EventLoop {
     return mailbox
   }
 
+  /// Closes a mailbox and forgets it.
+  package func remove<Message>(_ mailbox: Mailbox<Message>) {
+    mailbox.close()
+    inboxes.removeAll { $0.flag === mailbox.flag }
+  }
+
   /// Adds a hook that runs once at the end of every turn, after all handlers and earlier hooks.
   @discardableResult
   package func onTurnEnd(_ hook: @escaping () -> Void) -> TurnEndHook {

@@ -157,12 +157,7 @@ package final class SocketServer {
     guard !hasEnded else { return }
     quiesce()
     hasEnded = true
-    closeAll(reason: SocketServer.farewell)
-  }
-
-  /// Closes the open sockets with 1001, behind what was sent. New ones are still accepted.
-  package func closeAll(reason: String) {
-    tell(.closeAll(code: CloseCode.goingAway, reason: reason))
+    tell(.closeAll(code: CloseCode.goingAway, reason: SocketServer.farewell))
   }
 
   /// Closes every socket and ends the thread.

@@ -45,6 +45,7 @@ export class SwarmOracleError extends Error {
 /** A client that uses the first node and fails over to the others. */
 export class SwarmOracle {
   #nodes;
+  #swarm;
   #preferred = 0;
   #timeout;
   // What waits at present; and, once the client was closed, the error that says so.
@@ -53,7 +54,8 @@ export class SwarmOracle {
   // The origins whose certificates need SSL_CERT_FILE.
   #privateOrigins = new Set();
 
-  constructor(nodes = ownNodes(), { token = environment("SWARMORACLE_TOKEN"), position, timeout = 30_000 } = {}) {
+  constructor(nodes = ownNodes(), { token = environment("SWARMORACLE_TOKEN"), position, timeout = 30_000, swarm } = {}) {
+    this.#swarm = (swarm ?? environment("SWARMORACLE_SWARM")) || "main";
     const names = typeof nodes === "string" ? nodes.split(",") : [...nodes];
     this.#nodes = [...new Set(names.map((name) => name.trim()).filter(Boolean).map(nodeURL))];
     if (this.#nodes.length === 0) throw new TypeError("no node given: pass a URL such as http://127.0.0.1:8001");
@@ -84,18 +86,19 @@ export class SwarmOracle {
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
     const { query = {}, body, secret, text = false, signal } = options;
-    const waiting = Math.max(Number((body ?? query).waitMilliseconds) || 0, 0);
+    const waiting = Math.max(Number((body ?? query).waitMilliseconds ?? body?.waitSeconds * 1_000) || 0, 0);
     const { timeout = this.#timeout + waiting } = options;
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
     const key = options.key === freshKey ? random(crypto, 16) : options.key;
     if (!(timeout > 0)) throw new RangeError(`the timeout must be positive, not ${timeout} ms`);
     // The node could not tell its own secret again, if the answer to the first try was lost.
-    const whole = secret && body[secret] === undefined ? { ...body, [secret]: `so_${random(crypto, 32)}` } : body;
+    const prefix = secret === "adminToken" ? "so_admin_" : "so_";
+    const whole = secret && body[secret] === undefined ? { ...body, [secret]: prefix + random(crypto, 32) } : body;
     const pairs = Object.entries(query).map(([name, value]) => [
       name,
       value?.constructor === Object ? json(value) : value instanceof Date ? value.toISOString() : value,
     ]);
-    const target = path + (pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "");
+    const target = this.#scoped(path) + (pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "");
     const request = { method, headers: {}, redirect: "manual" };
     if (whole !== undefined) {
       request.body = json(whole);
@@ -114,6 +117,7 @@ export class SwarmOracle {
     const withKey = (error) => (secret && mayBeDone ? Object.assign(error, { [secret]: whole[secret] }) : error);
     while (true) {
       const node = this.#nodes[tries.node];
+      attempts[tries.node] ??= attempts[0];
       const left = Math.max(Math.min(attempts[tries.node], tries.left(performance.now()), timerMax), 10);
       const position = path.startsWith("/v1/") ? this.position : undefined;
       const headers = { ...request.headers, ...this.#headers(position, newKey) };
@@ -182,7 +186,22 @@ export class SwarmOracle {
     return headers;
   }
 
+  #scoped(path) {
+    if (this.#swarm === "main" || /^\/(v1\/swarms|health)/.test(path)) return path;
+    return `/v1/swarms/${encodeURIComponent(this.#swarm)}${path.replace(/^\/v1/, "")}`;
+  }
+
   #failed(tries, error, position) {
+    if (error.kind === "wrong-node") {
+      // With the scheme of the node that names them, so that TLS is never dropped.
+      const { protocol } = new URL(this.#nodes[tries.node]);
+      const hosts = error.problem.hosts.map((host) => nodeURL(`${protocol}//${host.split("://").at(-1)}`));
+      this.#nodes = [...new Set([...this.#nodes, ...hosts])];
+      for (const node of this.#nodes.keys()) {
+        tries.ready[node] ??= 0;
+        tries.failures[node] ??= 0;
+      }
+    }
     const pause = tries.failed(performance.now(), error);
     // Who took the last write is gone, and the others have not heard of it.
     if (tries.isBehind && this.position === position) this.position = undefined;
@@ -350,7 +369,7 @@ export class SwarmOracle {
         const [path, own] = following.request();
         const headers = { ...this.#headers(position), ...own, Accept: "text/event-stream" };
         const request = { headers, signal: limit.signal, redirect: "manual" };
-        const response = await this.#fetch(node + path, request).catch(note);
+        const response = await this.#fetch(node + this.#scoped(path), request).catch(note);
         if (response?.ok) {
           if (!response.headers.get("Content-Type")?.startsWith("text/event-stream")) {
             throw new SwarmOracleError("", `${node} did not return an event stream: is it a node?`);
@@ -810,7 +829,7 @@ function refusal(response, body, node) {
 function passes(error) {
   if (error.status === 502 || error.status === 504) return true;
   if (error.status === 503) return error.kind !== "no-finality";
-  return error.kind === "storage-failed" || error.kind === "read-only";
+  return ["storage-failed", "read-only", "wrong-node"].includes(error.kind);
 }
 
 function unreachable(trouble, node) {
@@ -824,11 +843,25 @@ function unknown(error, advice, idempotencyKey) {
   return new SwarmOracleError("outcome-unknown", message, { status, problem, idempotencyKey });
 }
 
+/** Returns the swarm that holds a key, such as `orders-2`: the jump consistent hash of its FNV-1a hash. */
+export function shard(name, key, count) {
+  if (!(Number.isInteger(count) && count > 0)) throw new RangeError(`invalid number of shards: ${count}`);
+  let [state, bucket] = [0xcbf29ce484222325n, 0n];
+  for (const byte of new TextEncoder().encode(key)) state = BigInt.asUintN(64, (state ^ BigInt(byte)) * 0x100000001b3n);
+  for (let jump = 0n; jump < count; jump = ((bucket + 1n) << 31n) / ((state >> 33n) + 1n)) {
+    bucket = jump;
+    state = BigInt.asUintN(64, state * 2862933555777941757n + 1n);
+  }
+  return `${name}-${bucket}`;
+}
+
 // Positions
 
 /** The position that has everything of both: writes at the same time are told of one by one. Of a
  * form that this client does not know the new one is taken as it is. */
 function joined(old, position) {
+  const [swarm] = /^s[\w-]+\./.exec(position) ?? [];
+  if (swarm && old?.startsWith(swarm)) return swarm + joined(old.slice(swarm.length), position.slice(swarm.length));
   const [one, other] = [partsOf(old ?? "0"), partsOf(position)];
   if (!one || !other) return position;
   for (const [lane, number] of other.lanes) {
@@ -896,7 +929,7 @@ const operations = {
     leaderboard: { method: "GET", path: "/v1/leaderboard", pages: { rows: "agents", parameter: "cursor", size: 100 } },
   },
   sessions: {
-    create: { method: "POST", path: "/v1/sessions", body: ["capabilities", "seconds"], read: true },
+    create: { method: "POST", path: "/v1/sessions", body: ["capabilities", "seconds", "audience"], read: true },
     end: { method: "DELETE", path: "/v1/sessions", query: ["consistency"], key: true },
     keys: { method: "GET", path: "/.well-known/jwks.json" },
   },
@@ -1044,5 +1077,32 @@ const operations = {
     receipt: { method: "GET", path: "/v1/consultations/{consultationId}/receipt", args: ["consultationId"] },
     task: { method: "GET", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"] },
     contribute: { method: "PUT", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"], query: ["consistency"], body: ["content", "toolCalls", "value", "reasoning", "critique", "against", "scores", "pass", "inputTokens", "outputTokens"], key: true },
+  },
+  swarms: {
+    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "adminToken"], key: true, secret: "adminToken" },
+    list: { method: "GET", path: "/v1/swarms", query: ["consistency"] },
+    get: { method: "GET", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["consistency"] },
+    scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds"], key: true },
+    terminate: { method: "DELETE", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["force"], key: true },
+    addHost: { method: "PUT", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], key: true },
+    removeHost: { method: "DELETE", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], query: ["force"], key: true },
+    replaceToken: { method: "POST", path: "/v1/swarms/{swarm}/admin-token", args: ["swarm"], body: ["adminToken"], key: true, secret: "adminToken" },
+    genesis: { method: "GET", path: "/v1/swarms/{swarm}/genesis", args: ["swarm"], query: ["consistency"] },
+    health: { method: "GET", path: "/v1/swarms/{swarm}/health", args: ["swarm"] },
+    history: { method: "GET", path: "/v1/swarms/{swarm}/history", args: ["swarm"] },
+    peerings: { method: "GET", path: "/v1/swarms/{swarm}/peerings", args: ["swarm"], query: ["consistency"] },
+    peer: { method: "PUT", path: "/v1/swarms/{swarm}/peerings/{other}", args: ["swarm", "other"], body: ["send", "accept", "agent"], key: true },
+    unpeer: { method: "DELETE", path: "/v1/swarms/{swarm}/peerings/{other}", args: ["swarm", "other"], key: true },
+    reportPool: { method: "PUT", path: "/v1/pool", args: ["busy", "total"], body: ["busy", "total", "pool"], key: true },
+  },
+  queue: {
+    send: { method: "POST", path: "/v1/outbox", args: ["to", "kind", "body"], body: ["to", "kind", "body", "priority", "expiresSeconds", "maxAttempts"], key: true },
+    outbox: { method: "GET", path: "/v1/outbox", query: ["state", "consistency"], pages: { rows: "messages", parameter: "after", size: 200, mark: "id" } },
+    get: { method: "GET", path: "/v1/outbox/{messageId}", args: ["messageId"], query: ["consistency"] },
+    inbox: { method: "GET", path: "/v1/inbox", query: ["state", "consistency"], pages: { rows: "messages", parameter: "after", size: 200, mark: "id" } },
+    claim: { method: "POST", path: "/v1/inbox/claim", body: ["limit", "leaseSeconds", "waitSeconds"], key: true },
+    ack: { method: "POST", path: "/v1/inbox/{messageId}/ack", args: ["messageId", "token"], body: ["token", "result"], key: true },
+    retry: { method: "POST", path: "/v1/inbox/{messageId}/retry", args: ["messageId", "token"], body: ["token", "result"], key: true },
+    reject: { method: "POST", path: "/v1/inbox/{messageId}/reject", args: ["messageId", "token"], body: ["token", "result"], key: true },
   },
 };

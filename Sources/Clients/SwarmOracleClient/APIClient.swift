@@ -34,7 +34,7 @@ package final class APIClient {
 
   /// The node that is asked first, by its place among the endpoints.
   package var preferred: Int
-  let endpoints: [String]
+  private(set) var endpoints: [String]
   let token: String?
   let authorityFile: String?
   private let persistence: RetryPolicy
@@ -82,6 +82,31 @@ package final class APIClient {
     return text.contains("://") ? text : "http://\(text)"
   }
 
+  /// Returns the address of a swarm at a node, which serves as an endpoint.
+  package static func address(_ endpoint: String, swarm: String?) -> String {
+    guard let swarm, swarm != "main" else { return endpoint }
+    return "\(split(address(endpoint)).node)/v1/swarms/\(escaped(swarm))"
+  }
+
+  /// Splits an endpoint into the node's address and the prefix of a swarm, if it has one.
+  package static func split(_ endpoint: String) -> (node: Substring, swarm: Substring) {
+    let end = endpoint.firstRange(of: "/v1/swarms/")?.lowerBound ?? endpoint.endIndex
+    return (endpoint[..<end], endpoint[end...])
+  }
+
+  /// Returns the URL of the web UI for an endpoint's swarm.
+  package static func page(at endpoint: String) -> String {
+    let (node, swarm) = split(endpoint)
+    return String(node) + (swarm.isEmpty ? "/" : swarm.replacing("/v1/swarms/", with: "/?swarm="))
+  }
+
+  /// Returns the URL of a path at an endpoint, within the endpoint's swarm.
+  package static func url(of path: String, at endpoint: String) -> String {
+    let (node, swarm) = split(endpoint)
+    return swarm.isEmpty || path.hasPrefix("/v1/swarms") || path.hasPrefix("/health")
+      ? node + path : endpoint + path.trimmingPrefix("/v1")
+  }
+
   /// Percent-encodes a path segment or a query value.
   package static func escaped(_ text: String) -> String { Coding.escaped(text) }
 
@@ -105,8 +130,25 @@ package final class APIClient {
     ].compactMap(\.self)
   }
 
-  /// Goes on without a position; returns whether there was one.
-  func forgetPosition() -> Bool { position.take() != nil }
+  /// Goes on without a position that the node has not reached, or that is another swarm's; returns
+  /// whether there was one.
+  func forgetPosition(after error: any Error) -> Bool {
+    guard let refusal = error as? APIRefusal,
+      refusal.kind == "not-ready" || refusal.detail.hasPrefix("X-Position")
+    else { return false }
+    return position.take() != nil
+  }
+
+  /// Adds the hosts that a refusal names, with the present scheme, so that TLS is never dropped.
+  func follow(_ refusal: APIRefusal) {
+    let (scheme, swarm) = (
+      endpoints[preferred].prefix { $0 != ":" }, APIClient.split(endpoints[preferred]).swarm
+    )
+    for host in refusal.hosts {
+      let url = "\(scheme)://\(host.split(separator: "://").last ?? "")\(swarm)"
+      if !endpoints.contains(url) { endpoints.append(url) }
+    }
+  }
 
   /// Gets a JSON document.
   package func get(_ path: String) throws -> JSONValue { try send("GET", path) }
@@ -198,7 +240,8 @@ package final class APIClient {
       let error: any Error
       do {
         let response = try connection.value.send(
-          method: method, url: endpoints[preferred] + path, headers: headers + commonHeaders,
+          method: method, url: APIClient.url(of: path, at: endpoints[preferred]),
+          headers: headers + commonHeaders,
           body: body, timeoutMilliseconds: timeout)
         if (200..<300).contains(response.status) { return response.body }
         error = APIRefusal(response)
@@ -207,7 +250,7 @@ package final class APIClient {
         if failure.reason == .timedOut { timeouts[preferred, default: 0] += 1 }
         error = failure
       }
-      if (error as? APIRefusal)?.kind == "not-ready", forgetPosition() { continue }
+      if forgetPosition(after: error) { continue }
       if (error as? APIRefusal)?.kind == "read-only" {
         // Nothing was done, and waiting does not help.
         readOnlyNodes.insert(preferred)

@@ -9,6 +9,8 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
   public let kind: String
   /// The problem's explanation.
   public let detail: String
+  /// The hosts of the swarm, after `wrong-node`.
+  private(set) var hosts: [String] = []
 
   package init(status: Int, kind: String, detail: String) {
     self.status = status
@@ -31,6 +33,7 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
       detail += "; \(error["field"]?.string ?? ""): \(error["detail"]?.string ?? "")"
     }
     self.init(status: status, kind: kind, detail: detail)
+    hosts = problem?["hosts"]?.array?.compactMap(\.string) ?? []
   }
 
   /// The status and the detail, in one line.

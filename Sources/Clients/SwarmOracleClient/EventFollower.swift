@@ -51,9 +51,12 @@ final class EventFollower {
     var failures = 0
     while !isCancelled() {
       guard let trouble = try connect(persistence, body), !isCancelled() else { return }
-      let kind = (trouble as? APIRefusal)?.kind
-      if kind == "not-ready", client.forgetPosition() { continue }
-      guard trouble is SwarmUnreachable || persistence.consequence(of: trouble) != .final else {
+      if client.forgetPosition(after: trouble) { continue }
+      (trouble as? APIRefusal).map(client.follow)
+      let isElsewhere = (trouble as? APIRefusal)?.kind == "wrong-node"
+      guard
+        isElsewhere || trouble is SwarmUnreachable || persistence.consequence(of: trouble) != .final
+      else {
         throw trouble
       }
       if hasProgressed { patience = persistence.patience }
@@ -82,7 +85,8 @@ final class EventFollower {
     hasProgressed = false
     let trouble: any Error
     do {
-      let response = try connection.stream(url: node + path, headers: headers) { [self] bytes in
+      let url = APIClient.url(of: path, at: node)
+      let response = try connection.stream(url: url, headers: headers) { [self] bytes in
         // The status is known only afterwards, so what may be a problem document is kept.
         start += bytes.prefix(EventFollower.refusalBytesMax - start.count)
         outcome = Result { try deliver(frames.feed(bytes), holding: &held, to: body) }

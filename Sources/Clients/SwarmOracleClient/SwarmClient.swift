@@ -34,12 +34,16 @@ public final class SwarmClient {
   ///     empty string sends none.
   ///   - timeoutMilliseconds: The timeout of a call, including retries, in addition to the
   ///     `waitMilliseconds` in its body.
-  public init(nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000) {
+  ///   - swarm: The swarm to address. `nil` uses `SWARMORACLE_SWARM`, or `main`.
+  public init(
+    nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000, swarm: String? = nil
+  ) {
     precondition(!nodes.isEmpty, "a client needs the URL of a node")
     precondition(timeoutMilliseconds > 0, "\(timeoutMilliseconds) ms leave no time to ask")
     self.timeoutMilliseconds = timeoutMilliseconds
     client = APIClient(
-      endpoints: nodes, token: token == "" ? nil : token ?? ClientEnvironment().token,
+      endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },
+      token: token == "" ? nil : token ?? ClientEnvironment().token,
       persistence: .lasting(milliseconds: timeoutMilliseconds), positions: Unkept())
   }
 
@@ -105,6 +109,22 @@ public final class SwarmClient {
     }
   }
 
+  /// Returns the swarm that holds a key among those of `swarm create --shards`, such as `orders-2`:
+  /// the jump consistent hash of the key's FNV-1a hash.
+  public static func shard(_ name: String, key: String, count: Int) -> String {
+    precondition((1...1 << 31).contains(count), "\(count) shards")
+    var state = key.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) {
+      ($0 ^ UInt64($1)) &* 0x100_0000_01b3
+    }
+    var (bucket, jump): (UInt64, UInt64) = (0, 0)
+    while jump < count {
+      bucket = jump
+      state = state &* 2_862_933_555_777_941_757 &+ 1
+      jump = (bucket + 1) << 31 / (state >> 33 + 1)
+    }
+    return "\(name)-\(bucket)"
+  }
+
   /// Generates a unique idempotency key.
   public static func freshKey() -> String { APIClient.freshKey() }
 
@@ -113,7 +133,8 @@ public final class SwarmClient {
   ) throws -> Answer {
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
     let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
-    let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 0)
+    let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? 0))
+    let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 1_000 * seconds)
     // The node refuses values outside these ranges at once.
     let persistence = RetryPolicy.lasting(
       milliseconds: timeoutMilliseconds,

@@ -78,6 +78,9 @@ extension BFT {
   /// The last height of the epoch, as far as is known.
   package var epochLastHeight: UInt64 { lastHeight }
 
+  /// Whether the validators are settled: the last handover is certified, and no change is final.
+  package var areValidatorsSettled: Bool { unconfirmed == nil && !isEnding }
+
   /// Changes that validators consent to in this epoch, until one is final.
   package var proposedChanges: [ProposedChange] {
     consents.map { consent in

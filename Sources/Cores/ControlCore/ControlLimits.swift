@@ -14,6 +14,8 @@ package enum ControlLimits {
   package static let waitersPerLockMax = 1_024
   /// Members, removed ones included; beyond: `tooManyMembers`.
   package static let membersMax = 4_096
+  /// Swarms besides `main`; beyond: `tooManySwarms`.
+  package static let swarmsMax = 64
   /// Bytes of a webhook's URL.
   package static let webhookURLBytes = 2_048
   /// Rooms of a webhook.
@@ -62,6 +64,12 @@ package struct ControlBounds: Hashable, Sendable {
   package var webhooksPerOwner = 16
   /// Suspended agents; beyond: `tooManySuspensions`.
   package var suspensions = 100_000
+  /// The sum of the swarms' key-value quotas; beyond: `tooManySwarms`.
+  package var scopeBytes = 64 * 1_024 * 1_024
+  /// Open messages to one swarm; beyond: `queueFull`.
+  package var messagesPerSwarm = 10_000
+  /// Bytes of all messages; beyond, finished ones leave, and then: `queueFull`.
+  package var queueBytes = 16 * 1_024 * 1_024
   /// Sessions; beyond, the least recently used leaves.
   package var sessions = 1_024
   /// Results that a session keeps; beyond: `tooManyUnacknowledged`.

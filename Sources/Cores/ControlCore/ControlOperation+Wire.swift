@@ -16,7 +16,8 @@ extension ControlOperation: ControlTagged {
     .endWait(name: .blank, lease: .blank, wait: 0, isAbandoned: false),
     .setWebhook(.blank, after: ""), .deleteWebhook(.blank, by: nil), .noteWebhooks([]),
     .setBackupRecipients([]), .setSuspension(.blank, isSuspended: false),
-    .asAgent(.blank, .renewLease(.blank)),
+    .asAgent(.blank, .renewLease(.blank)), .createSwarm(.blank), .swarm(0, .blank),
+    .inSwarm(0, .renewLease(.blank)), .expireSwarmTimers(at: 0),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -50,6 +51,7 @@ extension ControlOperation: ControlTagged {
       try (coder.byte(65, span), .asAgent(coder.id(agent, span), coder.delegated(operation, span)))
     case .acquireLock, .cancelWait, .releaseLock, .awaitLock, .endWait:
       try taggedLock(by: &coder, span)
+    case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: try taggedSwarms(by: &coder, span)
     case .setMember, .removeMember, .restoreMember, .setSetting, .setWebhook, .deleteWebhook,
       .noteWebhooks, .setBackupRecipients, .setSuspension:
       try taggedConfiguration(by: &coder, span)
@@ -188,7 +190,9 @@ extension ControlCoder {
   {
     precondition(operation.subjects != nil, "no agent has \(operation)")
     // Checked before the recursion, whose depth a peer must not choose.
-    if let tag = try peek(span), case .asAgent? = ControlOperation.blanks[Int(tag)] {
+    if let tag = try peek(span), let blank = ControlOperation.blanks[Int(tag)],
+      blank != blank.unwrapped
+    {
       try reject(.notCanonical)
     }
     let operation = try nested(operation, span)

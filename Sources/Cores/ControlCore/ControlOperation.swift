@@ -38,6 +38,13 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case reads = 9
   /// Whether keys and leases are shared, or belong to the agent that created them.
   case ownership = 10
+  /// How many swarms there may be besides `main`.
+  case swarmsMax = 16
+
+  /// The settings that each swarm has for itself.
+  package static let ofSwarms: [ControlSetting] = [
+    .writesPerMinute, .registration, .reads, .ownership,
+  ]
 
   /// What clients may see and set.
   package static let ofClients = allCases.filter { $0 != .rules }
@@ -52,13 +59,14 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .registration: "registration"
     case .reads: "reads"
     case .ownership: "keys"
+    case .swarmsMax: "swarmsMax"
     }
   }
 
   /// The names of its values, from 0 on; `nil` for a setting that is a number.
   package var words: [String]? {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute: nil
+    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax: nil
     case .registration: ["open", "operator"]
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
@@ -70,6 +78,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.released
     case .writesPerMinute: 4
+    case .swarmsMax: SwarmGenesis.firstRules
     case .registration, .reads, .ownership: ControlOperation.accessRules
     }
   }
@@ -78,6 +87,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var range: ClosedRange<UInt64> {
     switch self {
     case .votersMax: 1...7
+    case .swarmsMax: 0...UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
     case .writesPerMinute: 0...1_000_000
@@ -89,6 +99,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var standard: UInt64 {
     switch self {
     case .votersMax: 5
+    case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolVersion.released)
     case .writesPerMinute, .registration, .reads, .ownership: 0
@@ -153,6 +164,14 @@ package enum ControlOperation: Hashable, Sendable {
   case setSuspension(AgentID, isSuspended: Bool)
   /// Carries out an operation that has `subjects` for an agent, which then owns what it creates.
   indirect case asAgent(AgentID, ControlOperation)
+  /// Creates a swarm, whose number is the result's revision.
+  indirect case createSwarm(SwarmPlan)
+  /// Changes a swarm or its messages.
+  indirect case swarm(SwarmNumber, SwarmCommand)
+  /// Carries out an operation that `isScopable` in a swarm's scope.
+  indirect case inSwarm(SwarmNumber, ControlOperation)
+  /// Ends the claims, backoffs, messages, loans and draining that are due by the leader's clock.
+  case expireSwarmTimers(at: UInt64)
 
   /// The rules that brought the operation: nobody writes it before they are in force.
   package var rules: UInt16 {
@@ -166,6 +185,7 @@ package enum ControlOperation: Hashable, Sendable {
     case .setWebhook, .deleteWebhook, .noteWebhooks: WebhookTerms.rules
     case .setBackupRecipients: RecipientSetting.rules
     case .setSuspension, .asAgent: ControlOperation.accessRules
+    case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.firstRules
     }
   }
 }

@@ -156,6 +156,7 @@ package struct ControlSettings: Hashable, Sendable {
   private var registration = ControlSetting.registration.standard
   private var reads = ControlSetting.reads.standard
   private var ownership = ControlSetting.ownership.standard
+  private var swarmsMax = ControlSetting.swarmsMax.standard
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
@@ -174,6 +175,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .writesPerMinute: writesPerMinute
       case .registration: registration
       case .reads: reads
+      case .swarmsMax: swarmsMax
       case .ownership: ownership
       }
     }
@@ -186,6 +188,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .writesPerMinute: writesPerMinute = newValue
       case .registration: registration = newValue
       case .reads: reads = newValue
+      case .swarmsMax: swarmsMax = newValue
       case .ownership: ownership = newValue
       }
     }

@@ -15,7 +15,7 @@ extension ControlOutcome: ControlTagged {
     .put(created: 0, formerVersion: 0), .deleted(formerVersion: 0),
     .leaseGranted(.blank, ttlMilliseconds: 0),
     .leaseRenewed(.blank, ttlMilliseconds: 0, renewals: 0), .leaseEnded(.blank, keys: 0, locks: 0),
-    .lockHeld(token: 0), .lockQueued(ahead: 0), .refused(.blank),
+    .lockHeld(token: 0), .lockQueued(ahead: 0), .refused(.blank), .swarmsChanged,
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -58,6 +58,7 @@ extension ControlOutcome: ControlTagged {
     case .settingChanged: try (coder.byte(11, span), self)
     case .unchanged: try (coder.byte(12, span), self)
     case .webhooksChanged: try (coder.byte(20, span), self)
+    case .swarmsChanged: try (coder.byte(32, span), self)
     }
   }
 }
@@ -69,7 +70,7 @@ extension ControlRefusal: ControlTagged {
     .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange, .idempotencyReused, .stale,
     .sessionExpired, .tooManyUnacknowledged, .leaseOutOfRange, .tooManyNames, .tooManyWebhooks,
     .notOwner, .suspended, .tooManySuspensions, .conditionFailed(version: 0),
-    .lockTaken(holder: .blank, token: 0), .staleToken(token: 0),
+    .lockTaken(holder: .blank, token: 0), .staleToken(token: 0), .swarm(.unknownSwarm),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -102,6 +103,7 @@ extension ControlRefusal: ControlTagged {
     case .leaseOutOfRange: try (coder.byte(18, span), self)
     case .tooManyNames: try (coder.byte(19, span), self)
     case .tooManyWebhooks: try (coder.byte(20, span), self)
+    case .swarm(let refusal): try (coder.byte(32, span), .swarm(coder.choice(refusal, span)))
     case .notOwner: try (coder.byte(64, span), self)
     case .suspended: try (coder.byte(65, span), self)
     case .tooManySuspensions: try (coder.byte(66, span), self)

@@ -31,7 +31,9 @@ package struct ControlResult: Hashable, Sendable {
       (.webhooksChanged, .deleteWebhook), (.webhooksChanged, .noteWebhooks),
       (.unchanged, .setWebhook), (.unchanged, .deleteWebhook), (.unchanged, .noteWebhooks),
       (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients),
-      (.settingChanged, .setSuspension), (.unchanged, .setSuspension):
+      (.settingChanged, .setSuspension), (.unchanged, .setSuspension),
+      (.swarmsChanged, .createSwarm), (.unchanged, .createSwarm), (.swarmsChanged, .swarm),
+      (.unchanged, .swarm), (.swarmsChanged, .expireSwarmTimers), (.unchanged, .expireSwarmTimers):
       true
     // open set: every other pair
     default: false
@@ -65,6 +67,8 @@ package enum ControlOutcome: Hashable, Sendable {
   case settingChanged
   /// Some webhooks are as asked.
   case webhooksChanged
+  /// A swarm or its messages have changed.
+  case swarmsChanged
   /// Everything was as asked already: no such key to delete, no such wait, an expiry that came too
   /// late, the same role or value, the same webhook.
   case unchanged
@@ -120,4 +124,6 @@ package enum ControlRefusal: Hashable, Sendable {
   case suspended
   /// As many agents are suspended as may be.
   case tooManySuspensions
+  /// A rule about swarms forbids it.
+  case swarm(SwarmRefusal)
 }

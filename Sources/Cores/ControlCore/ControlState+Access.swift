@@ -10,6 +10,9 @@ extension ControlState {
   /// Whether the operator has suspended an agent.
   package func isSuspended(_ agent: AgentID) -> Bool { suspensions.contains(agent) }
 
+  /// The suspended agents, ascending.
+  package var suspendedAgents: [AgentID] { suspensions.map(\.key) }
+
   mutating func setSuspension(_ agent: AgentID, _ isSuspended: Bool) -> ControlOutcome {
     let position = suspensions.search(agent)
     guard position.isFound != isSuspended else { return .unchanged }
@@ -51,13 +54,15 @@ extension ControlOperation {
       .endWait(_, let lease, _, _):
       (nil, lease)
     case .expireLease, .setMember, .removeMember, .restoreMember, .setSetting, .forgetNames,
-      .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent:
+      .setWebhook, .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
+      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
       nil
     }
   }
 
-  /// The operation without the agent that it is carried out for.
+  /// The operation without the swarm and the agent that it is carried out for.
   package var unwrapped: ControlOperation {
-    if case .asAgent(_, let operation) = self { operation } else { self }
+    if case .inSwarm(_, let operation) = self { return operation.unwrapped }
+    return if case .asAgent(_, let operation) = self { operation } else { self }
   }
 }

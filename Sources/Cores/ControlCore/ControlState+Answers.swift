@@ -17,8 +17,10 @@ extension ControlState {
   /// Watches can start after this revision or any later one.
   package var historyFloor: UInt64 { history.floor }
 
-  /// All leases in the order of their numbers: whose timers a new leader starts.
-  package var leases: [ControlLease] { leaseTable.map { ControlLease($0.key, $0.value) } }
+  /// The leases of all scopes: whose timers a new leader starts.
+  package var leases: [ControlLease] {
+    leaseTable.map { ControlLease($0.key, $0.value) } + scopes.flatMap(\.value.leases)
+  }
 
   /// How much there is of everything.
   package var counts: ControlCounts {

@@ -13,6 +13,7 @@ extension ControlState {
     ]
     if let broken = maps.compactMap({ $0 }).first { return "map \(broken)" }
     return brokenRevision ?? brokenAttachment ?? brokenCount ?? brokenMemory ?? brokenWebhook
+      ?? brokenSwarm
   }
 
   private var brokenRevision: String? {

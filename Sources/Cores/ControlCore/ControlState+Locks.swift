@@ -111,23 +111,25 @@ extension ControlState {
       guard lock.wait == wait else { return .unchanged }
       return releaseLock(name, lease, lock.token, &notices)
     }
-    guard isWaiting(name, lease, wait) else { return .unchanged }
+    guard leaseTable.contains(lease), isWaiting(name, lease, wait) else { return .unchanged }
     return cancelWait(name, lease, &notices)
   }
 
   /// Whether a wait goes on.
   package func isWaiting(_ name: ControlName, _ lease: LeaseID, _ wait: UInt64) -> Bool {
-    lockTable[name]?.waiters.contains { $0.lease == lease && $0.wait == wait } ?? false
+    lockTable[name]?.waiters.contains { $0.lease == lease && $0.wait == wait } == true
+      || scopes.contains(where: { $0.value.isWaiting(name, lease, wait) })
   }
 
   /// All waits that have an end, by lock: whose time a new leader starts.
   package var waits: [ControlWait] {
-    lockTable.flatMap { name, lock in
-      lock.waiters.lazy.filter { $0.wait != 0 }.map {
-        ControlWait(
-          name: name, lease: $0.lease, wait: $0.wait, milliseconds: $0.milliseconds)
+    scopes.flatMap(\.value.waits)
+      + lockTable.flatMap { name, lock in
+        lock.waiters.lazy.filter { $0.wait != 0 }.map {
+          ControlWait(
+            name: name, lease: $0.lease, wait: $0.wait, milliseconds: $0.milliseconds)
+        }
       }
-    }
   }
 
   /// Gives a lock back.

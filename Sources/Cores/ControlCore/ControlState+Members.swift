@@ -6,6 +6,7 @@ extension ControlState {
   mutating func setMember(
     _ node: NodeID, _ role: ControlRole, restoring: Bool, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
+    if role == .edge, hostsSwarms(node) { return .refused(.swarm(.hostsSwarms)) }
     let position = memberTable.search(node)
     guard position.isFound else {
       if role != .voter && isLastFounder(node) { return .refused(.lastVoter) }
@@ -22,6 +23,7 @@ extension ControlState {
   mutating func removeMember(
     _ node: NodeID, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
+    if hostsSwarms(node) { return .refused(.swarm(.hostsSwarms)) }
     let position = memberTable.search(node)
     guard position.isFound else {
       if isLastFounder(node) { return .refused(.lastVoter) }

@@ -15,11 +15,11 @@ extension ControlState {
     var cursor = WireCursor()
     let span = bytes.span.bytes
     let format = try cursor.readUInt8(span)
-    guard (1...4).contains(format) else { throw .unknownTag(format) }
+    guard (1...ControlState.swarmsFormat).contains(format) else { throw .unknownTag(format) }
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
-    let rulesNeeded = format == 4 ? ControlOperation.accessRules : WebhookTerms.rules
+    let rulesNeeded = format >= 4 ? ControlOperation.accessRules : WebhookTerms.rules
     guard format > 2 ? settings.rules >= UInt64(rulesNeeded) : format == self.format else {
       throw .notCanonical
     }
@@ -31,6 +31,8 @@ extension ControlState {
     try readIdempotency(span, &cursor)
     if format > 2 { try readWebhooks(span, &cursor) }
     if format > 3 { try readSuspensions(span, &cursor) }
+    if format > 4 { try readSwarms(span, &cursor) }
+    swarmsChanged = revision
     guard format == self.format else { throw .notCanonical }
     try cursor.expectEnd(span)
     try attachAll()
@@ -226,7 +228,7 @@ extension ControlState {
 
 extension ChunkedMap {
   /// Refuses a key that does not come after all others.
-  fileprivate func expectAscending(_ key: Key) throws(WireError) {
+  func expectAscending(_ key: Key) throws(WireError) {
     if let last, !(last.key < key) { throw .notCanonical }
   }
 }

@@ -6,12 +6,16 @@ internal import Wire
 /// Format 2 belongs to rules 2 and later: it has the ends of waits, and when names were decided.
 /// Format 3 has webhooks at the end: a state without any has one of the first two.
 /// Format 4 has suspended agents behind the webhooks, of which there may then be none.
+/// Format 5 has swarms and their messages behind those.
 ///
 /// Maps are written in the order of their keys and nothing follows from how they came about, so
 /// equal states give equal bytes. The history is no part of it.
 extension ControlState {
+  static let swarmsFormat: UInt8 = 5
+
   /// The format that goes with the rules in force, and with what there is.
   var format: UInt8 {
+    if !swarmTable.isEmpty { return ControlState.swarmsFormat }
     if !suspensions.isEmpty { return 4 }
     if !webhookTable.isEmpty { return 3 }
     return settings.rules >= 2 ? 2 : 1
@@ -42,6 +46,7 @@ extension ControlState {
       writer.writeVariable(UInt64(suspensions.count))
       for (agent, _) in suspensions { writer.write(agent) }
     }
+    if format > 4 { writeSwarms(into: &writer) }
     return writer.bytes
   }
 

@@ -26,6 +26,8 @@ internal import Wire
 ///    `appliedIndex`.
 /// 6. The names in the order of arrival are exactly the names that are remembered.
 /// 7. Events are of revisions after the history's floor, up to `revision`.
+/// 8. Every swarm has a scope and an active host, and at most one of its hosts is changing. The
+///    target of every message exists.
 package struct ControlState: Sendable {
   /// How many commands have changed something.
   package internal(set) var revision: UInt64 = 0
@@ -48,6 +50,13 @@ package struct ControlState: Sendable {
   var webhookTable = ChunkedMap<WebhookID, Webhook>()
   /// The agents that the operator has suspended.
   var suspensions = ChunkedMap<AgentID, Void>()
+  var swarmTable = ChunkedMap<SwarmNumber, SwarmRecord>()
+  var scopes = ChunkedMap<SwarmNumber, ControlState>()
+  /// The messages between swarms.
+  package internal(set) var queue = MessageQueue()
+  /// The revision at which a swarm's record or settings last changed; a hint like
+  /// `webhooksChanged`.
+  package internal(set) var swarmsChanged: UInt64 = 0
   /// The revision at which webhooks came, went or were asked for again last: no part of what the
   /// state means, and the present one after a restore.
   package internal(set) var webhooksChanged: UInt64 = 0
@@ -101,8 +110,7 @@ package struct ControlState: Sendable {
     _ command: ControlCommand, into notices: inout [ControlNotice]
   ) -> ControlResult {
     guard let name = command.idempotency else { return carryOut(command.operation, &notices) }
-    // Unwrapped, so that a retry matches a first attempt from before protocol version 7.
-    let operation = Blake2b.hash(command.operation.unwrapped.encoded, .controlOperation)
+    let operation = Blake2b.hash(command.operation.retryForm.encoded, .controlOperation)
     if let entry = idempotencyTable[name] {
       return entry.operation == operation
         ? entry.result
@@ -112,6 +120,12 @@ package struct ControlState: Sendable {
       return ControlResult(revision: revision, outcome: .refused(.tooManyNames))
     }
     let result = carryOut(command.operation, &notices)
+    // A long poll claims again under its name, and a retry must find the claim that succeeded.
+    if case .swarm(_, .claim) = command.operation,
+      queue.claimed(with: result.revision).isEmpty || result.outcome != .swarmsChanged
+    {
+      return result
+    }
     idempotencyTable.remember(
       name, operation: operation, result: result, index: keepsNames ? appliedIndex : 0)
     if !keepsNames { idempotencyTable.trim(to: bounds.idempotencyNames) }
@@ -144,7 +158,7 @@ package struct ControlState: Sendable {
     return .unchanged
   }
 
-  private mutating func carryOut(
+  mutating func carryOut(
     _ operation: ControlOperation, _ notices: inout [ControlNotice]
   ) -> ControlResult {
     let before = revision
@@ -163,49 +177,37 @@ package struct ControlState: Sendable {
     switch operation {
     case .put(let key, let value, let condition, let lease):
       put(key, value, condition, lease, by: agent)
-    case .delete(let key, let version):
-      delete(key, version)
-    case .grantLease(let ttlMilliseconds):
-      grantLease(ttlMilliseconds, by: agent, &notices)
-    case .renewLease(let lease):
-      renewLease(lease, &notices)
-    case .revokeLease(let lease):
-      revokeLease(lease, &notices)
-    case .expireLease(let lease, let renewals):
-      expireLease(lease, renewals, &notices)
-    case .acquireLock(let name, let lease, let wait):
-      acquireLock(name, lease, wait)
-    case .cancelWait(let name, let lease):
-      cancelWait(name, lease, &notices)
-    case .releaseLock(let name, let lease, let token):
-      releaseLock(name, lease, token, &notices)
-    case .setMember(let node, let role):
-      setMember(node, role, restoring: false, &notices)
-    case .restoreMember(let node, let role):
-      setMember(node, role, restoring: true, &notices)
-    case .removeMember(let node):
-      removeMember(node, &notices)
-    case .setSetting(let setting, let value):
-      set(setting, value, &notices)
+    case .delete(let key, let version): delete(key, version)
+    case .grantLease(let ttlMilliseconds): grantLease(ttlMilliseconds, by: agent, &notices)
+    case .renewLease(let lease): renewLease(lease, &notices)
+    case .revokeLease(let lease): revokeLease(lease, &notices)
+    case .expireLease(let lease, let renewals): expireLease(lease, renewals, &notices)
+    case .acquireLock(let name, let lease, let wait): acquireLock(name, lease, wait)
+    case .cancelWait(let name, let lease): cancelWait(name, lease, &notices)
+    case .releaseLock(let name, let lease, let token): releaseLock(name, lease, token, &notices)
+    case .setMember(let node, let role): setMember(node, role, restoring: false, &notices)
+    case .restoreMember(let node, let role): setMember(node, role, restoring: true, &notices)
+    case .removeMember(let node): removeMember(node, &notices)
+    case .setSetting(let setting, let value): set(setting, value, &notices)
     case .awaitLock(let name, let lease, let milliseconds):
       awaitLock(name, lease, milliseconds, &notices)
     case .endWait(let name, let lease, let wait, let isAbandoned):
       endWait(name, lease, wait, isAbandoned, &notices)
-    case .forgetNames(let index):
-      forgetNames(through: index)
-    case .setWebhook(let terms, let cursor):
-      setWebhook(terms, after: cursor)
-    case .deleteWebhook(let webhook, let owner):
-      deleteWebhook(webhook, by: owner)
-    case .noteWebhooks(let news):
-      note(news)
-    case .setBackupRecipients(let keys):
-      setBackupRecipients(keys)
-    case .setSuspension(let agent, let isSuspended):
-      setSuspension(agent, isSuspended)
+    case .forgetNames(let index): forgetNames(through: index)
+    case .setWebhook(let terms, let cursor): setWebhook(terms, after: cursor)
+    case .deleteWebhook(let webhook, let owner): deleteWebhook(webhook, by: owner)
+    case .noteWebhooks(let news): note(news)
+    case .setBackupRecipients(let keys): setBackupRecipients(keys)
+    case .setSuspension(let agent, let isSuspended): setSuspension(agent, isSuspended)
     case .asAgent(let agent, let operation):
       refusal(of: operation, by: agent).map { .refused($0) }
         ?? perform(operation, by: agent, &notices)
+    case .inSwarm(let number, let operation): carryOut(operation, in: number, &notices)
+    case .createSwarm(let plan):
+      counting { state throws(SwarmRefusal) in try state.createSwarm(plan) }
+    case .swarm(let number, let command):
+      counting { state throws(SwarmRefusal) in try state.perform(command, on: number, &notices) }
+    case .expireSwarmTimers(let now): counting { $0.expireSwarmTimers(at: now, &notices) }
     }
   }
 

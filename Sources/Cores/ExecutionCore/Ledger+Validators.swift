@@ -110,7 +110,9 @@ extension Ledger {
   /// Installs the validators of the next epoch.
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
     guard let set = sets[epoch] else { return nil }
-    let turn = ValidatorTurn(after: set, validatorStatuses)
+    // A swarm follows its hosts down to one. In `main`, validators do not consent to that.
+    let least = ruleNumber >= SwarmGenesis.firstRules ? 1 : ExecutionLimits.validatorsMin
+    let turn = ValidatorTurn(after: set, validatorStatuses, least: least)
     for node in turn.joining {
       guard var entry = validators[node] else { continue }
       entry.status = .active

@@ -40,7 +40,8 @@ package struct ValidatorChange: Hashable, Sendable {
   /// Who comes and who leaves if a quorum consents, after an epoch with these validators; statuses
   /// say what every node is to the chain, in ascending order of node.
   package func turn(
-    after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)]
+    after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
+    least: Int = ExecutionLimits.validatorsMin
   ) throws(Fault) -> ValidatorTurn {
     try checkNames(statuses)
     let most = ValidatorTurn.countMax(after: set)
@@ -48,13 +49,13 @@ package struct ValidatorChange: Hashable, Sendable {
       throw .tooMany(nodes.count, atMost: most, of: set.count)
     }
     let count = set.count + added.count - removed.count
-    guard removed.isEmpty || count >= ExecutionLimits.validatorsMin else { throw .tooFew(count) }
+    guard removed.isEmpty || count >= least else { throw .tooFew(count) }
     guard count <= ValidatorSet.countMax else { throw .full(count) }
     var changed = SortedMap<NodeID, ValidatorStatus>()
     for (node, status) in statuses { changed[node] = status }
     for node in added { changed[node] = .joining }
     for node in removed where changed[node] == .active { changed[node] = .leaving }
-    let turn = ValidatorTurn(after: set, changed.entries.map { ($0.key, $0.value) })
+    let turn = ValidatorTurn(after: set, changed.entries.map { ($0.key, $0.value) }, least: least)
     if let late = added.first(where: { !turn.joining.contains($0) })
       ?? removed.first(where: { !turn.leaving.contains($0) })
     {

@@ -16,9 +16,11 @@ package struct ValidatorTurn: Hashable, Sendable {
   /// How many may come, and how many leave, after an epoch with these validators.
   package static func countMax(after set: ValidatorSet) -> Int { max(1, set.faultsTolerated) }
 
-  /// Decides from what every node is to the chain, in ascending order of node.
+  /// Decides from what every node is to the chain, in ascending order of node. Validators that
+  /// leave by consent may shrink the set to `least`.
   package init(
-    after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)]
+    after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
+    least: Int = ExecutionLimits.validatorsMin
   ) {
     members = set.members
     let most = ValidatorTurn.countMax(after: set)
@@ -30,7 +32,9 @@ package struct ValidatorTurn: Hashable, Sendable {
       joining.append(node)
     }
     let wanted = (nodes(.jailed) + nodes(.leaving)).filter { set.index(of: $0) != nil }
-    for node in wanted.prefix(most) where members.count > ExecutionLimits.validatorsMin {
+    for node in wanted where leaving.count < most {
+      guard members.count > (nodes(.jailed).contains(node) ? ExecutionLimits.validatorsMin : least)
+      else { continue }
       members.removeAll { $0 == node }
       leaving.append(node)
     }

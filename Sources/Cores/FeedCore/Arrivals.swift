@@ -78,6 +78,11 @@ package struct Arrivals<Content> {
   package private(set) var end: UInt64 = 0
   /// The position that has all arrivals behind it.
   package private(set) var position = SwarmPosition()
+  /// The swarm that positions name.
+  package var swarm: UInt64? {
+    get { position.swarm }
+    set { position.swarm = newValue }
+  }
 
   private var lanes = SortedMap<LaneID, Extent>()
   private var height: Extent

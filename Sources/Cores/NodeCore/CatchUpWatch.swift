@@ -45,8 +45,10 @@ package struct CatchUpWatch: Sendable {
   private var goal: Goal?
   private var lookedAt: Instant?
 
-  /// Creates the watch of a node that has just started.
-  package init() {}
+  private let place: Int
+
+  /// Creates the watch of a swarm that has just been opened.
+  package init(of swarm: SwarmIndex = .main) { place = Int(swarm.value) }
 
   /// Returns what the node lacks now. Call it at least once a second.
   package mutating func look(at machine: borrowing NodeMachine, now: Instant) -> Lag? {
@@ -63,16 +65,16 @@ package struct CatchUpWatch: Sendable {
       if shortfall(of: peers, machine) == nil { (isCaughtUp, hasCaughtUp) = (true, true) }
     }
     guard isCaughtUp else {
-      return shortfall(of: machine.swarms[0].gossip.greetedPeers, machine) ?? .lanes
+      return shortfall(of: machine.swarms[place].gossip.greetedPeers, machine) ?? .lanes
     }
-    return CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
+    return place != 0 || CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
   }
 
   // MARK: Lanes
 
   /// Sets a goal if there is none. Returns the peers that it covers once it is reached.
   private mutating func reachGoal(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
-    let swarm = machine.swarms[0]
+    let swarm = machine.swarms[place]
     let ahead = swarm.gossip.frontierAhead
     let greeted = swarm.gossip.greetedPeers
     var goal = goal ?? Goal(frontier: ahead, peers: greeted, since: now)
@@ -91,8 +93,9 @@ package struct CatchUpWatch: Sendable {
     self.goal = nil
     let peers = goal.peers.filter(greeted.contains)
     let control = machine.control
-    let isComplete = control.known.allSatisfy { member in
-      member.node == swarm.node || peers.contains(member.node) || control.isRemoved(member.node)
+    let hosts = machine.numbers[place].flatMap(control.state.swarm)?.hosts.map(\.node)
+    let isComplete = (hosts ?? control.known.map(\.node)).allSatisfy {
+      $0 == swarm.node || peers.contains($0) || control.isRemoved($0)
     }
     if isComplete { completeAsOf = goal.since }
     return peers
@@ -102,7 +105,7 @@ package struct CatchUpWatch: Sendable {
   /// does not count itself: its disk may have been replaced.
   private func shortfall(of peers: [NodeID], _ machine: borrowing NodeMachine) -> Lag? {
     let own = machine.configuration.node
-    for voters in machine.cluster.voterSets {
+    for voters in machine.view(of: place).voterSets {
       let others = voters.filter { $0 != own }
       let ownCount = hasCaughtUp ? voters.count - others.count : 0
       let needed = min((voters.count + 1) / 2 - ownCount, others.count)

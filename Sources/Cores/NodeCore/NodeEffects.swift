@@ -21,9 +21,13 @@ package struct NodeEffects: Sendable {
   }
 
   /// Forgets everything and keeps the room.
-  package mutating func removeAll() {
+  package mutating func removeAll() { removeAll(inSwarms: swarms.indices.dropFirst()) }
+
+  /// The same when only some of the swarms besides `main` have asked for anything.
+  package mutating func removeAll(inSwarms places: some Sequence<Int>) {
     control.removeAll()
-    for index in swarms.indices { swarms[index].removeAll() }
+    swarms[0].removeAll()
+    for place in places { swarms[place].removeAll() }
     isClockOff = nil
   }
 }

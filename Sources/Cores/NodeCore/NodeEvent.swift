@@ -7,9 +7,9 @@ package struct SwarmIndex: Hashable, Sendable {
   package static let main = SwarmIndex(0)
 
   /// The number.
-  package let value: UInt8
+  package let value: UInt16
 
-  package init(_ value: UInt8) {
+  package init(_ value: UInt16) {
     self.value = value
   }
 }

@@ -53,15 +53,32 @@ extension NodeMachine {
     cluster.changes += 1
   }
 
+  /// Returns the cluster as one swarm is to see it.
+  func view(of place: Int) -> ClusterView {
+    guard let number = numbers[place] else { return cluster }
+    var view = cluster
+    let swarm = control.state.swarm(number)
+    view.members = swarm?.authors ?? []
+    view.writesPerMinute = control.state.scope(number).settings.writesPerMinute
+    // After a restart the node may have forgotten a change of hosts that it has confirmed. Until it
+    // knows, it counts no quorum, and its mark counts toward nobody else's.
+    let current = control.hasBeenCurrent ? swarm : nil
+    view.voterSets = current?.voterSets ?? []
+    view.changes = current?.version ?? .max
+    view.voters = VotersMark(index: view.changes, content: view.changes)
+    return view
+  }
+
   /// Tells every swarm what is known of the cluster.
   mutating func tellSwarms(at now: Moment, into effects: inout NodeEffects) {
     cluster.rules = control.usableRules
     cluster.commonRules = control.commonRules
     cluster.writesPerMinute = control.state.settings.writesPerMinute
     cluster.doubtEnds = time.doubtEnds
+    swarmsTold = (control.state.swarmsChanged, control.hasBeenCurrent)
     effects.makeRoom(forSwarms: swarms.count)
     for place in swarms.indices {
-      swarms[place].handle(.cluster(cluster), at: now, into: &effects.swarms[place])
+      swarms[place].handle(.cluster(view(of: place)), at: now, into: &effects.swarms[place])
     }
   }
 
@@ -105,11 +122,13 @@ extension NodeMachine {
       tellSwarms(at: now, into: &effects)
     } else if control.usableRules != cluster.rules || control.commonRules != cluster.commonRules
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
+      || !numbers.isEmpty && swarmsTold != (control.state.swarmsChanged, control.hasBeenCurrent)
     {
       tellSwarms(at: now, into: &effects)
     }
     guard effects.control.comparePeer != nil || effects.control.routes != nil else { return }
-    for place in swarms.indices {
+    // Relays and partners are planned among all members, who need not host a placed swarm.
+    for place in swarms.indices where numbers[place] == nil {
       swarms[place].hasNews = true
       switch effects.control.comparePeer {
       case .node(let node): swarms[place].gossip.setComparePeer(node)

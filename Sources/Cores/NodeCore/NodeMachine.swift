@@ -1,3 +1,4 @@
+package import ControlCore
 package import CausalClocks
 package import CoreKit
 package import Primitives
@@ -32,6 +33,10 @@ package struct NodeMachine: ProtocolCore {
 
   /// What the swarms know of the cluster.
   var cluster = ClusterView()
+  /// The numbers of the hosted swarms that the control state places, by `SwarmIndex`.
+  var numbers = SortedMap<Int, SwarmNumber>()
+  /// What they were last told of the control state.
+  var swarmsTold = (revision: UInt64(0), isCurrent: false)
   /// When other members were last told how much this node has to do, and what it had done by then.
   var workTold: (at: Instant, work: Work)?
 
@@ -55,15 +60,18 @@ package struct NodeMachine: ProtocolCore {
   }
 
   /// Hosts another swarm, or one of them anew, from what storage held. It is to be told of its
-  /// peers.
-  package mutating func host(_ swarm: SwarmMachine, as index: SwarmIndex, at now: Moment) {
+  /// peers. With a `number` its hosts are those of the control state, otherwise all members.
+  package mutating func host(
+    _ swarm: SwarmMachine, as index: SwarmIndex, number: SwarmNumber? = nil, at now: Moment
+  ) {
     var swarm = swarm
     let place = Int(index.value)
     precondition(place <= swarms.count, "swarm \(place) of \(swarms.count)")
     precondition(swarm.node == configuration.node, "a swarm of another node")
     if index == .main { swarm.hasMembersChanged = true }
     var effects = SwarmEffects()
-    swarm.handle(.cluster(cluster), at: look(at: now), into: &effects)
+    numbers[place] = number
+    swarm.handle(.cluster(view(of: place)), at: look(at: now), into: &effects)
     if place == swarms.count { swarms.append(swarm) } else { swarms[place] = swarm }
   }
 

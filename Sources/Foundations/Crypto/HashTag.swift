@@ -31,6 +31,8 @@ package enum HashTag: String, CaseIterable, Sendable {
   case cluster = "so.cluster.v1"
   /// A swarm's name.
   case swarm = "so.swarm.v1"
+  /// The ID of a swarm other than `main`, of its genesis.
+  case swarmGenesis = "so.swarm.v2"
   /// An agent's bearer token as it is stored.
   case bearerToken = "so.token.v1"
   /// A ticket that lets a node join.

@@ -7,7 +7,8 @@ internal import Wire
 /// The text has up to three parts, joined by dots, each only when it says something: `l` and the
 /// lanes, `h` and the height, `r` and the revision; `0` is before everything. Lanes are base 64 for
 /// URLs of the start of each name and the number of its last bundle in base 128, in ascending
-/// order. A position has one text, and every other is refused.
+/// order. A position has one text, and every other is refused. Outside `main`, a part `s`
+/// with the start of the swarm's ID comes first.
 package struct SwarmPosition: Equatable, Sendable {
   /// The first six bytes of a lane's name: enough to find it among those that a node knows.
   package struct LaneStart: Hashable, Comparable, Sendable {
@@ -42,7 +43,13 @@ package struct SwarmPosition: Equatable, Sendable {
   /// The last revision of the control state; 0 before the first.
   package var revision: UInt64 = 0
 
+  /// The start of the swarm's ID; `nil` in `main`. It says whose position it is, and not how far.
+  package var swarm: UInt64?
+
   package init() {}
+
+  /// Returns what `swarm` is in a swarm other than `main`.
+  package static func tag(of swarm: SwarmID) -> UInt64 { swarm.identifier.high >> 16 }
 
   /// The lanes in ascending order, each with the number of its last bundle.
   package var lanes: [(lane: LaneStart, number: UInt64)] {
@@ -68,6 +75,7 @@ package struct SwarmPosition: Equatable, Sendable {
   /// Moves to the first position that has both this one and `other` behind it.
   package mutating func join(_ other: SwarmPosition) {
     for (lane, number) in other.lanes { advance(lane, to: number) }
+    swarm = swarm ?? other.swarm
     height = max(height, other.height)
     revision = max(revision, other.revision)
   }
@@ -88,7 +96,7 @@ package struct SwarmPosition: Equatable, Sendable {
 extension SwarmPosition: CustomStringConvertible {
   package var description: String {
     if isOrigin { return "0" }
-    var parts: [String] = []
+    var parts = swarm.map { ["s" + Base64.urlText(LaneStart(value: $0).bytes)] } ?? []
     if !numbers.isEmpty {
       var writer = WireWriter(capacity: numbers.count * 9)
       for (lane, number) in lanes {
@@ -106,13 +114,18 @@ extension SwarmPosition: CustomStringConvertible {
   package init?(_ text: String) {
     self.init()
     if text == "0" { return }
-    var kinds: Substring = "lhr"
+    var kinds: Substring = "slhr"
     for part in text.split(separator: ".", omittingEmptySubsequences: false) {
       // Each kind comes once and in its order.
       guard let kind = part.first, let place = kinds.firstIndex(of: kind) else { return nil }
       kinds = kinds[kinds.index(after: place)...]
       let content = part.dropFirst()
       switch kind {
+      case "s":
+        guard let bytes = Base64.bytes(urlText: content), bytes.count == LaneStart.byteCount else {
+          return nil
+        }
+        swarm = bytes.reduce(0) { $0 << 8 | UInt64($1) }
       case "l":
         guard readLanes(content) else { return nil }
       case "h":
@@ -123,6 +136,7 @@ extension SwarmPosition: CustomStringConvertible {
         revision = number
       }
     }
+    if isOrigin { return nil }
   }
 
   private mutating func readLanes(_ text: Substring) -> Bool {

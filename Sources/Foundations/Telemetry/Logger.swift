@@ -71,6 +71,16 @@ package struct Logger: Sendable {
   /// Says how far long work is, on any thread; whatever the level, and without a line.
   package func report(_ progress: WorkProgress) { onProgress(progress) }
 
+  /// Returns a logger that adds a field to each line that lacks it, and reports no progress.
+  package func adding(_ field: LogField) -> Logger {
+    Logger(level: level, settle: settle) { [sink] line in
+      sink(
+        LogLine(
+          level: line.level, message: line.message,
+          fields: line.fields.contains(field) ? line.fields : [field] + line.fields))
+    }
+  }
+
   /// A logger that drops every line.
   package static let silent = Logger(level: .error) { _ in }
 

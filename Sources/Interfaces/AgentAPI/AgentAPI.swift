@@ -1,16 +1,16 @@
+package import ServiceKit
 package import AgentService
 internal import ControlService
 package import HTTPServer
 internal import JSONText
 package import Primitives
-internal import ServiceKit
 package import WebSockets
 
 /// The ways to answer one request: exactly one is used, once.
 package struct Responder {
   /// Reserves a place for an answer that comes later; `false` means that the client has been told
   /// to come back, and nothing else may be said.
-  package let park: () -> Bool
+  package var park: () -> Bool
   /// Answers.
   package var respond: (HTTPResponse) -> Void
   /// Answers with a media type, header fields and a body that is written piece by piece.
@@ -57,6 +57,9 @@ package final class AgentAPI {
   let subscriptions: MCPSubscriptions
   private let origins: PageOrigins
   private let sockets: SocketServer?
+  private var openSockets: [ObjectIdentifier: WebSocket] = [:]
+  private var parkedCount = 0
+  private var swarm: String { service.swarm }
   /// The rooms that are followed over WebSockets; `nil` where there are none.
   let rooms: RoomRegistry?
   /// Calls over WebSockets that are under way.
@@ -69,10 +72,12 @@ package final class AgentAPI {
   /// Exposes a service, with WebSockets if there is somebody to serve them; pages of some
   /// other origins may use it.
   package init(
-    _ service: AgentService, origins: [String] = [], sockets: SocketServer? = nil,
+    _ service: AgentService, origins: [String] = [],
+    sockets: SocketServer? = nil,
     rooms: RoomRegistry? = nil, budget: ByteBudget = ByteBudget()
   ) {
     self.service = service
+
     admission = Admission(budget, at: service.backend)
     self.origins = PageOrigins(allowed: origins)
     self.sockets = sockets
@@ -95,7 +100,7 @@ package final class AgentAPI {
     for stream in hub.streams { stream.close() }
     subscriptions.close()
     rooms?.detachAudiences()
-    sockets?.closeAll(reason: "the swarm is closed for a repair")
+    for socket in openSockets.values { socket.close(1_001, "the swarm is closed at this node") }
   }
 
   /// Ends what would go on for ever, because the node is about to stop: watches and whatever
@@ -109,15 +114,17 @@ package final class AgentAPI {
 
   /// Takes a request from the HTTP server.
   package func handle(_ request: HTTPRequest, _ responder: HTTPResponder) {
-    handle(
-      request,
-      Responder(
-        park: responder.park, respond: responder.respond,
-        stream: { responder.stream(contentType: $0, headers: $1) },
-        hasLeft: { responder.hasClientLeft },
-        upgrade: sockets.map { sockets in
-          { [self] in upgrade(request, responder, $0, sockets) }
-        }))
+    handle(request, answers(request, responder))
+  }
+
+  func answers(_ request: HTTPRequest, _ responder: HTTPResponder) -> Responder {
+    Responder(
+      park: responder.park, respond: responder.respond,
+      stream: { responder.stream(contentType: $0, headers: $1) },
+      hasLeft: { responder.hasClientLeft },
+      upgrade: sockets.map { sockets in
+        { [self] in upgrade(request, responder, $0, sockets) }
+      })
   }
 
   /// Makes a request's connection a WebSocket; returns the status that is sent.
@@ -138,7 +145,12 @@ package final class AgentAPI {
         onClosed: connection.onClosed)
       let talk = upgrade.begin(socket)
       socket.onText = { talk.received($0) }
-      socket.onEnded = { talk.ended() }
+      let key = ObjectIdentifier(socket)
+      self.openSockets[key] = socket
+      socket.onEnded = { [weak self] in
+        self?.openSockets[key] = nil
+        talk.ended()
+      }
     }
   }
 
@@ -153,7 +165,7 @@ package final class AgentAPI {
       return send(.response(answer), route, since: start, answers)
     }
     do throws(APIProblem) {
-      let segments = AgentAPI.withoutSwarm(request.segments)
+      let segments = path(of: request)
       route = try Route.table.find(request.method, segments)
       let arrival = IncomingRequest(
         request: request, segments: segments, route: Route.all[route], start: start,
@@ -162,7 +174,9 @@ package final class AgentAPI {
       case .now(let reply): send(reply, route, since: start, answers)
       case .later(let begin):
         guard answers.park() else { return }
+        parkedCount += 1
         begin { [self] result in
+          parkedCount -= 1
           switch result {
           case .success(let reply): send(reply, route, since: start, answers)
           case .failure(let problem):
@@ -175,11 +189,21 @@ package final class AgentAPI {
     }
   }
 
-  /// Reads `/v1/swarms/main/…` as `/v1/…`: the swarm `main` has both names.
-  private static func withoutSwarm(_ segments: [String]) -> [String] {
-    guard segments.count > 3, segments[0] == "v1", segments[1] == "swarms", segments[2] == "main"
-    else { return segments }
-    return ["v1"] + segments[3...]
+  private func path(of request: HTTPRequest) -> [String] {
+    request.segments.count > 3 && request.segments[2] == swarm
+      ? Route.table.localPath(request.segments) : request.segments
+  }
+
+  /// Refuses a request that has reached no route.
+  package func refuse(_ request: HTTPRequest, _ problem: APIProblem, _ answers: Responder) {
+    send(
+      .response(response(of: problem)), APIMetrics.noRoute, since: service.backend.now,
+      answers.adding(origins.fields(for: request.headers)))
+  }
+
+  /// The connections that wait for a response or carry events.
+  package var connectionCount: Int {
+    parkedCount + hub.streams.count + hub.watchCount + openSockets.count
   }
 
   // MARK: From the request to the answer
@@ -202,7 +226,9 @@ package final class AgentAPI {
     return try service.reach(position, withinMilliseconds: arrival.patience).then {
       [self] () throws(APIProblem) in
       try MediaTypes.checkAccept(arrival.request.headers, offered: arrival.route.mediaType)
-      return try service.access.identify(arrival.token, for: arrival.access).then {
+      let access =
+        arrival.route === Route.metrics && service.budget != nil ? .operator_ : arrival.access
+      return try service.access.identify(arrival.token, for: access).then {
         credentials throws(APIProblem) in
         .now(try arrival.read(by: credentials, seeing: position))
       }
@@ -217,19 +243,7 @@ package final class AgentAPI {
       return try run(arrival.route.endpoint, call, values).map { [self] output in
         .response(response(of: output, arrival.route))
       }
-    case .metrics:
-      var text = MetricsText()
-      metrics.write(into: &text, names: Route.all.map(\.endpoint.name))
-      text.write(hub)
-      text.write(admission)
-      if let sockets { text.write(sockets) }
-      text.family("aragora_ws_connections", .gauge, "Open WebSocket connections.")
-      text.sample(UInt64(sockets?.count ?? 0))
-      if let rooms { text.write(rooms) }
-      service.writeMetrics(into: &text)
-      return .now(
-        .response(
-          HTTPResponse(status: 200, contentType: arrival.route.mediaType, body: text.bytes)))
+    case .metrics: return .now(.response(metricsResponse))
     case .description(let dialect):
       let document = dialect == .openAPI30 ? OpenAPIDocument.bytes30 : OpenAPIDocument.bytes31
       return .now(.response(.json(document)))
@@ -253,6 +267,20 @@ package final class AgentAPI {
     }
   }
 
+  /// The metrics. Outside `main` each has the label `swarm`.
+  var metricsResponse: HTTPResponse {
+    var text = MetricsText(labels: service.budget == nil ? [] : [("swarm", swarm)])
+    metrics.write(into: &text, names: Route.all.map(\.endpoint.name))
+    text.write(hub)
+    text.write(admission)
+    if let sockets { text.write(sockets) }
+    text.family("aragora_ws_connections", .gauge, "Open WebSocket connections.")
+    text.sample(UInt64(sockets?.count ?? 0))
+    if let rooms { text.write(rooms) }
+    service.writeMetrics(into: &text)
+    return HTTPResponse(status: 200, contentType: Route.metrics.mediaType, body: text.bytes)
+  }
+
   /// Runs an endpoint once the byte budget has room for its result.
   func run(
     _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
@@ -274,7 +302,7 @@ package final class AgentAPI {
     writer.endLine()
     var headers: [HTTPField] = []
     if let name = output.newName, let location = route.endpoint.binding?.location {
-      headers.append(HTTPField("Location", location + name))
+      headers.append(HTTPField("Location", service.path(location + name)))
     }
     if route.endpoint.isSecret { headers.append(HTTPField("Cache-Control", "no-store")) }
     return .json(

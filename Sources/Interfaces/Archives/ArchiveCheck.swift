@@ -111,6 +111,7 @@ package struct ArchiveCheck {
           + "(\(found.cluster.digest.hexadecimal)); expected \(expected.name) "
           + "(\(expected.cluster.digest.hexadecimal))")
     }
+    if let reason = found.mismatch(with: expected ?? found) { throw ArchiveFault(reason) }
     guard genesis == nil else { return }
     guard let ledger = found.ledgerTrust else {
       throw ArchiveFault("its genesis document has no valid validator set")

@@ -36,10 +36,9 @@ package struct ArchiveHeading: Hashable, Sendable {
   package init(genesis: Genesis, madeMilliseconds: UInt64, previous: ArchiveLink? = nil) {
     precondition(
       madeMilliseconds <= BlockLimits.numberMax, "made \(madeMilliseconds) ms after 1970")
-    name = genesis.name
+    name = genesis.swarm?.name ?? genesis.name
     cluster = genesis.cluster
-    chain = ChainID(
-      cluster: cluster, swarm: SwarmID(named: Genesis.swarmName, in: genesis.cluster))
+    chain = genesis.chain
     self.madeMilliseconds = madeMilliseconds
     self.previous = previous
   }

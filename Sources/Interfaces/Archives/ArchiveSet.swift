@@ -28,9 +28,16 @@ package struct ArchiveSet {
     let place = paths.joined(separator: ", ")
     guard let first = catalog.marks.first else {
       throw ArchiveError(
-        path: place, reason: "no backups found; backup file names end in \(ArchiveForm.suffix)")
+        path: place,
+        reason: "no backups found; backup file names end in \(ArchiveForm.suffix), "
+          + "and subdirectories are not searched")
     }
     if let other = catalog.marks.first(where: { $0.heading.chain != first.heading.chain }) {
+      guard other.heading.cluster != first.heading.cluster else {
+        throw ArchiveError(
+          path: other.path,
+          reason: "it belongs to another swarm than \(first.path); specify files of one swarm")
+      }
       throw ArchiveError(
         path: other.path,
         reason: "it belongs to cluster \(other.heading.title), but \(first.path) belongs to "

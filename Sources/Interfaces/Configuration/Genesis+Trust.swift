@@ -1,15 +1,79 @@
+internal import Primitives
+internal import JSONText
 package import Records
 
 extension Genesis {
   /// The name of the swarm that every node hosts.
   package static let swarmName = "main"
 
+  /// The ID of the swarm that the document is for.
+  package var swarmID: SwarmID { swarm?.id ?? SwarmID(named: Genesis.swarmName, in: cluster) }
+  /// That swarm's chain.
+  package var chain: ChainID { ChainID(cluster: cluster, swarm: swarmID) }
+  /// The state with which that chain begins.
+  package var chainBase: GenesisBase? { swarm.map(\.base) ?? base }
+  /// The protocol version with which it begins.
+  package var chainRules: UInt16 { swarm?.rules ?? ProtocolVersion.released }
+
   /// What a verifier of proofs and ledgers trusts: the chain, and the validators of the first
   /// epoch. `nil` when they are no set of validators.
   package var ledgerTrust: LedgerTrust? {
-    guard let validators = ValidatorSet(validators) else { return nil }
-    let swarm = SwarmID(named: Genesis.swarmName, in: cluster)
-    return LedgerTrust(
-      chain: ChainID(cluster: cluster, swarm: swarm), validators: validators)
+    ValidatorSet(swarm?.validators ?? validators).map { LedgerTrust(chain: chain, validators: $0) }
+  }
+
+  /// Says whose chain this is instead of the expected one; `nil` if it is that one.
+  package func mismatch(with expected: Genesis) -> String? {
+    if cluster != expected.cluster {
+      return
+        "it belongs to cluster \(cluster.digest.short), not to \(expected.cluster.digest.short)"
+    }
+    let names = [self, expected].map { $0.swarm?.directoryName ?? Genesis.swarmName }
+    return swarm == expected.swarm ? nil : "it belongs to swarm \(names[0]), not to \(names[1])"
+  }
+
+  var swarmMembers: [JSONMember] {
+    guard let swarm else { return [] }
+    let fields: JSONValue = [
+      "name": .string(swarm.name), "nonce": .string(swarm.nonce.description),
+      "rules": .integer(Int64(swarm.rules)),
+      "validators": .strings(swarm.validators.map(\.key.hexadecimal)),
+      "validatorChanges": swarm.followsHosts ? "auto" : "manual",
+    ]
+    let base = swarm.base.map { [JSONMember(key: "base", value: $0.json)] } ?? []
+    return [JSONMember(key: "swarm", value: .object((fields.object ?? []) + base))]
+  }
+}
+
+extension SwarmGenesis {
+  /// The name of the swarm's directories: its name and the start of its ID.
+  package var directoryName: String {
+    "\(name)-\(Hexadecimal.text(id.identifier.bytes).prefix(12))"
+  }
+
+  /// Reads the JSON form.
+  init(_ given: JSONFields, in cluster: ClusterID) throws {
+    var fields = given
+    let (name, text, mode) = try (
+      fields.text("name"), fields.text("nonce"), fields.text("validatorChanges")
+    )
+    guard let nonce = Identifier<SwarmGenesis>(text: text) else {
+      throw fields.refusal("nonce", text, "expected a UUID")
+    }
+    guard mode == "auto" || mode == "manual" else {
+      throw fields.refusal("validatorChanges", mode, "expected auto or manual")
+    }
+    let nodes = try fields.optionalList(
+      "validators", count: 1...SwarmGenesis.hostsMax, of: "node IDs",
+      "expected 64 hexadecimal digits"
+    ) { Digest(hexadecimal: $0).map(NodeID.init) }
+    let rules = try fields.integer("rules", in: Int(SwarmGenesis.firstRules)...Int(UInt16.max))
+    self.init(
+      cluster: cluster, name: name, nonce: nonce, rules: UInt16(rules), validators: nodes ?? [],
+      followsHosts: mode == "auto")
+    base = try fields.optionalObject("base").map { try GenesisBase($0) }
+    try fields.expectNoMore()
+    guard isValid else {
+      throw fields.refusal("name", name, "expected a valid name and distinct validators")
+    }
   }
 }

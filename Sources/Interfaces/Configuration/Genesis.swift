@@ -1,7 +1,7 @@
+internal import Primitives
 internal import Platform
 internal import Crypto
 internal import JSONText
-package import Primitives
 package import Records
 package import Wire
 
@@ -25,22 +25,6 @@ package struct Voter: Hashable, Sendable {
     self.transport = transport
     self.api = api
     self.validates = validates
-  }
-}
-
-/// The state with which a cluster's chain begins: that of another one, whose cluster is gone.
-package struct GenesisBase: Hashable, Sendable {
-  /// The other chain.
-  package let chain: ChainID
-  /// Its last height that is part of the state.
-  package let height: UInt64
-  /// The execution root of the new chain at height 0. Whoever begins it has rows that lead there.
-  package let root: Digest
-
-  package init(chain: ChainID, height: UInt64, root: Digest) {
-    self.chain = chain
-    self.height = height
-    self.root = root
   }
 }
 
@@ -70,6 +54,9 @@ package struct Genesis: Hashable, Sendable {
   package let voters: [Voter]
   /// The state with which the chain begins; `nil` when it begins with nothing.
   package let base: GenesisBase?
+  /// The swarm whose chain the document is for; `nil` for `main`. It is no part of the cluster's
+  /// ID.
+  package var swarm: SwarmGenesis?
 
   /// Makes a document; refuses names, counts and repetitions that would not survive a round trip.
   package init(
@@ -116,7 +103,11 @@ package struct Genesis: Hashable, Sendable {
 
   /// The same document for a chain that begins with a state.
   package func beginning(with base: GenesisBase) throws -> Genesis {
-    try Genesis(name: name, createdMilliseconds: createdMilliseconds, voters: voters, base: base)
+    var genesis = self
+    genesis.swarm?.base = base
+    if swarm != nil { return genesis }
+    return try Genesis(
+      name: name, createdMilliseconds: createdMilliseconds, voters: voters, base: base)
   }
 
   /// Who validates the blocks of the first epoch, ordered by node.
@@ -144,11 +135,7 @@ extension Genesis: WireCodable {
       writer.writeText(voter.api.description)
       if version > Genesis.version { writer.write(UInt8(voter.validates ? 1 : 0)) }
     }
-    if let base {
-      writer.write(base.chain.digest)
-      writer.write(base.height)
-      writer.write(base.root)
-    }
+    base?.encode(into: &writer)
   }
 
   private var canonicalVersion: UInt8 {
@@ -177,9 +164,7 @@ extension Genesis: WireCodable {
     }
     var base: GenesisBase?
     if version == Genesis.versionWithBase {
-      base = GenesisBase(
-        chain: ChainID(digest: try cursor.readDigest(span)), height: try cursor.readUInt64(span),
-        root: try cursor.readDigest(span))
+      base = try GenesisBase(from: span, at: &cursor)
     }
     do {
       try self.init(name: name, createdMilliseconds: created, voters: voters, base: base)
@@ -215,9 +200,11 @@ extension Genesis {
       return voter
     }
     let base = try fields.optionalObject("base").map { try GenesisBase($0) }
+    let swarm = try fields.optionalObject("swarm")
     try fields.expectNoMore()
     try self.init(
       name: name, createdMilliseconds: UInt64(created), voters: voters, base: base)
+    self.swarm = try swarm.map { try SwarmGenesis($0, in: cluster) }
   }
 
   /// The JSON form.
@@ -237,13 +224,13 @@ extension Genesis {
           JSONMember(key: "cluster", value: .string(name)),
           JSONMember(key: "createdMilliseconds", value: .integer(Int64(createdMilliseconds))),
           JSONMember(key: "voters", value: .array(voters)),
-        ] + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? [])))
+        ] + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? []) + swarmMembers))
   }
 }
 
 extension GenesisBase {
   /// Reads the JSON form.
-  fileprivate init(_ fields: JSONFields) throws {
+  init(_ fields: JSONFields) throws {
     var fields = fields
     func digest(_ key: String) throws -> Digest {
       let text = try fields.text(key)
@@ -259,7 +246,7 @@ extension GenesisBase {
     self.init(chain: chain, height: UInt64(height), root: root)
   }
 
-  fileprivate var json: JSONValue {
+  var json: JSONValue {
     .object([
       JSONMember(key: "chain", value: .string(chain.digest.hexadecimal)),
       JSONMember(key: "height", value: .integer(Int64(clamping: height))),

@@ -21,9 +21,9 @@ package struct NodeConfiguration: Sendable {
   /// The node's directory, from the root.
   package let directory: String
   /// What the operator chose.
-  package let settings: NodeSettings
+  package private(set) var settings: NodeSettings
   /// The cluster's first document.
-  package let genesis: Genesis
+  package private(set) var genesis: Genesis
   /// The cluster's name: the hash of that document.
   package let cluster: ClusterID
   /// The node's key.
@@ -134,5 +134,41 @@ extension NodeConfiguration {
         Files.resolve(ticketFileName, in: directory), Array("\(ticket.text)\n".utf8), mode: 0o600)
     }
     try Files.replace(Files.resolve(NodeSettings.fileName, in: directory), with: settings.json)
+  }
+}
+
+extension NodeConfiguration {
+  /// The directory of the swarms other than `main`.
+  package var swarmsDirectory: String { "\(dataDirectory)/swarms" }
+  /// The directory of the swarm that `genesis` is for, which is laid out like the data directory.
+  package var swarmDirectory: String {
+    genesis.swarm.map { "\(swarmsDirectory)/\($0.directoryName)" } ?? dataDirectory
+  }
+
+  /// Returns the configuration of another swarm at this node. Its backups go to a subdirectory.
+  package func hosting(_ swarm: SwarmGenesis) -> NodeConfiguration {
+    var scoped = self
+    scoped.genesis.swarm = swarm
+    scoped.settings.backup?.directory += "/\(swarm.directoryName)"
+    return scoped
+  }
+
+  /// The same for a swarm whose files are here.
+  package func hosting(named name: String) throws -> NodeConfiguration {
+    if name == Genesis.swarmName { return self }
+    for entry in Files.namesIfReadable(in: swarmsDirectory) where entry.dropLast(13) == name {
+      if let swarm = try Genesis(contentsOf: "\(swarmsDirectory)/\(entry)/\(Genesis.fileName)")
+        .swarm
+      {
+        return hosting(swarm)
+      }
+    }
+    throw ConfigurationError(source: directory, reason: "this node does not host the swarm \(name)")
+  }
+
+  /// Sets the intervals of backups, if the node makes any.
+  package mutating func scheduleBackups(everySeconds: Int, fullSeconds: Int) {
+    settings.backup?.everySeconds = everySeconds
+    settings.backup?.fullSeconds = max(everySeconds, fullSeconds)
   }
 }

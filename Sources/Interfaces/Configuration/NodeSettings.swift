@@ -71,6 +71,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var logLevel = LogLevel.info
   /// How often the databases are read through, in seconds.
   package var scrubSeconds = 86_400
+  /// The days for which the files of a swarm stay in the trash.
+  package var trashDays = 7
   /// For how long every bundle is kept, in seconds.
   package var historySeconds = 2_592_000
   /// For how much longer a bundle is kept that some member has not got, in seconds.
@@ -138,10 +140,9 @@ package struct NodeSettings: Hashable, Sendable {
     isReadOnly = try fields.optionalFlag("readOnly") ?? false
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .open
     labels = try fields.optionalLabels("labels") ?? []
-    if let seconds = try fields.optionalInteger("scrubSeconds", in: NodeSettings.scrubSecondsRange)
-    {
-      scrubSeconds = seconds
-    }
+    trashDays = try fields.optionalInteger("trashDays", in: 0...3_650) ?? trashDays
+    scrubSeconds =
+      try fields.optionalInteger("scrubSeconds", in: NodeSettings.scrubSecondsRange) ?? scrubSeconds
     let range = NodeSettings.historySecondsRange
     historySeconds = try fields.optionalInteger("historySeconds", in: range) ?? historySeconds
     absenceSeconds = try fields.optionalInteger("absenceSeconds", in: range) ?? absenceSeconds
@@ -286,6 +287,7 @@ extension NodeSettings {
     ]
     // Left out when false: earlier programs reject fields that they do not know.
     if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
+    if trashDays != 7 { members.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
     if access != .open { members.append(JSONMember(key: "access", value: access.json)) }
     if let backup { members.append(JSONMember(key: "backup", value: backup.json)) }
     if let embeddings { members.append(JSONMember(key: "embeddings", value: embeddings.json)) }
@@ -295,9 +297,7 @@ extension NodeSettings {
       JSONMember(key: "keyFile", value: .string(keyFile)),
       JSONMember(key: "operatorTokenFile", value: .string(operatorTokenFile)),
     ]
-    if let ticketFile {
-      members.append(JSONMember(key: "ticketFile", value: .string(ticketFile)))
-    }
+    if let ticketFile { members.append(JSONMember(key: "ticketFile", value: .string(ticketFile))) }
     members.append(JSONMember(key: "dataDirectory", value: .string(dataDirectory)))
     return JSONLayout.bytes(.object(members))
   }

@@ -1,4 +1,4 @@
-internal import ControlCore
+package import ControlCore
 internal import NodeCore
 internal import Primitives
 internal import Records
@@ -76,6 +76,7 @@ extension APIProblem {
         .idempotencyMismatch,
         "the Idempotency-Key was used for a different command; retry that one or use a new key")
     case .notOwner: return .notOwner
+    case .swarm(let refusal): return APIProblem(refusal)
     case .suspended: return .suspended
     case .stale, .sessionExpired: return commandUnknown
     case .tooManyNames:
@@ -103,7 +104,7 @@ extension APIProblem {
       case .tooManySuspensions: "the maximum number of suspended agents is reached"
       case .conditionFailed, .lockTaken, .leaseUnknown, .notHolder, .staleToken, .memberRemoved,
         .lastVoter, .leaseOutOfRange, .settingOutOfRange, .idempotencyReused, .stale,
-        .sessionExpired, .tooManyNames, .notOwner, .suspended:
+        .sessionExpired, .tooManyNames, .notOwner, .suspended, .swarm:
         preconditionFailure("\(refusal) is no bound")
       }
     return APIProblem(.limitReached, what)
@@ -114,5 +115,36 @@ extension APIProblem {
     let who = holder.map { "lease \($0) holds the lock" } ?? "the lock was not granted"
     return APIProblem(.lockTaken, who + "; wait with waitMilliseconds, or retry")
       .with("holder", holder).with("token", token)
+  }
+
+  /// Creates the problem for a refused command about a swarm.
+  package init(_ refusal: SwarmRefusal) {
+    let (kind, detail): (ProblemKind, String) =
+      switch refusal {
+      case .unknownSwarm: (.unknownSwarm, "no swarm has this name; GET /v1/swarms lists them")
+      case .nameTaken:
+        (.swarmExists, "a swarm has this name; choose another, or terminate it first")
+      case .terminating: (.swarmTerminating, "the swarm is draining and will be removed")
+      case .tooManySwarms:
+        (.limitReached, "swarmsMax is reached, or controlBytes would exceed 64 MiB in total")
+      case .invalidSettings: (.invalid, "memoryBytes must not exceed maxMemoryBytes")
+      case .ineligibleHost:
+        (.noHosts, "a host must be a member of the cluster, and not an edge node")
+      case .hostsChanging:
+        (.noHosts, "another host is joining or leaving; wait for that, or reverse it")
+      case .lastHost:
+        (.noHosts, "the last host cannot be removed; add another, or terminate the swarm")
+      case .tooManyHosts: (.noHosts, "a swarm has at most \(SwarmGenesis.hostsMax) hosts")
+      case .hostsSwarms:
+        (.hostsSwarms, "first run 'swarmoracle swarm hosts NAME --remove NODE' for each swarm")
+      case .isolation:
+        (.isolation, "both swarms must list this kind in a peering that their isolation allows")
+      case .queueFull: (.limitReached, "the queue is full; claim and settle messages")
+      case .unknownMessage: (.notFound, "message not found; finished messages are kept for a day")
+      case .claimLost:
+        (.claimLost, "the lease has ended, or the token is not the latest; claim again")
+      case .budgetLacking: (.swarmFull, "the source swarm does not have that much budget to lend")
+      }
+    self.init(kind, detail)
   }
 }

@@ -195,7 +195,8 @@ extension ControlHandler {
         }
       }
     case .put, .deleted, .leaseGranted, .leaseRenewed, .leaseEnded, .lockReleased,
-      .waitCancelled, .memberChanged, .settingChanged, .unchanged, .webhooksChanged, .refused:
+      .waitCancelled, .memberChanged, .settingChanged, .unchanged, .webhooksChanged, .swarmsChanged,
+      .refused:
       preconditionFailure("a lock's request came to \(result.outcome)")
     }
   }

@@ -10,12 +10,14 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "setMemberRole", .init(.put, "/v1/members/{nodeId}/role", sdk: "members.setRole"),
       "Sets a node's role.", .operator_, .command,
-      problems: [.memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady],
+      problems: [
+        .memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms,
+      ],
       ControlHandler.setRole),
     Endpoint(
       "removeMember", .init(.delete, "/v1/members/{nodeId}", sdk: "members.remove"),
       "Removes a node from the cluster until it is restored.", .operator_, .command,
-      problems: [.lastVoter, .votersMissing, .limitReached, .notReady],
+      problems: [.lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms],
       ControlHandler.removeMember),
     Endpoint(
       "restoreMember", .init(.post, "/v1/members/{nodeId}/restore", sdk: "members.restore"),

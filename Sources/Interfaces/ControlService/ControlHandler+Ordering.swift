@@ -171,4 +171,13 @@ extension ControlHandler {
   ) -> Deferred<ControlReply> {
     .later { done in backend.request(make) { done(.success($0)) } }
   }
+
+  /// Waits until the control state here is as fresh as the request wants it.
+  package func synchronize() throws(APIProblem) -> Deferred<Void> {
+    guard context.options.consistency != "local" else { return .now(()) }
+    return try request { .read($0, .settings, .linearizable, deadline: context.deadline) }.map {
+      reply throws(APIProblem) in
+      guard case .answer = reply else { throw .of(reply) }
+    }
+  }
 }

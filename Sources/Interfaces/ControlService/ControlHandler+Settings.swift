@@ -53,6 +53,10 @@ private struct SettingsView: DescribedObject {
       "settings",
       of: ControlSetting.ofClients.map { setting in
         guard let words = setting.words else {
+          // Optional, since released nodes lack it.
+          if setting == .swarmsMax {
+            return Property(optional: setting.name) { $0.settings[setting] }
+          }
           return Property(setting.name) { $0.settings[setting] }
         }
         return Property(optional: setting.name, as: .word(words)) {
@@ -116,6 +120,9 @@ extension ControlHandler {
     let (operation, value) =
       name == RecipientSetting.name
       ? try Self.recipients(request) : try setting(request, named: name)
+    guard plane.access.swarmID == nil || operation.isScopable else {
+      throw APIProblem(.forbidden, "\(name) is a setting of the cluster; use /v1/settings")
+    }
     try clock.requireRules(operation.rules, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }

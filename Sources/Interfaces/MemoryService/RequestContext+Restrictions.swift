@@ -13,7 +13,7 @@ extension RequestContext {
   package func checkSession(for endpoint: String, _ values: FieldValues)
     throws(APIProblem)
   {
-    guard let session = credentials.session,
+    guard let session = credentials.session, session.source == nil,
       session.isRestricted || session.capabilities != agent.capabilities
     else { return }
     var isRefused = Self.beyondRestrictedSessions.contains(endpoint)

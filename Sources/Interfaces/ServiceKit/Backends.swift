@@ -59,6 +59,10 @@ package protocol AccessBackend: ClockBackend {
   var settings: ControlSettings { get }
   /// Whether the control state here has an agent as suspended.
   func isSuspended(_ agent: AgentID) -> Bool
+  /// The swarm's ID; `nil` in `main`.
+  var swarmID: SwarmID? { get }
+  /// Whether a peering lets another swarm's agent read here, with a session from one of its hosts.
+  func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool
 }
 
 /// The node's own lane.

@@ -115,6 +115,15 @@ extension Query<QuestionRow> {
 }
 
 extension Query<QuestionID> {
+  /// Selects the questions before their deadline among the newest ones.
+  package static func undueQuestions(at milliseconds: UInt64, among count: Int) -> Query {
+    Query(
+      "SELECT question FROM (SELECT question, deadline FROM question"
+        + " ORDER BY time DESC, question DESC LIMIT ?) WHERE deadline >= ?",
+      [.int(count), .int(milliseconds)]
+    ) { row throws(RestoreError) in try row.identifier(0) }
+  }
+
   /// The newest questions of a category, among the ten times as many newest of all.
   package static func newestQuestions(of category: QuestionCategory, limit: Int) -> Query {
     Query(

@@ -11,7 +11,7 @@ package enum BenchVerbs {
       KVBench.subcommand(launcher), DetectionBench.subcommand(launcher),
       IdleBench.subcommand(launcher), SocketBench.subcommand(launcher),
       GossipBench.subcommand(launcher), AgentsBench.subcommand(launcher),
-      PanelBench.subcommand(launcher),
+      PanelBench.subcommand(launcher), SwarmsBench.subcommand(launcher),
       SpreadBench.subcommand(launcher, adding: [.output]),
       ScaleBench.subcommand(launcher, adding: [.output]),
     ]

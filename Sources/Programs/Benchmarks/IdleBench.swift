@@ -27,7 +27,9 @@ struct IdleBench: ClusterBenchmark {
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     // What the start has left to do is not idleness.
     SystemClock.pause(milliseconds: 3_000)
-    let shares = try (0..<rounds).map { _ in try percentOfCore(cluster.processIDs) }
+    let shares = try (0..<rounds).map { _ in
+      try Self.percentOfCore(cluster.processIDs, seconds: seconds)
+    }
     let medians = (0..<nodes).map { node in Statistics.median(shares.map { $0[node] }) }
     let means = Spread(shares.map { $0.reduce(0, +) / Double(nodes) })
     let bytes = try ProcessUsage.residentBytes(of: cluster.processIDs)
@@ -45,7 +47,7 @@ struct IdleBench: ClusterBenchmark {
   }
 
   /// Measures one round.
-  private func percentOfCore(_ processes: [Int32]) throws -> [Double] {
+  static func percentOfCore(_ processes: [Int32], seconds: Int) throws -> [Double] {
     let before = try processes.map(ProcessUsage.runningThreadsSeconds)
     let start = SystemClock.nanoseconds
     SystemClock.pause(milliseconds: seconds * 1_000)

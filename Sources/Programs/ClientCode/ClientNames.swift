@@ -22,6 +22,8 @@ enum ClientNames {
     "sessions": "Create and revoke short-lived tokens.",
     "settings": "Read and change cluster settings.",
     "webhooks": "Deliver events to a URL.",
+    "swarms": "Create, scale, move, peer and terminate swarms.",
+    "queue": "Send messages to other swarms, and claim and settle received ones.",
     "node": "Read the health, status and metrics of a node.",
   ]
 

@@ -105,10 +105,9 @@ struct ClientOperation: Sendable {
       .string?.split(separator: "/").last
     body = bodyName.flatMap { schemas[String($0)]?.members }
     let members = result?.name.flatMap { schemas[$0]?.members } ?? []
-    let isSecret = { (member: ClientMember) in member.name == "apiKey" }
-    secret =
-      body?.contains(where: isSecret) == true && members.contains(where: isSecret)
-      ? "apiKey" : nil
+    secret = ["apiKey", "adminToken"].first { [body] name in
+      [body ?? [], members].allSatisfy { $0.contains { $0.name == name } }
+    }
     let size = parameters.first { $0["name"]?.string == "limit" }?["schema"]?["maximum"]?.integer
     let pages = size.flatMap {
       ClientOperation.pages(of: members, size: $0, query: query, schemas: schemas)

@@ -16,7 +16,8 @@ extension Tool {
       BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
     ]
     let verbs: [[Subcommand]] = [
-      [DemoVerb.verb(.thisProgram())], PanelVerbs.all(.thisProgram()), cluster, AgentVerbs.all,
+      [DemoVerb.verb(.thisProgram())], PanelVerbs.all(.thisProgram()), cluster, SwarmVerbs.all,
+      AgentVerbs.all,
       [ExplainVerb.verb, MCPVerb.verb],
       MemoryVerbs.all, KeyVerbs.all, [LockVerb.verb], MemberVerbs.all, NodeVerbs.all(runNode),
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
@@ -25,7 +26,14 @@ extension Tool {
       [SizeVerb.verb, CheckPerfVerb.verb], LedgerVerbs.all, [DescribeVerb.verb, versionVerb],
       development.joined().map { $0.listed(under: .development) },
     ]
-    return Tool(verbs: Array(verbs.joined()))
+    return Tool(verbs: verbs.joined().map { addressesSwarm($0) ? $0.takingSwarm : $0 })
+  }
+
+  private static func addressesSwarm(_ verb: Subcommand) -> Bool {
+    [.panel, .agent, .memory, .keys].contains(verb.group)
+      || ["ledger", "validators", "cluster validators", "settings", "backup create"].contains {
+        verb.name.hasPrefix($0)
+      }
   }
 
   private static let versionVerb = Subcommand(

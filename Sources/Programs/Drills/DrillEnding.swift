@@ -5,7 +5,7 @@ internal import ProgramKit
 struct DrillEnding {
   /// Nodes that ended by themselves or did not end when they were told to.
   private(set) var endedBadly: [Int] = []
-  /// How many directories were checked.
+  /// How many nodes had their directory checked.
   private(set) var verified = 0
   /// What is wrong with them.
   private(set) var findings: [String] = []
@@ -17,7 +17,7 @@ struct DrillEnding {
     endedBadly += try cluster.stop(running)
     for place in try StoredSwarms.places(in: cluster.directory) {
       let report = try StoredSwarms.verify(place)
-      verified += 1
+      if !place.contains("/data/swarms/") { verified += 1 }
       findings += report.findings.map { "\(place): \($0)" }
     }
   }

@@ -39,6 +39,7 @@ package struct AnswerPattern: Sendable {
 /// The value is what lives on between measurements; each measurement has its own connection.
 package struct IngestClient: Sendable {
   private let endpoint: String
+  private let base: String
   private let workload: IngestWorkload
   private var agent = ""
   private var headers: [HTTPField] = []
@@ -48,6 +49,7 @@ package struct IngestClient: Sendable {
   /// Makes a client of a node; it registers its agent when it first needs one.
   init(endpoint: String, workload: IngestWorkload) {
     self.endpoint = endpoint
+    base = APIClient.url(of: "/v1", at: endpoint)
     self.workload = workload
     next = workload.questions.count
   }
@@ -55,7 +57,7 @@ package struct IngestClient: Sendable {
   /// Connects, so that a measurement does not include it.
   func connect() throws -> HTTPConnection {
     let connection = HTTPConnection(responseBytesMax: 1 << 20)
-    _ = try connection.send(method: "GET", url: endpoint + "/health")
+    _ = try connection.send(method: "GET", url: APIClient.url(of: "/health", at: endpoint))
     return connection
   }
 
@@ -90,10 +92,10 @@ package struct IngestClient: Sendable {
     let body: [UInt8]
     switch pattern.phase {
     case .single:
-      url = "\(endpoint)/v1/questions/\(workload.questions[places.lowerBound])/answers"
+      url = "\(base)/questions/\(workload.questions[places.lowerBound])/answers"
       body = workload.singleBody
     case .batch:
-      url = "\(endpoint)/v1/agents/\(agent)/answers/batch"
+      url = "\(base)/agents/\(agent)/answers/batch"
       body = workload.batchBody(places)
     }
     let response = try connection.send(

@@ -16,6 +16,10 @@ package enum AdminCommand: Equatable, Sendable {
   case faults([PeerFault], seed: UInt64, isAddition: Bool)
   /// Nullify the views in which this node may have voted before it lost its vote journal.
   case resumeVoting
+  /// Delete a swarm's files from the trash.
+  case purge
+  /// Create the swarm that `SwarmRestore` has prepared in a directory.
+  case restore(from: String, allowsCopy: Bool)
   /// Read both databases through now.
   case scrub
   /// Say how the node is.
@@ -28,22 +32,32 @@ package enum AdminCommand: Equatable, Sendable {
   /// The longest delay or jitter, in milliseconds.
   package static let delayMillisecondsMax: Int64 = 60_000
 
-  /// Reads a line; everything that is not understood is refused.
-  package init(_ line: String) throws(AdminCommandError) {
+  private static func object(in line: String) throws(AdminCommandError) -> AdminObject {
     let value: JSONValue
     do throws(JSONError) {
       value = try JSONValue.parse(Array(line.utf8))
     } catch {
       throw AdminCommandError("the line is not valid JSON: \(error)")
     }
-    let object = try AdminObject(value, "the line")
+    return try AdminObject(value, "the line")
+  }
+
+  /// Returns the swarm that a line is about.
+  static func swarm(in line: String) throws(AdminCommandError) -> String {
+    let object = try object(in: line)
+    return object.has("swarm") ? try object.text("swarm") : Genesis.swarmName
+  }
+
+  /// Reads a line; everything that is not understood is refused.
+  package init(_ line: String) throws(AdminCommandError) {
+    let object = try AdminCommand.object(in: line)
     let name = try object.text("command")
     switch name {
     case "backup":
-      try object.expect(["command", "to", "full", "recipients"])
+      try object.expect(["command", "to", "full", "recipients", "swarm"])
       self = .backup(try AdminCommand.backup(object))
     case "consent":
-      try object.expect(["command", "add", "remove"])
+      try object.expect(["command", "add", "remove", "swarm"])
       self = .consent(
         add: try AdminCommand.nodes(object, "add"), remove: try AdminCommand.nodes(object, "remove")
       )
@@ -55,8 +69,14 @@ package enum AdminCommand: Equatable, Sendable {
     case "heal":
       try object.expect(["command"])
       self = .faults([], seed: 0, isAddition: false)
+    case "purge":
+      try object.expect(["command", "swarm"])
+      self = .purge
+    case "restore":
+      try object.expect(["command", "from", "allowCopy"])
+      self = try .restore(from: object.text("from"), allowsCopy: object.flag("allowCopy"))
     case "resume-voting":
-      try object.expect(["command"])
+      try object.expect(["command", "swarm"])
       self = .resumeVoting
     case "scrub":
       try object.expect(["command"])
@@ -66,15 +86,12 @@ package enum AdminCommand: Equatable, Sendable {
       self = .status
     case "transfer":
       try object.expect(["command", "node"])
-      guard object.has("node") else {
-        self = .transfer(nil)
-        return
-      }
-      self = .transfer(NodeID(key: try AdminCommand.digest(object, "node")))
+      self = .transfer(
+        object.has("node") ? NodeID(key: try AdminCommand.digest(object, "node")) : nil)
     default:
       throw AdminCommandError(
-        "unknown command '\(name)'; expected backup, consent, faults, heal, resume-voting, "
-          + "scrub, status or transfer")
+        "unknown command '\(name)'; expected backup, consent, faults, heal, purge, restore, "
+          + "resume-voting, scrub, status or transfer")
     }
   }
 

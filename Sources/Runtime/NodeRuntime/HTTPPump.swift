@@ -50,6 +50,8 @@ package final class HTTPPump {
   /// Serves new connections with another certificate; `false` if the pair is unusable.
   func replaceCertificate(_ pair: HTTPServerCertificate) -> Bool { server.replaceCertificate(pair) }
 
+  var connectionCount: Int { Int(server.counters.connectionsNow) }
+
   /// Whether no client is connected.
   var isIdle: Bool { server.counters.connectionsNow == 0 }
 

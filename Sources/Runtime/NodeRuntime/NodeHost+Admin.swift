@@ -39,14 +39,43 @@ extension NodeHost {
       } else {
         logger.audit([LogField("operation", "admin"), LogField("body", String(line.prefix(1_024)))])
       }
+      let name = try AdminCommand.swarm(in: line)
       switch command {
-      case .backup(let order): backUp(order, reply: reply)
+      case .purge: fleet.purge(name) { reply(NodeHost.line("purged", $0)) }
+      case .restore(let directory, let allowsCopy):
+        fleet.restore(from: directory, allowsCopy: allowsCopy) {
+          reply(NodeHost.line("restored", $0))
+        }
+      case .resumeVoting: reply(try resumeVoting(in: swarm(named: name)))
+      case .backup(let order): backUp(try swarm(named: name), order, reply: reply)
       case .consent(let added, let removed):
-        consent(to: ValidatorChange(added: added, removed: removed), reply: reply)
-      case .faults, .resumeVoting, .scrub, .status, .transfer: reply(try answer(command))
+        consent(
+          to: ValidatorChange(added: added, removed: removed), in: try swarm(named: name),
+          reply: reply)
+      case .faults, .scrub, .status, .transfer: reply(try answer(command))
       }
     } catch {
       reply(NodeHost.refusal(error))
+    }
+  }
+
+  private func swarm(named name: String) throws(AdminCommandError) -> SwarmHost {
+    if name == Genesis.swarmName { return main }
+    guard let swarm = fleet.swarm(named: name)?.swarm else {
+      throw AdminCommandError("this node does not host the swarm \(name)")
+    }
+    guard swarm.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+    return swarm
+  }
+
+  private static func line(_ key: String, _ result: Result<Int, any Error>) -> String {
+    switch result {
+    case .failure(let error): refusal(AdminCommandError("\(error)"))
+    case .success(let count):
+      object { writer in
+        writer.key(key)
+        writer.integer(count)
+      }
     }
   }
 
@@ -59,7 +88,8 @@ extension NodeHost {
 
   private func answer(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
-    case .backup, .consent: preconditionFailure("\(command) is answered later")
+    case .backup, .consent, .purge, .restore, .resumeVoting:
+      preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
       let all = isAddition ? PeerFault.joined(links.faults, faults) : faults
       guard all.count <= AdminCommand.faultsMax else {
@@ -72,7 +102,7 @@ extension NodeHost {
         writer.key("faults")
         writer.integer(links.faults.count)
       }
-    case .resumeVoting: return try resumeVoting()
+
     case .scrub:
       guard main.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
       for swarm in swarms { swarm.beginScrub() }
@@ -100,8 +130,8 @@ extension NodeHost {
     }
   }
 
-  private func backUp(_ order: BackupOrder, reply: @escaping (String) -> Void) {
-    main.backUp(order) { result in
+  private func backUp(_ swarm: SwarmHost, _ order: BackupOrder, reply: @escaping (String) -> Void) {
+    swarm.backUp(order) { result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))
       case .success(let outcome): reply(NodeHost.object { outcome.write(into: &$0) })

@@ -108,8 +108,12 @@ extension NodeHost {
   private func hear(_ notice: ControlPlaneNotice) {
     switch notice {
     case .raft(let notice): hear(notice)
-    case .eventsAdded: controlWatch?.eventsAdded()
-    case .restored: controlWatch?.restored()
+    case .eventsAdded:
+      controlWatch?.eventsAdded()
+      for swarm in fleet.hosted { swarm.controlWatch?.eventsAdded() }
+    case .restored:
+      controlWatch?.restored()
+      for swarm in fleet.hosted { swarm.controlWatch?.restored() }
     // Who waits looks at the state at the end of the turn.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):

@@ -14,24 +14,26 @@ internal import SwarmState
 
 extension NodeHost {
   /// What the node says about itself.
-  var status: NodeStatus {
-    let heads = main.shownHeads
+  var status: NodeStatus { status(of: main) }
+
+  func status(of swarm: SwarmHost) -> NodeStatus {
+    let heads = swarm.shownHeads
     var frontier = Frontier()
     for head in heads { frontier[head.lane] = head.number }
     let voters = voters
     var status = NodeStatus(
-      node: configuration.node, cluster: configuration.cluster, swarm: NodeProgram.swarmName,
+      node: configuration.node, cluster: configuration.cluster, swarm: swarm.setup.name,
       version: NodeProgram.version, startedMilliseconds: startedMilliseconds,
-      frontier: frontier, syncedFrontier: main.machine.gossip.syncedFrontier,
-      lanesRoot: LanesTree.root(of: heads), rowsDigest: main.rowsDigest,
+      frontier: frontier, syncedFrontier: swarm.machine.gossip.syncedFrontier,
+      lanesRoot: LanesTree.root(of: heads), rowsDigest: swarm.rowsDigest,
       operations: heads.reduce(0) { $0 + $1.lastSequence },
-      peers: peerStatuses(frontier), voters: voters.count,
+      peers: peerStatuses(frontier, of: swarm), voters: voters.count,
       votersReachable: voters.filter(links.isInReach).count,
       isQuorumInReach: isQuorumInReach,
       troubles: troubles,
-      pendingWrites: waits.count(.level),
-      pendingReads: main.pendingReads,
-      pendingBundles: main.machine.gossip.parkedCount, storageBytes: main.storageBytes)
+      pendingWrites: swarm.waits.count(.level),
+      pendingReads: swarm.pendingReads,
+      pendingBundles: swarm.machine.gossip.parkedCount, storageBytes: swarm.storageBytes)
     status.clockOffsetMilliseconds = core.time.hostOffset
     status.name = configuration.settings.name
     return status
@@ -75,13 +77,13 @@ extension NodeHost {
     }
   }
 
-  private func peerStatuses(_ frontier: Frontier) -> [PeerStatus] {
+  private func peerStatuses(_ frontier: Frontier, of swarm: SwarmHost) -> [PeerStatus] {
     links.dialled.entries.map { member, address in
       let statistics = links.statistics(of: member)
       return PeerStatus(
         node: member, address: address, isConnected: links.isConnected(member),
         behindBundles: frontier.entries.reduce(0) { behind, entry in
-          let held = main.ask { $0.gossip.synced(entry.lane, at: member) }
+          let held = swarm.ask { $0.gossip.synced(entry.lane, at: member) }
           return behind + entry.number - min(entry.number, held)
         }, roundTripMicroseconds: statistics.map { $0.smoothedRoundTripNanoseconds / 1_000 })
     }

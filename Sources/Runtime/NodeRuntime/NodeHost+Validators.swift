@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import BFTCore
 internal import Configuration
 internal import ControlService
@@ -15,13 +16,13 @@ internal import Telemetry
 extension NodeHost {
   /// Gives this node's consent to a change of validators that would lead to what it says; `reply`
   /// gets the line that answers.
-  func consent(to change: ValidatorChange, reply: @escaping (String) -> Void) {
-    main.validatorStatuses { [unowned self] result in
+  func consent(to change: ValidatorChange, in swarm: SwarmHost, reply: @escaping (String) -> Void) {
+    swarm.validatorStatuses { [unowned self] result in
       do throws(AdminCommandError) {
         guard case .success(let statuses) = result else {
           throw AdminCommandError("the ledger cannot be read right now: retry")
         }
-        try consent(to: change, statuses, reply: reply)
+        try consent(to: change, in: swarm, statuses, reply: reply)
       } catch {
         reply(NodeHost.refusal(error))
       }
@@ -29,27 +30,35 @@ extension NodeHost {
   }
 
   private func consent(
-    to change: ValidatorChange, _ statuses: [(node: NodeID, status: ValidatorStatus)],
+    to change: ValidatorChange, in swarm: SwarmHost,
+    _ statuses: [(node: NodeID, status: ValidatorStatus)],
     reply: @escaping (String) -> Void
   ) throws(AdminCommandError) {
-    guard let engine = main.machine.finality?.engine else {
+    guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")
     }
     if let reason = engine.consentHindrance { throw AdminCommandError(reason) }
     let turn: ValidatorTurn
     do throws(ValidatorChange.Fault) {
-      turn = try change.turn(after: engine.validators, statuses)
+      turn = try change.turn(
+        after: engine.validators, statuses,
+        least: swarm === main ? ExecutionLimits.validatorsMin : 1)
     } catch {
       throw AdminCommandError(error.description)
     }
-    for node in change.added { try checkPresence(of: node) }
-    main.step(.finality(.proposeChange(added: change.added, removed: change.removed)))
+    for node in change.added {
+      try checkPresence(of: node)
+      guard fleet.swarm(named: swarm.setup.name)?.record.nextVoters.contains(node) ?? true else {
+        throw AdminCommandError("\(node.key.hexadecimal) is not a host of the swarm: add it first")
+      }
+    }
+    swarm.step(.finality(.proposeChange(added: change.added, removed: change.removed)))
     logger.log(
       .info, "consented to a validator change",
       ["added": NodeHost.keys(change.added), "removed": NodeHost.keys(change.removed)])
     let deadline = moment.instant + .seconds(5)
-    main.wait(for: .level, until: deadline) { [unowned self] in
-      consents(to: change, in: engine.epoch)
+    swarm.wait(for: .level, until: deadline) { [unowned self] in
+      consents(to: change, in: engine.epoch, of: swarm)
     } completion: { count in
       guard let count else {
         return reply(
@@ -78,8 +87,8 @@ extension NodeHost {
 
   /// How many validators consent to a change, this node among them; `nil` until its own consent is
   /// on the disk, which is when it counts.
-  private func consents(to change: ValidatorChange, in epoch: UInt64) -> Int? {
-    guard let engine = main.machine.finality?.engine else { return nil }
+  private func consents(to change: ValidatorChange, in epoch: UInt64, of swarm: SwarmHost) -> Int? {
+    guard let engine = swarm.machine.finality?.engine else { return nil }
     // The change is final by now.
     if engine.epoch != epoch || engine.isEnding { return engine.validators.quorum }
     let consenting = engine.proposedChanges.first {
@@ -104,15 +113,15 @@ extension NodeHost {
   }
 
   /// Has this node nullify its doubtful views; returns the line that answers the operator.
-  func resumeVoting() throws(AdminCommandError) -> String {
-    guard let engine = main.machine.finality?.engine else {
+  func resumeVoting(in swarm: SwarmHost) throws(AdminCommandError) -> String {
+    guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")
     }
-    guard main.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
+    guard swarm.isOpen else { throw AdminCommandError("\(Trouble.repairing.meaning): retry") }
     let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
     if isAbstaining {
       if let reason = engine.resumeHindrance { throw AdminCommandError(reason) }
-      main.step(.finality(.resumeVoting))
+      swarm.step(.finality(.resumeVoting))
       logger.log(
         .warning, "nullifying views in which this node may have voted, at the operator's request",
         ["epoch": "\(engine.epoch)", "from": "\(engine.view)"])

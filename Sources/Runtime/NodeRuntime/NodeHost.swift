@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
@@ -41,10 +42,12 @@ final class NodeHost {
 
   /// The connections to other nodes.
   private(set) lazy var links = PeerLinks(of: self)
-  /// The hosted swarms by `SwarmIndex`.
-  private(set) var swarms: [SwarmHost] = []
+  /// The swarms besides `main`.
+  private(set) lazy var fleet = SwarmFleet(of: self)
+  /// The swarms that have a core, `main` first.
+  var swarms: [SwarmHost] = []
   private lazy var deallocator = BackgroundDeallocator(weightMax: 4)
-  /// Called when a swarm was closed for repair, or opened again.
+  /// Called when `main` was closed for repair, or opened again.
   var onSwarmChange: (SwarmHost) -> Void = { _ in }
 
   /// The requests that wait for the control plane or for `main`.
@@ -99,12 +102,6 @@ final class NodeHost {
     startedMilliseconds = core.time.time(at: Moment(of: loop))
   }
 
-  /// Takes the host of the swarm that comes next by its index.
-  func add(_ swarm: SwarmHost) {
-    precondition(Int(swarm.index.value) == swarms.count, "hosts of swarms out of order")
-    swarms.append(swarm)
-  }
-
   /// The host of the swarm that every node hosts.
   var main: SwarmHost { swarms[0] }
 
@@ -112,7 +109,7 @@ final class NodeHost {
   func start() {
     timer = loop.makeTimer { [unowned self] in
       step(.deadline)
-      for swarm in swarms.dropFirst() { swarm.step(.deadline) }
+      for swarm in dueSwarms { swarm.step(.deadline) }
     }
     watchTimer = loop.makeTimer { [unowned self] in controlWatch?.timeReached() }
     watchTroubles()
@@ -149,6 +146,23 @@ final class NodeHost {
     loop.requestTurnEnd()
   }
 
+  /// The swarms besides `main` that have something to do; an idle one costs a turn only this test.
+  private var dueSwarms: [SwarmHost] {
+    guard swarms.count > 1 else { return [] }
+    let now = moment
+    return swarms.dropFirst().filter { ask($0.index) { $0.isDue(at: now) } || !$0.isOpen }
+  }
+
+  /// Gives a swarm a new core.
+  func place(_ machine: consuming SwarmMachine, as swarm: SwarmIndex, number: SwarmNumber?) {
+    // Freeing the earlier core takes as long as its tables are large.
+    var earlier = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
+    core.host(machine, as: swarm, number: number, at: moment)
+    deallocator.take(&earlier, weight: 1)
+    hasStepped = true
+    loop.requestTurnEnd()
+  }
+
   private func endTurn() {
     var rounds = 0
     // Most turns of an idle node are acknowledgements of packets, which the machine never sees.
@@ -156,24 +170,32 @@ final class NodeHost {
     while hasStepped, rounds < 8, fatal == nil {
       hasStepped = false
       core.handle(.turnEnded, at: moment, into: &effects)
-      for swarm in swarms.dropFirst() {
+      let due = dueSwarms
+      for swarm in due {
         core.handle(.swarm(swarm.index, .turnEnded), at: moment, into: &effects)
       }
-      if carryOut() { hasStepped = true }
+      if carryOut(for: due) { hasStepped = true }
       rounds += 1
     }
     guard fatal == nil else { return }
     if hasStepped { loop.requestTurnEnd() }
     links.pauseBundles(links.swarm.isBacklogged)
     links.askNames()
+    let now = moment.instant
     var deadline = core.nextDeadline?.nanoseconds ?? .max
     for swarm in swarms {
       // First what came: a turn may bring it when the time for it is just over.
       swarm.waits.look()
-      swarm.waits.pass(to: moment.instant)
+      swarm.waits.pass(to: now)
+    }
+    // Apart, since the end of a wait can begin one in another swarm.
+    for swarm in swarms {
       deadline = min(deadline, swarm.waits.due?.nanoseconds ?? .max)
       if swarm.index != .main {
-        deadline = min(deadline, swarm.ask { $0.nextDeadline }?.nanoseconds ?? .max)
+        let due = ask(swarm.index) { $0.nextDeadline }.map {
+          $0 + fleet.timerSlack(of: swarm, at: now)
+        }
+        deadline = min(deadline, due?.nanoseconds ?? .max)
       }
     }
     if deadline != .max, let timer { loop.arm(timer, at: deadline) }
@@ -182,21 +204,31 @@ final class NodeHost {
 
   /// Does what the machine asked for; true when that gave it new events. Once the node has failed
   /// nothing leaves it any more.
-  private func carryOut() -> Bool {
+  private func carryOut(for due: [SwarmHost]) -> Bool {
     swap(&spareEffects, &effects)
-    defer { spareEffects.removeAll() }
-    return lend(&spareEffects) { carryOut($0) }
+    defer { spareEffects.removeAll(inSwarms: due.map { Int($0.index.value) }) }
+    return lend(&spareEffects) { carryOut($0, for: due) }
   }
 
-  private func carryOut(_ asked: borrowing NodeEffects) -> Bool {
-    var hasEvents = false
-    for place in swarms.indices where place < asked.swarms.count {
-      hasEvents = swarms[place].carryOut(asked.swarms[place]) || hasEvents
+  private func carryOut(_ asked: borrowing NodeEffects, for due: [SwarmHost]) -> Bool {
+    var hasEvents = carryOut(asked.swarms[0], for: main)
+    for swarm in due {
+      hasEvents = carryOut(asked.swarms[Int(swarm.index.value)], for: swarm) || hasEvents
     }
     guard fatal == nil else { return false }
+    // Before the replies, so that a client's next request finds what its command has changed.
+    fleet.follow()
     carryOut(asked.control)
     if asked.isClockOff != nil { lookForTroubles(atOnce: true) }
     return hasEvents
+  }
+
+  private func carryOut(_ effects: SwarmEffects, for swarm: SwarmHost) -> Bool {
+    if swarms.count > 1, let bundles = effects.batch?.bundles, !bundles.isEmpty {
+      fleet.noteWritten(
+        bytes: bundles.reduce(0) { $0 + Int($1.header.bodyByteCount) }, in: swarm.index)
+    }
+    return swarm.carryOut(effects)
   }
 
   /// Stops the node: nothing is acknowledged from here on.
@@ -211,19 +243,15 @@ final class NodeHost {
 extension NodeHost: SwarmNode {
   var network: any PeerNetwork { links }
   var catchUp: CatchUpWatch { watch.catchUp }
+  var swarmRecord: SwarmRecord? { nil }
+  var isDeparting: Bool { false }
   var version: String { NodeProgram.version }
 
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { core.close(swarm, at: moment) }
 
   func host(_ machine: consuming SwarmMachine, as swarm: SwarmIndex) {
-    // Freeing the earlier core takes as long as its tables are large.
-    var earlier = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
-    if swarm == .main { links.disconnectAll() }
-    core.host(machine, as: swarm, at: moment)
-    deallocator.take(&earlier, weight: 1)
-    hasStepped = true
-    loop.requestTurnEnd()
-    guard swarm == .main else { return }
+    links.disconnectAll()
+    place(machine, as: swarm, number: nil)
     // A core learns the peers in the order of their indexes.
     for (place, peer) in links.peers.enumerated() {
       step(.swarm(swarm, .connected(PeerIndex(UInt16(place)), peer.node)))
@@ -234,11 +262,7 @@ extension NodeHost: SwarmNode {
   }
 
   func swarm(_ swarm: SwarmHost, did change: SwarmChange) {
-    guard swarm.index == .main else {
-      guard case .fail(let reason) = change else { return onSwarmChange(swarm) }
-      return logger.log(
-        .error, "a swarm has stopped", ["swarm": swarm.setup.name, "reason": reason])
-    }
+
     switch change {
     case .changeMembers: return links.followMembers()
     case .fail(let reason): return fail(reason)

@@ -1,7 +1,7 @@
+internal import AgentService
 internal import LaneStorage
 internal import AdminSocket
 internal import AgentAPI
-package import AgentService
 package import Configuration
 internal import ControlStorage
 internal import CoreKit
@@ -30,23 +30,15 @@ package final class NodeProcess {
   private let api: AgentAPI
   private let webhooks: WebhookSender
   private let admin: AdminServer?
-  /// The services of the swarms, by `SwarmIndex`.
-  package let services: [AgentService]
-  private var suspended: Set<SwarmIndex> = []
+  private var isSuspended = false
   private let reserve: DiskReserve
 
-  /// Opens a node on this thread, with `main` and the swarms of some other names. These are local
-  /// to the node, and no listener leads to their services.
-  package convenience init(
-    _ configuration: NodeConfiguration, _ logger: Logger, otherSwarms: [String]
-  ) throws {
-    try self.init(configuration, logger, NodeProcess.places(configuration), otherSwarms)
+  /// Opens a node on this thread.
+  package convenience init(_ configuration: NodeConfiguration, _ logger: Logger) throws {
+    try self.init(configuration, logger, NodeProcess.places(configuration))
   }
 
-  init(
-    _ configuration: NodeConfiguration, _ logger: Logger, _ places: ClientPlaces,
-    _ otherSwarms: [String] = []
-  ) throws {
+  init(_ configuration: NodeConfiguration, _ logger: Logger, _ places: ClientPlaces) throws {
     self.configuration = configuration
     self.logger = logger
     // Refused now, and not when the first archive is due.
@@ -56,7 +48,7 @@ package final class NodeProcess {
     if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
     loop = try EventLoop()
     reserve = try NodeStart.makeReserve(configuration, logger)
-    node = try NodeProcess.open(configuration, logger, reserve, otherSwarms, on: loop)
+    node = try NodeProcess.open(configuration, logger, reserve, on: loop)
     let settings = configuration.settings
     let isCramped = places.connections < settings.limits.apiConnections
     node.watch.connectionsMax = isCramped ? places.connections : nil
@@ -64,17 +56,20 @@ package final class NodeProcess {
     node.start()
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(places, on: loop)
-    services = node.swarms.map { NodeStart.makeService(of: $0, settings, logger) }
-    let service = services[0]
+    let service = NodeStart.makeService(of: node.main, settings, logger)
+    service.directory = node.fleet
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
-    let api = AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
-    self.api = api
+    node.fleet.makeAPI = { [sockets] in
+      AgentAPI($0, origins: settings.apiOrigins, sockets: sockets, budget: budget)
+    }
+    api = node.fleet.makeAPI(service)
     webhooks = WebhookSender(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,
       configuration: NodeStart.serverConfiguration(
         configuration, apiConnections: places.connections),
-      budget: budget, handler: { request, responder in api.handle(request, responder) })
+      budget: budget, handler: SwarmRouter(main: api, swarms: node.fleet).handle)
+    node.fleet.connections = { [unowned http] in (http.connectionCount, places.connections) }
     admin = node.openAdmin()
     node.onSwarmChange = { [unowned self] in follow($0) }
     node.announceSelf()
@@ -86,15 +81,13 @@ package final class NodeProcess {
       isTLS: configuration.apiCertificateFile != nil)
   }
 
-  /// Opens `main`, the control log and the other swarms.
+  /// Opens `main` and the control log.
   private static func open(
     _ configuration: NodeConfiguration, _ logger: Logger, _ reserve: DiskReserve,
-    _ otherSwarms: [String], on loop: EventLoop
+    on loop: EventLoop
   ) throws -> NodeHost {
-    let setups = ([NodeProgram.swarmName] + otherSwarms).map {
-      SwarmSetup(configuration, name: $0, logger: logger, reserve: reserve)
-    }
-    let main = try SwarmStart.open(setups[0]) {
+    let setup = SwarmSetup(configuration, logger: logger, reserve: reserve)
+    let main = try SwarmStart.open(setup) {
       try SnapshotClient($0, configuration, logger).run()
     }
     weak var started: NodeHost?
@@ -117,32 +110,22 @@ package final class NodeProcess {
         main: main.makeMachine(at: now), at: now))
     started = node
     node.reserve = reserve
-    for (place, setup) in setups.enumerated() {
-      let index = SwarmIndex(UInt8(place))
-      let opened = index == .main ? main : try SwarmStart.open(setup) { _ in }
-      if index != .main { node.host(try opened.makeMachine(at: now), as: index) }
-      let swarm = SwarmHost(
-        setup, as: index, of: node, on: loop, waits: index == .main ? node.waits : PendingRequests()
-      )
-      node.add(swarm)
-      try swarm.start(opened)
-    }
+    node.swarms = [SwarmHost(setup, as: .main, of: node, on: loop, waits: node.waits)]
+    try node.main.start(main)
     return node
   }
 
-  /// Suspends the service of a swarm that was closed, and resumes that of one that was reopened.
+  /// Suspends the service when `main` was closed, and resumes it when `main` was reopened.
   private func follow(_ swarm: SwarmHost) {
-    let service = services[Int(swarm.index.value)]
-    guard swarm.isOpen == suspended.contains(swarm.index) else { return }
+    guard swarm.isOpen == isSuspended else { return }
+    isSuspended = !swarm.isOpen
     if swarm.isOpen {
-      service.memories = swarm.memoryBackend
-      suspended.remove(swarm.index)
-      service.resume()
-      if swarm.index == .main { webhooks.resume() }
+      api.service.memories = swarm.memoryBackend
+      api.service.resume()
+      webhooks.resume()
     } else {
-      if swarm.index == .main { webhooks.leave() }
-      suspended.insert(swarm.index)
-      service.suspend()
+      webhooks.leave()
+      api.service.suspend()
     }
   }
 
@@ -215,13 +198,14 @@ package final class NodeProcess {
     }
     node.service?.leaveLoop()
     sockets.stop()
-    let closed = node.swarms.map { swarm in Result { try swarm.stop() } }
+    node.fleet.stop()
+    let closed = Result { try node.main.stop() }
     if let fatal = node.fatal {
       if DiskSpace.isFull(configuration.dataDirectory) { throw StartError(fatal) }
       return 1
     }
     try node.closeControl()
-    for result in closed { try result.get() }
+    try closed.get()
     logger.log(.info, "the node has stopped")
     return 0
   }
@@ -234,10 +218,13 @@ package final class NodeProcess {
     sockets.quiesce()
     webhooks.leave()
     api.endStreams()
+    node.fleet.quiesce()
     // Whoever leads hands its office over first: the others need not find out by waiting.
     node.step(.control(.leaving))
     node.onTurnEnd = { [unowned self] in
-      guard node.waits.count(.level) == 0 else { return }
+      guard node.swarms.allSatisfy({ $0.waits.count(.level) == 0 }),
+        node.fleet.forwarder.serving.isEmpty
+      else { return }
       // Behind the answers that were owed.
       sockets.endAll()
       if http.isIdle && sockets.isIdle && node.hasLeft { loop.stop() }

@@ -112,7 +112,9 @@ enum NodeStart {
       jitterSeed: seed)
     // The largest response is the manifest of a snapshot; a swarm bounds its pulls itself.
     quic.responseBytesMax = SnapshotAnswer.encodedBytesMax + 4_096
-    quic.frameBytesMax = max(quic.frameBytesMax, FinalityMessage.bytesMax + 1)
+    quic.frameBytesMax = max(
+      quic.frameBytesMax, FinalityMessage.bytesMax + 1, RequestForwarder.bytesMax + 16)
+    quic.requestsMax = PeerCalls.callsMax + 64
     quic.packetBytes = configuration.settings.transportPacketBytes ?? quic.packetBytes
     quic.connectionsMax = configuration.settings.limits.peerConnections
     quic.handshakesMax = min(quic.handshakesMax, quic.connectionsMax)
@@ -157,6 +159,7 @@ enum NodeStart {
     of swarm: SwarmHost, _ settings: NodeSettings, _ logger: Logger
   ) -> AgentService {
     let service = AgentService(backend: swarm, finality: swarm)
+    service.swarm = swarm.setup.name
     service.memories = swarm.memoryBackend
     service.isReadOnly = settings.isReadOnly
     if settings.access.closesRegistration { service.accessFloor.insert(.registration) }

@@ -21,6 +21,16 @@ struct ProcessUsage {
     return bytes.count > 2 ? (bytes[1], bytes[1] - bytes[2]) : nil
   }
 
+  /// The memory that the process could still take.
+  static var freeBytes: UInt64 {
+    // Without /proc nothing is known to be free.
+    let text = String(decoding: (try? Files.read("/proc/meminfo")) ?? [], as: UTF8.self)
+    let words = text.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }?.split(
+      separator: " ")
+    let available = (words?.compactMap { UInt64($0) }.first ?? 0) << 10
+    return min(available, memoryLimitBytes - min(memoryLimitBytes, UInt64(memory?.resident ?? 0)))
+  }
+
   /// The memory that it may hold: what its control group allows, or the host has.
   static let memoryLimitBytes: UInt64 = {
     let host = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))))

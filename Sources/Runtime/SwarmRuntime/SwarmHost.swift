@@ -51,7 +51,7 @@ package final class SwarmHost {
   var snapshotRequests = SnapshotRequests()
   var memories: MemoryReplicator?
   var memoryStore = MemoryStoreWatch()
-  /// The backups of `main`: an archive does not name its swarm.
+
   var backup: BackupScheduler?
   var finality = FinalityProgress()
   var lag = (lanes: LagWatch<Frontier>(), ledger: LagWatch<UInt64>())
@@ -77,8 +77,8 @@ package final class SwarmHost {
   /// What was last said of the node's health, and in which turn.
   var healthKnown: (at: Instant, health: NodeHealth)?
   package weak var feedWatch: (any FeedWatching)?
-  private lazy var feedTimer = loop.makeTimer { [unowned self] in feedWatch?.timeReached() }
-  private lazy var doorbell = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
+  private(set) lazy var feedTimer = loop.makeTimer { [weak self] in self?.feedWatch?.timeReached() }
+  private(set) lazy var doorbell = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
     self?.readInbox()
   }
 
@@ -92,6 +92,12 @@ package final class SwarmHost {
     self.node = node
     self.loop = loop
     self.waits = waits
+  }
+
+  /// Takes a retired swarm's timer and mailbox off the loop.
+  package func leaveLoop() {
+    loop.cancel(feedTimer)
+    loop.remove(doorbell)
   }
 
   /// Runs opened stores, whose core the node has by now.
@@ -108,7 +114,7 @@ package final class SwarmHost {
     memoryStore = MemoryStoreWatch()
     if let repair = opened.memoryRepair { memoryStore.noteDamage(repair, at: now) }
     memories = try MemoryReplicator(of: self, opened.stores)
-    if setup.isMain { backup = BackupScheduler(of: self) }
+    backup = BackupScheduler(of: self)
     beginRescue()
   }
 

@@ -1,3 +1,4 @@
+package import ControlCore
 package import AgentService
 package import ControlService
 package import CoreKit
@@ -17,6 +18,10 @@ package protocol SwarmNode: NodeFacts {
   var catchUp: CatchUpWatch { get }
   /// Since when the node knows the present leader; `nil` while it knows none.
   var ledSince: Instant? { get }
+  /// The swarm as the control state last had it; `nil` for `main`.
+  var swarmRecord: SwarmRecord? { get }
+  /// Whether the node has handed the swarm over, and must write nothing more.
+  var isDeparting: Bool { get }
 
   /// Reads the node's core in place. The question may not call the node.
   func ask<Answer>(_ question: (borrowing NodeMachine) -> Answer) -> Answer
@@ -126,4 +131,12 @@ package enum RequestKind: UInt8 {
   case backup = 11
   /// The node's configured name: answered by one frame of it in UTF-8.
   case name = 12
+  /// A swarm's number, and one of the requests above for that swarm.
+  case scoped = 20
+  /// A client's HTTP request, for a host of its swarm.
+  case forward = 21
+  /// The content of a queued message, for a host of its target.
+  case content = 22
+  /// A host's report on a swarm.
+  case usage = 23
 }

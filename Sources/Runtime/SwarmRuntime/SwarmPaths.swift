@@ -5,18 +5,15 @@ internal import Platform
 
 /// The locations of one swarm's files.
 ///
-/// `main` keeps them in the data directory itself, and its lanes in `main`. Every other swarm has
-/// the same layout under `swarms/NAME`, with its lanes in `lanes`.
+/// `main` keeps them in the data directory itself. Every other swarm has the same layout under
+/// `swarms/NAME-ID`, so that one set of offline tools reads both.
 struct SwarmPaths {
   /// The directory that contains everything else.
   let root: String
   /// The name of the directory of lanes, rows and memories.
-  let lanesName: String
+  let lanesName = Genesis.swarmName
 
-  init(data: String, swarm name: String = Genesis.swarmName) {
-    (root, lanesName) =
-      name == Genesis.swarmName ? (data, name) : ("\(data)/swarms/\(name)", "lanes")
-  }
+  init(data: String) { root = data }
 
   var finality: String { "\(root)/finality" }
   var votes: String { "\(finality)/votes" }

@@ -1,3 +1,6 @@
+internal import Primitives
+package import NodeCore
+package import CoreKit
 package import Configuration
 package import Telemetry
 package import Platform
@@ -7,44 +10,78 @@ internal import LaneStorage
 /// The identity and environment of one swarm at one node.
 package struct SwarmSetup: Sendable {
   /// The swarm's name.
-  package let name: String
+  package var name: String { configuration.genesis.swarm?.name ?? Genesis.swarmName }
+  /// The maximum size of the largest page cache.
+  package var cacheBytesMax = Int.max
+  /// The nice value of the swarm's threads.
+  package var niceness: Int32 = 0
   let configuration: NodeConfiguration
   let logger: Logger
   /// Where writes wait when the disk is full.
   let reserve: DiskReserve?
 
   package init(
-    _ configuration: NodeConfiguration, name: String = Genesis.swarmName, logger: Logger = .silent,
+    _ configuration: NodeConfiguration, logger: Logger = .silent,
     reserve: DiskReserve? = nil
   ) {
-    precondition(Name.isValid(name), "a swarm named \(name)")
-    self.name = name
+    id = configuration.genesis.swarmID
     self.configuration = configuration
     self.logger = logger
     self.reserve = reserve
   }
 
-  var isMain: Bool { name == Genesis.swarmName }
-  var paths: SwarmPaths { SwarmPaths(data: configuration.dataDirectory, swarm: name) }
+  var isMain: Bool { configuration.genesis.swarm == nil }
+  var paths: SwarmPaths { SwarmPaths(data: configuration.swarmDirectory) }
   var repairLog: RepairLog { RepairLog(directory: paths.swarm.own) }
 
   /// The swarm's identifier in the cluster.
-  package var id: SwarmID { SwarmID(named: name, in: configuration.cluster) }
+  package let id: SwarmID
   var chain: ChainID { ChainID(cluster: configuration.cluster, swarm: id) }
 
   /// The state of another cluster that the chain began with.
-  var base: GenesisBase? { isMain ? configuration.genesis.base : nil }
+  var base: GenesisBase? { configuration.genesis.chainBase }
 
   /// The file that records that the node's key has voted on this chain. It is beside the key, so
   /// that it survives the loss of the data.
-  var signingMarker: String {
+  package var signingMarker: String {
     Files.resolve(
-      NodeConfiguration.votedFileName + (isMain ? "" : ".\(name)"), in: configuration.directory)
+      NodeConfiguration.votedFileName
+        + (configuration.genesis.swarm.map { ".\($0.directoryName)" } ?? ""),
+      in: configuration.directory)
+  }
+
+  /// The size of the swarm's files, and of its memory stores among them; blocks.
+  package var fileBytes: (all: UInt64, memories: UInt64) {
+    (SwarmSetup.size(of: paths.root), SwarmSetup.size(of: paths.memories))
+  }
+
+  private static func size(of path: String) -> UInt64 {
+    // A file may be gone by now.
+    guard Files.isDirectory(path) else {
+      return UInt64((try? Files.status(of: path))?.byteCount ?? 0)
+    }
+    return Files.namesIfReadable(in: path).reduce(0) { $0 + size(of: "\(path)/\($1)") }
+  }
+
+  /// Whether the node is a founder on its first start, so that no peer can have more.
+  var isFounding: Bool {
+    let (genesis, node) = (configuration.genesis, configuration.node)
+    if let swarm = genesis.swarm {
+      return swarm.validators.contains(node) && !Files.exists(signingMarker)
+    }
+    return genesis.voter(node) != nil
+      && !Files.exists(
+        Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory))
+  }
+
+  /// Makes the core that holds the swarm's place while its files are not open.
+  package func vacantMachine(at now: Moment) throws -> SwarmMachine {
+    try .vacant(SwarmStart.configuration(self, Identifier(high: 0, low: 0)), at: now)
   }
 
   /// The validators of the first epoch.
   func founders() throws -> ValidatorSet {
-    guard let set = ValidatorSet(configuration.genesis.validators) else {
+    guard let set = configuration.genesis.ledgerTrust?.validators else {
       throw StartError("\(Genesis.fileName) has no valid validator set")
     }
     return set

@@ -78,6 +78,9 @@ package enum SwarmStart {
     options.scrubSeconds = setup.configuration.settings.scrubSeconds
     options.longReaderCount = DecisionQueue.worksMax
     options.reserve = setup.reserve
+    options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)
+    options.logCacheBytes = min(options.logCacheBytes, setup.cacheBytesMax / 4)
+    options.readerCacheBytes = min(options.readerCacheBytes, setup.cacheBytesMax / 4)
     let (storage, recovery) = try SwarmStorage.open(
       directory: setup.paths.swarm.own, tables: LiveTables.storedSchemas, options: options,
       logger: logger,
@@ -112,7 +115,7 @@ package enum SwarmStart {
     return OpenedSwarm(stores, swarm, restored, memoryRepair: memoryRepair)
   }
 
-  private static func configuration(_ setup: SwarmSetup, _ epoch: Identifier<LaneEpoch>)
+  static func configuration(_ setup: SwarmSetup, _ epoch: Identifier<LaneEpoch>)
     -> SwarmConfiguration
   {
     let (node, settings) = (setup.configuration, setup.configuration.settings)
@@ -120,6 +123,8 @@ package enum SwarmStart {
       key: node.nodeKey.signingKey, epoch: epoch, cluster: node.cluster, swarm: setup.id,
       seed: Entropy.digest().words.0)
     swarm.gossipLimits.parkedBytesMax = settings.limits.parkedBytes
+    // Every message wakes two nodes, and there may be many idle swarms.
+    if !setup.isMain { swarm.gossipLimits.fullPeriod = .seconds(5) }
     swarm.pruning = SwarmHost.pruning(settings)
     // Where members may not be away for long, who lacks something has to find out soon.
     swarm.reachPeriod = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))

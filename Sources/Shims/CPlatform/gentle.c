@@ -1,9 +1,11 @@
-// Writing much without holding up those who sync little.
+// Writing and computing much without holding up the threads that requests wait for.
 #define _GNU_SOURCE
 #include "CPlatform.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 // Bytes that wait for the disk at most before the thread goes on.
@@ -35,4 +37,18 @@ int64_t cplatform_write(int descriptor, const void *data, size_t length, int64_t
   // Other files have no such call.
   errno = number;
   return count;
+}
+
+void cplatform_run_gently(int32_t niceness) {
+  // glibc 2.36 declares neither sched_setattr nor its argument.
+  struct {
+    uint32_t size, policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t runtime, deadline, period;
+  } attributes = {.size = sizeof attributes, .policy = SCHED_BATCH, .nice = niceness};
+  // From Linux 6.12 on, a waking thread preempts one that has asked for a longer time slice.
+  attributes.runtime = 20 * 1000 * 1000;
+  (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
 }

@@ -148,6 +148,9 @@ static const cscenarios_text scenarios[] = {
     {"minority-partition", TEXT{
 #embed "scenarios/minority-partition.txt" suffix(, 0)
     }},
+    {"moving-swarm", TEXT{
+#embed "scenarios/moving-swarm.txt" suffix(, 0)
+    }},
     {"outcomes", TEXT{
 #embed "scenarios/outcomes.txt" suffix(, 0)
     }},

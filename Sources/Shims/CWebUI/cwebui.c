@@ -75,6 +75,9 @@ static const unsigned char sign_js[] = {
 static const unsigned char swarm_js[] = {
 #embed "files/swarm.js"
 };
+static const unsigned char swarms_js[] = {
+#embed "files/swarms.js"
+};
 static const unsigned char topology_js[] = {
 #embed "files/topology.js"
 };
@@ -112,6 +115,7 @@ static const cwebui_file files[] = {
     FILE_OF("questions.js", questions_js),
     FILE_OF("sign.js", sign_js),
     FILE_OF("swarm.js", swarm_js),
+    FILE_OF("swarms.js", swarms_js),
     FILE_OF("topology.js", topology_js),
     FILE_OF("webhooks.js", webhooks_js),
     FILE_OF("wire.js", wire_js),

@@ -40,7 +40,7 @@ final class TestClient {
       request,
       Responder(park: { true }, respond: { body = $0.body }, stream: { _, _ in RecordingSink() }))
     return withExtendedLifetime(node) {
-      Contract(document: (try? JSONValue.parse(body)) ?? .null)
+      Contract(document: (try? JSONValue.parse(body, limits: .page)) ?? .null)
     }
   }()
 

@@ -168,3 +168,9 @@ extension WriteResult {
     }
   }
 }
+
+extension TestNode {
+  var swarmID: SwarmID? { nil }
+
+  func admits(_: AgentID, of _: SwarmNumber, issuer _: NodeID) -> Bool { false }
+}

@@ -53,7 +53,7 @@ extension ControlPlane {
       // Should this command be lost, the next look at the same lease makes another.
       leases.arm(lease, renewals: renewals, at: now.instant + ControlPlane.dutySpan)
       submit(
-        nil, .expireLease(lease, renewals: renewals), name: nil,
+        nil, state.addressed(.expireLease(lease, renewals: renewals), toScopeOf: lease), name: nil,
         deadline: now.instant + ControlPlane.dutySpan, at: now, into: &effects)
     }
   }
@@ -74,7 +74,9 @@ extension ControlPlane {
       waits.add(wait, at: now.instant + ControlPlane.dutySpan)
       submit(
         nil,
-        .endWait(name: wait.name, lease: wait.lease, wait: wait.wait, isAbandoned: false),
+        state.addressed(
+          .endWait(name: wait.name, lease: wait.lease, wait: wait.wait, isAbandoned: false),
+          toScopeOf: wait.lease),
         name: nil,
         deadline: now.instant + ControlPlane.dutySpan, at: now, into: &effects)
     }
@@ -95,6 +97,14 @@ extension ControlPlane {
       at: now, into: &effects)
   }
 
+  /// Proposes the timeouts of swarms and their messages, whose deadlines are in cluster time.
+  private mutating func expireSwarmTimers(at now: Moment, into effects: inout ControlPlaneEffects) {
+    guard let due = state.nextSwarmTimeout, due <= now.wallMilliseconds else { return }
+    submit(
+      nil, .expireSwarmTimers(at: now.wallMilliseconds), name: nil,
+      deadline: now.instant + ControlPlane.dutySpan, at: now, into: &effects)
+  }
+
   // MARK: Who votes
 
   mutating func planReconciliation(at now: Moment, after span: TimeSpan) {
@@ -111,6 +121,7 @@ extension ControlPlane {
     reconcileDue = now.instant + ControlPlane.reconcilePeriod
     raiseRules(at: now, into: &effects)
     assignEdgeRoles(at: now, into: &effects)
+    expireSwarmTimers(at: now, into: &effects)
     if let since = diskWaitsSince, now.instant.since(since) >= ControlPlane.diskPatience {
       // Others can commit without this disk, and this node cannot: it should not lead them.
       counters.diskHandovers += 1

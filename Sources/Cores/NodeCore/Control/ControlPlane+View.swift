@@ -56,6 +56,9 @@ extension ControlPlane {
     isRemoved(node) && raft.configuration.members(of: node).isEmpty
   }
 
+  /// Whether the state has caught up with a leader since this node started.
+  package var hasBeenCurrent: Bool { freshAt != nil }
+
   /// Whether a node is removed, as far as this one knows.
   package func isRemoved(_ node: NodeID) -> Bool {
     state.member(node).map { $0.role == nil } ?? false

@@ -107,7 +107,8 @@ extension ControlPlane {
     case .removeMember(let node): leaving = node
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .forgetNames, .setWebhook,
-      .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent:
+      .deleteWebhook, .noteWebhooks, .setBackupRecipients, .setSuspension, .asAgent, .createSwarm,
+      .swarm, .inSwarm, .expireSwarmTimers:
       return []
     }
     guard raft.leader != nil, desiredRole(of: leaving) == .voter else { return [] }

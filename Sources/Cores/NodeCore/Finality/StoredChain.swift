@@ -84,7 +84,8 @@ package struct StoredChain: Sendable {
     }
     var recovery = FinalityRecovery(engine: engine)
     recovery.cut = cut
-    recovery.nextDue = nextDue
+    // A restored chain starts even when idle, since a new node needs a certified snapshot.
+    recovery.nextDue = height == 0 && startTimestamp > 0 ? startTimestamp : nextDue
     recovery.forkedLanes = forkedLanes
     recovery.jailed = jailed
     recovery.rules = rules

@@ -39,7 +39,7 @@ extension SwarmMachine {
   /// in a majority's logs before it is committed; so when a majority spoke that knew of none, those
   /// that this node knows were still the voters while it spoke.
   private func quorumSynced(_ lane: LaneID) -> UInt64 {
-    var least = UInt64.max
+    var least = cluster.voterSets.isEmpty ? 0 : UInt64.max
     for voters in cluster.voterSets {
       var numbers = voters.map { voter in
         voter == node ? gossip.synced(lane) : gossip.vouched(lane, by: voter)

@@ -216,8 +216,17 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Whether a turn or a deadline is anything to it: there was an event, or something is due. The
   /// node goes on for its control plane alone much more often than for a swarm.
-  func isDue(at now: Moment) -> Bool {
+  package func isDue(at now: Moment) -> Bool {
     !isClosed && (hasNews || nextDeadline.map { $0 <= now.instant } ?? true)
+  }
+
+  /// Makes a closed, empty core, which holds the place of a swarm whose files are not open.
+  package static func vacant(_ configuration: SwarmConfiguration, at now: Moment) throws
+    -> SwarmMachine
+  {
+    var machine = try SwarmMachine(configuration, recovery: SwarmRecovery(), at: now)
+    machine.isClosed = true
+    return machine
   }
 
   /// Ends every write that waits, and ignores events from now on.

@@ -7,7 +7,7 @@ package struct RaftSnapshotHead: Hashable, Sendable, WireCodable {
   /// The bytes of each chunk but the last.
   package static let chunkBytes = 256 * 1_024
   /// Chunks that a snapshot may have: 256 MiB. Under the first rules none has more than half.
-  package static let chunksMax = 1_024
+  package static let chunksMax = 4_096
 
   /// The last entry that it reflects.
   package let index: UInt64

@@ -144,6 +144,7 @@ struct OpenAPIDocument {
     var kinds = Set(endpoint.problems)
     kinds.formUnion([.notAcceptable, .invalid])
     if route.takesPosition { kinds.insert(.notReady) }
+    if route.needsHost { kinds.insert(.wrongNode) }
     switch endpoint.access {
     case .always: break
     case .open, .openOrOperator, .openOrAgent, .agent, .agentOrOperator, .openOrBearer, .operator_:
@@ -161,6 +162,7 @@ struct OpenAPIDocument {
     case .lane:
       kinds.formUnion([
         .storageFailed, .overloaded, .outcomeUnknown, .noFinality, .refusedFinally, .readOnly,
+        .swarmFull,
       ])
       if case .agent = endpoint.access { kinds.insert(.tooManyWrites) }
     case .control: kinds.formUnion([.noLeader, .overloaded])
@@ -276,6 +278,9 @@ struct OpenAPIDocument {
         "The record key: one line of up to 256 bytes, percent-encoded.",
         .rule(.exact(OperationLimits.recordKeyBytes))
       )
+    case "swarm": ("The swarm name.", .rule(.token(1...32)))
+    case "other": ("The name of the other swarm.", .rule(.token(1...32)))
+    case "messageId": ("The message ID.", .rule(.integer(1...Int64.max)))
     case "leaseId": ("The lease ID.", .rule(.integer(1...Int64.max)))
     case "nodeId": ("The node ID (its public key).", .shape(.hexadecimal(64)))
     case "setting": ("The setting name.", .rule(.word(ControlSetting.clientNames)))

@@ -27,8 +27,10 @@ final class Admission {
     self.budget = budget
     self.backend = backend
     pacer = Pacer(backend)
-    budget.onReleased = { [weak self] in self?.lookSoon() }
+    budget.onReleased[ObjectIdentifier(self)] = { [weak self] in self?.lookSoon() }
   }
+
+  deinit { budget.onReleased[ObjectIdentifier(self)] = nil }
 
   /// Runs some work with bytes reserved until it has its result.
   func run<Value>(

@@ -18,7 +18,9 @@ struct IncomingRequest {
 
   /// What the client has seen or written elsewhere, as it says.
   func position() throws(APIProblem) -> SwarmPosition {
+    // Managing a swarm reads none of its data, and a client of any swarm may do it.
     guard segments.first == "v1" || !route.isDescribed,
+      segments.count < 2 || segments[1] != "swarms",
       let text = request.headers[IncomingRequest.positionHeader]
     else {
       return SwarmPosition()

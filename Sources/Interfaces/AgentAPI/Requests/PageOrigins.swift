@@ -21,7 +21,7 @@ package struct PageOrigins {
   private static let exposed = HTTPField(
     "Access-Control-Expose-Headers", "Allow, Location, Retry-After, WWW-Authenticate")
   private static let preflight = [
-    HTTPField("Access-Control-Allow-Methods", "DELETE, GET, HEAD, POST, PUT"),
+    HTTPField("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, POST, PUT"),
     HTTPField(
       "Access-Control-Allow-Headers",
       "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, MCP-Protocol-Version,"

@@ -40,6 +40,18 @@ struct RouteTable: Sendable {
     throw refusal(method, segments, candidates)
   }
 
+  /// Reads `/v1/swarms/NAME/…` as the path that it has within that swarm. Paths that manage the
+  /// swarm stay as they are.
+  func localPath(_ segments: [String]) -> [String] {
+    guard segments.count > 3, segments[0] == "v1", segments[1] == "swarms", segments[3] != "swarms"
+    else { return segments }
+    if versioned[segments[3]] != nil { return ["v1"] + segments[3...] }
+    let isUnversioned = [
+      "ready", "metrics", "mcp", "graphql", "openapi.json", "openapi-3.1.json", ".well-known",
+    ].contains(segments[3])
+    return isUnversioned || segments[2...] == ["main", "health"] ? Array(segments[3...]) : segments
+  }
+
   private func isRoute(_ index: Int, of segments: [String]) -> Bool {
     routes[index].matches(segments)
       && !plainer[index].contains { routes[$0].matches(segments) }

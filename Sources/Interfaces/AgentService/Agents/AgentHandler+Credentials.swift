@@ -149,9 +149,13 @@ extension AgentHandler {
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
     let agent = try known(try context.agentID()).agent
     try backend.requireRules(ControlOperation.accessRules, "agents can be suspended")
-    return try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
-      SuspendedAgent(agent: agent, isSuspended: request.isSuspended)
+    let order = { () throws(APIProblem) in
+      try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
+        SuspendedAgent(agent: agent, isSuspended: request.isSuspended)
+      }
     }
+    guard let budget, !request.isSuspended, backend.isSuspended(agent) else { return try order() }
+    return try budget.reinstate(by: context.deadline, order)
   }
 
   /// An agent that this node must know.

@@ -22,7 +22,9 @@ extension AgentService {
     _ run: () throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
     var body = ""
-    if case .operator_ = endpoint.access {
+    if case .operator_ = endpoint.access,
+      endpoint.body?.fields.contains(where: { $0.name == "adminToken" }) != true
+    {
       body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
     return try Deferred.attempt(run).map { [self, body] result throws(APIProblem) in

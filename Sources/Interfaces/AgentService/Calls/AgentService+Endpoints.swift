@@ -12,13 +12,27 @@ extension ServiceEndpoint {
       serve(Endpoint<AgentHandler>.all), serve(Endpoint<SessionHandler>.sessions),
       serve(Endpoint<QuestionHandler>.all), serve(Endpoint<RecordHandler>.all), memories,
       serve(Endpoint<LedgerHandler>.ledger), control, webhooks, node,
-      serve(Endpoint<PanelHandler>.all),
+      serve(Endpoint<PanelHandler>.all), swarms, serve(Endpoint<QueueHandler>.queue),
     ].joined())
 
   /// The names of the endpoints that need no swarm.
-  static let ofNode = Set((control + webhooks + node).map(\.name)).subtracting([
+  static let ofNode = Set((control + webhooks + node + swarms).map(\.name)).subtracting([
     "listLanes", "createTicket",
   ])
+
+  /// The names of the endpoints that exist only outside the swarms.
+  package static let ofCluster: Set<String> = [
+    "getControl", "transferLeadership", "createTicket", "setMemberRole", "removeMember",
+    "restoreMember", "createSwarm", "listSwarms", "scaleSwarm", "terminateSwarm", "addSwarmHost",
+    "removeSwarmHost",
+  ]
+
+  /// The names of the endpoints that manage swarms. Any node serves them for its operator.
+  package static let ofManagement = Set(swarms.map(\.name))
+
+  private static let swarms = serve(
+    Endpoint<ManagementHandler>.lifecycle + Endpoint<ManagementHandler>.health
+      + Endpoint<ManagementHandler>.peerings)
 
   private static let memories: [ServiceEndpoint] = Endpoint<MemoryHandler>.all.map {
     $0.served {

@@ -9,6 +9,7 @@ extension AgentService {
   package func reach(
     _ position: SwarmPosition, withinMilliseconds patience: Int
   ) throws(APIProblem) -> Deferred<Void> {
+    try checkSwarm(of: position, field: "X-Position")
     if position.isOrigin || backend.covers(position) { return .now(()) }
     let reached: Deferred<Void?> = .later { [self] done in
       backend.wait(for: .position, until: backend.now + .milliseconds(UInt64(patience))) {
@@ -26,5 +27,13 @@ extension AgentService {
         pauseSeconds: 1,
         causes: [.diskFull, .alone, .noQuorum, .removed, .behind, .ledgerBehind, .overloaded])
     }
+  }
+
+  /// Refuses a position or cursor that comes from another swarm.
+  func checkSwarm(of position: SwarmPosition, field: String) throws(APIProblem) {
+    guard position.swarm != positionTag, !position.isOrigin else { return }
+    throw APIProblem(
+      field: field, rule: "swarm",
+      "belongs to another swarm, or to an earlier one with this name; keep one per swarm")
   }
 }

@@ -65,6 +65,14 @@ package final class AgentService {
   package weak var memories: (any MemoryBackend)? {
     didSet { control.memories = memories }
   }
+  /// The node's view of all swarms; held weakly.
+  package weak var directory: (any SwarmDirectory)?
+  /// The swarm's usage and limits; `nil` in `main`.
+  package var budget: SwarmBudget?
+  /// The swarm's name.
+  package var swarm = "main"
+  /// The swarm as positions name it.
+  let positionTag: UInt64?
   /// Whether the swarm is closed for a repair.
   private var isSuspended = false
   /// Whether the node is about to stop, which ends long polls.
@@ -76,6 +84,7 @@ package final class AgentService {
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
     self.backend = backend
     self.finality = finality
+    positionTag = backend.swarmID.map(SwarmPosition.tag)
     access = AccessControl(backend: backend)
     outcomes = OutcomeService(backend, metrics)
     reader = RowReader(backend, metrics)
@@ -108,6 +117,21 @@ package final class AgentService {
   package func run(
     _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Output> {
+    guard let budget else { return try serve(endpoint, call, values) }
+    guard !ServiceEndpoint.ofCluster.contains(endpoint.name) else {
+      throw APIProblem(
+        .forbidden, "\(endpoint.name) is an operation of the cluster; call it without a swarm")
+    }
+    var call = call
+    call.position.swarm = positionTag
+    return try budget.admit(endpoint, call, values) { [self, call] () throws(APIProblem) in
+      try serve(endpoint, call, values)
+    }
+  }
+
+  private func serve(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+    throws(APIProblem) -> Deferred<Output>
+  {
     if isSuspended, !ServiceEndpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
     if let agent = call.credentials.agent {
       metrics.agents.note(agent.agent, at: backend.now)
@@ -133,6 +157,11 @@ package final class AgentService {
     try requireSwarm()
     guard let agent = caller.agent?.agent else { return [] }
     return backend.finalSummary.panels.panels(askableBy: agent).map(\.name)
+  }
+
+  /// Returns the path by which clients reach something of this swarm.
+  package func path(_ local: String) -> String {
+    budget == nil ? local : "/v1/swarms/\(swarm)\(local.trimmingPrefix("/v1"))"
   }
 
   /// A refusal as it is sent: it says truly when to come back.

@@ -52,6 +52,7 @@ struct AgentHandler: TableHandler {
 
   var backend: any TableBackend & AccessBackend { handle.service.backend }
   var control: ControlHandler { ControlHandler(handle.service.control, context) }
+  var budget: SwarmBudget? { handle.service.budget }
 }
 
 /// The handler of session tokens.
@@ -61,6 +62,7 @@ struct SessionHandler: TableHandler {
 
   var backend: any TableBackend & AccessBackend { handle.service.backend }
   var members: [MemberStatus] { handle.service.backend.controlPlane.members }
+  var swarms: ManagementHandler { ManagementHandler(handle: handle, context: context) }
 }
 
 /// The handler of questions, answers and debates.
@@ -89,6 +91,7 @@ struct PanelHandler: TableHandler {
   var context: RequestContext
 
   var backend: any TableBackend & AccessBackend { handle.service.backend }
+  var root: String { handle.service.path("/v1") }
   var directory: PanelDirectory { handle.service.backend.finalSummary.panels }
   var isServing: Bool { handle.service.isServing }
   /// The refusal of a caller that was revoked while its request waited.
@@ -142,6 +145,32 @@ struct WebhookHandler: SwarmHandler {
   var control: ControlHandler { ControlHandler(handle.service.control, context) }
   var events: EventFeed { handle.service.events }
   var hosts: HostRules { handle.service.webhookHosts }
+}
+
+/// The handler of the lifecycle, health and peerings of swarms.
+struct ManagementHandler: SwarmHandler {
+  let handle: ServiceHandle
+  let context: RequestContext
+
+  var backend: any AccessBackend { handle.service.backend }
+  var control: ControlHandler { ControlHandler(handle.service.control, context) }
+  var members: [MemberStatus] { handle.service.backend.controlPlane.members }
+  var directory: (any SwarmDirectory)? { handle.service.directory }
+  var budget: SwarmBudget? { handle.service.budget }
+}
+
+/// The handler of messages between swarms.
+struct QueueHandler: TableHandler {
+  let handle: ServiceHandle
+  var context: RequestContext
+
+  var backend: any TableBackend & AccessBackend { handle.service.backend }
+  var swarms: ManagementHandler { ManagementHandler(handle: handle, context: context) }
+  var controlRevision: UInt64 { handle.service.backend.controlPlane.controlRevision }
+  var exchange: SwarmExchange { SwarmExchange(handle.service) }
+  var isServing: Bool { handle.service.isServing }
+  /// The refusal of a caller that was revoked while its request waited.
+  var revocation: APIProblem? { handle.service.access.refusal(of: context.credentials) }
 }
 
 extension APIProblem {

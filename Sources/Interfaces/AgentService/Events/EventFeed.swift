@@ -91,9 +91,11 @@ package final class EventFeed: FeedWatching {
     for lane in backend.lanes { frontier[lane.lane] = lane.syncedNumber }
     // Only a final block has a node take back its version of a lane.
     let forked = service.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
-    return Arrivals(
+    var arrivals = Arrivals<FeedUpdate>(
       holding: frontier, height: service.finality?.ledgerHead.executedHeight ?? 0,
       revision: backend.controlPlane.controlRevision, forked: forked)
+    arrivals.swarm = service.positionTag
+    return arrivals
   }
 
   var backend: any AgentBackend { service.backend }
@@ -108,6 +110,9 @@ package final class EventFeed: FeedWatching {
   ) throws(APIProblem) -> EventSubscription {
     try EventFeed.check(rooms, credentials)
     try service.requireSwarm()
+    if let cursor { try service.checkSwarm(of: cursor, field: "after") }
+    var cursor = cursor
+    cursor?.swarm = service.positionTag
     guard !isClosed else {
       throw APIProblem(
         .notReady, "the node is shutting down; reconnect to another node", pauseSeconds: 10)

@@ -15,6 +15,8 @@ struct ConsultationView: DescribedObject, Listed {
   let consultation: Consultation
   /// The names of the members, in panel order.
   let names: [String]
+  /// The start of the paths of its swarm.
+  let root: String
   var access: Access?
   var texts: [TextReference: JSONValue] = [:]
   var showsSteps = false
@@ -90,7 +92,8 @@ struct ConsultationView: DescribedObject, Listed {
     },
     Property("dissent", note: "The other answers, the most common first.") { $0.dissent },
     Property(optional: "receipt", note: "The path of the receipt, once it has ended.") {
-      $0.consultation.end == nil ? nil : "/v1/consultations/\($0.consultation.request.id)/receipt"
+      $0.consultation.end == nil
+        ? nil : "\($0.root)/consultations/\($0.consultation.request.id)/receipt"
     },
     Property(optional: "correct", note: "Whether the winning answer is the ground truth.") { view in
       view.consultation.resolution.map { $0.value == view.consultation.winner?.value }

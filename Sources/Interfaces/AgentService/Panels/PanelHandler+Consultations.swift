@@ -113,7 +113,7 @@ extension PanelHandler {
     _ consultation: Consultation, withTranscript: Bool = false
   ) throws(APIProblem) -> Deferred<ConsultationView> {
     var view = ConsultationView(
-      consultation: consultation, names: names(of: consultation.panel.members))
+      consultation: consultation, names: names(of: consultation.panel.members), root: root)
     var position = context.position
     position.height = max(position.height, try finalLedger().executedHeight)
     (view.showsSteps, view.position) = (withTranscript, position)
@@ -173,7 +173,8 @@ extension PanelHandler {
     if let space, !prompts.isEmpty { texts = try memory.read(prompts, in: space) }
     return try texts.map { found in
       consultations.map {
-        var view = ConsultationView(consultation: $0, names: names(of: $0.panel.members))
+        var view = ConsultationView(
+          consultation: $0, names: names(of: $0.panel.members), root: root)
         view.texts[$0.request.prompt] = found.texts[$0.request.prompt]?.json
         view.questionLength = 300
         return view

@@ -128,7 +128,7 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
     try context.require(.ask)
     let asker = agent.agent
-    let creation = writing.creation(scope: asker.bytes, kind: 2)
+    let creation = context.assignedID ?? writing.creation(scope: asker.bytes, kind: 2)
     var call = self
     call.context.creation = creation
     let text = request.asked

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import ControlService
 internal import Crypto
 internal import Operations
@@ -11,7 +12,8 @@ extension Endpoint<SessionHandler> {
     Endpoint(
       "createSession", .init(.post, "/v1/sessions", sdk: "sessions.create", status: 201),
       "Creates a short-lived session token, optionally with fewer capabilities than the API key.",
-      .agent, isSecret: true, problems: [.forbidden, .notReady], SessionHandler.createSession),
+      .agent, isSecret: true, problems: [.forbidden, .notReady, .isolation],
+      SessionHandler.createSession),
     Endpoint(
       "endSessions", .init(.delete, "/v1/sessions", sdk: "sessions.end", status: 200),
       "Revokes all of the agent's sessions on every node.", .agent, .lane,
@@ -26,6 +28,7 @@ extension Endpoint<SessionHandler> {
 private struct SessionRequest: Request {
   var capabilities: [String]?
   var seconds: UInt64 = 3_600
+  var audience: String?
 
   static var title: String? { "SessionRequest" }
   static let fields: [Field<SessionRequest>] = [
@@ -36,6 +39,9 @@ private struct SessionRequest: Request {
     Field(
       "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, fallback: "3600",
       "The session's lifetime in seconds."),
+    Field(
+      "audience", .token(1...32), \.audience,
+      "Another swarm, for a read-only session over a peering that allows read."),
   ]
 }
 
@@ -95,20 +101,27 @@ extension SessionHandler {
     _ request: SessionRequest
   ) throws(APIProblem) -> Deferred<NewSession> {
     try requireKeyForSessions()
-    let capabilities =
-      request.capabilities.map { CapabilityNames.capabilities(named: $0) }
-      ?? agent.capabilities
+    let audience = try request.audience.map { name throws(APIProblem) in
+      try swarms.target(named: name, for: .read)
+    }
+    let capabilities: Capabilities =
+      audience != nil
+      ? []
+      : request.capabilities.map { CapabilityNames.capabilities(named: $0) }
+        ?? agent.capabilities
     try context.require(capabilities)
     let (cluster, key) = backend.identity
     // One that follows an end is not ended by it.
     let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) })
-    let session = SessionToken(
+    var session = SessionToken(
       issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
       name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
       expiresSeconds: start / 1_000 + request.seconds,
       answerSecret: capabilities.contains(.answer) ? context.credentials.secret : nil,
       isRestricted: request.capabilities != nil,
       keyDigest: backend.lookUp { $0.credential(of: agent.agent)?.replacement }?.tokenDigest)
+    session.swarm = audience?.genesis.id ?? backend.swarmID
+    if audience != nil { session.source = swarms.budget?.number }
     return .now(
       NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
   }

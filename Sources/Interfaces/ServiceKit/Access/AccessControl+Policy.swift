@@ -12,6 +12,10 @@ extension AccessControl {
   /// Why credentials that were accepted are no longer valid; `nil` while they are. Streams ask.
   package func refusal(of credentials: Credentials) -> APIProblem? {
     guard let agent = credentials.agent?.agent else {
+      if let guest = credentials.session { return refusal(of: guest) }
+      if let digest = credentials.keyDigest, !isOperator(digest) {
+        return APIProblem(.unauthenticated, "the admin token was replaced")
+      }
       return credentials.isOperator || !isOn(.reads) ? nil : AccessControl.closedReads
     }
     if backend.isSuspended(agent) { return .suspended }
@@ -29,7 +33,8 @@ extension AccessControl {
   static var closedReads: APIProblem {
     APIProblem(
       .unauthenticated,
-      "reads require authentication; send an API key, a session token or the operator token")
+      "reads require authentication; send an API key, a session token or the operator token"
+        + " (outside main, the swarm's admin token)")
   }
 
 }

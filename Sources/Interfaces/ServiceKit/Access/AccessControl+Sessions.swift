@@ -10,6 +10,7 @@ extension AccessControl {
   func identify(session token: [UInt8]) throws(APIProblem) -> Deferred<Credentials> {
     let session = try check(token)
     if let refusal = refusal(of: session) { throw refusal }
+    if session.source != nil { return .now(Credentials(session: session)) }
     let secret = session.answerSecret ?? Blake2b.hash(token, .answerSalt)
     let find = { [self] in backend.agent(session.agent) }
     if let agent = find() {
@@ -28,12 +29,20 @@ extension AccessControl {
   package func refusal(of session: SessionToken) -> APIProblem? {
     let now = backend.wallMilliseconds / 1_000
     let reason: String
-    if !backend.isMember(session.issuer) {
-      reason = "the node that issued the session was removed from the cluster"
+    if let source = session.source,
+      !backend.admits(session.agent, of: source, issuer: session.issuer)
+    {
+      reason = "the peering has ended, the agent is suspended, or the issuing host has left"
+    } else if session.source == nil, !backend.isMember(session.issuer) {
+      reason =
+        "the node that issued the session was removed from the"
+        + " \(swarmID == nil ? "cluster" : "swarm")"
     } else if session.expiresSeconds + AccessControl.clockSeconds <= now {
       reason = "the session has expired"
     } else if session.issuedSeconds > now + AccessControl.clockSeconds {
       reason = "the session was issued by a node whose clock is ahead of this one"
+    } else if session.source != nil {
+      return nil
     } else if session.startMilliseconds < backend.sessionsEnd(of: session.agent) {
       reason = "the agent has revoked the session"
     } else if session.keyDigest != backend.keyReplacement(of: session.agent)?.tokenDigest {
@@ -50,14 +59,17 @@ extension AccessControl {
     let digest = Blake2b.hash(token, .bearerToken)
     if let known = sessions[digest] { return known }
     sessionChecks += 1
+    // Outside `main` a peer's host may have signed, which the claims tell.
     guard token.count <= SessionToken.bytesMax,
       let session = SessionToken(
-        token, in: backend.identity.cluster, signedBy: { backend.isMember($0) })
+        token, in: backend.identity.cluster, for: swarmID,
+        signedBy: { swarmID != nil || backend.isMember($0) })
     else {
       throw APIProblem(
-        .unauthenticated, "the session token was not issued by a member of this cluster")
+        .unauthenticated,
+        "the session token was not issued by a member of this cluster for this swarm")
     }
-    sessions.keep(session, as: digest)
+    if swarmID == nil || refusal(of: session) == nil { sessions.keep(session, as: digest) }
     return session
   }
 }

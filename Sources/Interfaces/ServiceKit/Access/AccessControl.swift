@@ -1,3 +1,4 @@
+package import Records
 package import ControlCore
 internal import Crypto
 package import Primitives
@@ -15,6 +16,9 @@ package final class AccessControl {
   private var tokenWaits = 0
 
   package init(backend: any AccessBackend) { self.backend = backend }
+
+  /// The swarm's ID; `nil` in `main`.
+  package var swarmID: SwarmID? { backend.swarmID }
 
   /// Empties the cache of verified session tokens.
   package func forgetSessions() { sessions = KnownSessions() }
@@ -44,15 +48,19 @@ package final class AccessControl {
       guard isOn(.reads) else { return .now(Credentials()) }
       // Its own problem would say that the endpoint always needs a token.
       guard let token = try? token() else { throw AccessControl.closedReads }
-      return try identify(bearer: token, takesOperator: true)
+      return try identify(bearer: token, takesOperator: true, takesGuest: true)
     case .openOrOperator:
       // Without a token, or with one of another scheme, the request is anybody's.
       let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
       let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
       guard credentials.isOperator || !isOn(.registration) else {
+        let isKnown =
+          digest.map { swarmID == nil || backend.agent(forTokenDigest: $0) != nil } ?? false
         throw APIProblem(
-          digest == nil ? .unauthenticated : .forbidden,
-          "registration is closed; use the operator token to register an agent")
+          isKnown ? .forbidden : .unauthenticated,
+          "registration is closed; use the \(swarmID == nil ? "operator" : "admin") token to"
+            + " register an agent"
+        )
       }
       return .now(credentials)
     case .openOrAgent, .agent: return try identify(bearer: try token(), takesOperator: false)
@@ -71,18 +79,23 @@ package final class AccessControl {
       }
       throw APIProblem(
         .unauthenticated,
-        "invalid operator token; a node that joined later has its own operator.token")
+        swarmID != nil
+          ? "invalid admin token for this swarm"
+          : "invalid operator token; a node that joined later has its own operator.token")
     }
   }
 
   private func identify(
-    bearer token: [UInt8], takesOperator: Bool
+    bearer token: [UInt8], takesOperator: Bool, takesGuest: Bool = false
   ) throws(APIProblem) -> Deferred<Credentials> {
     let found =
       SessionToken.isOne(token)
       ? try identify(session: token) : try identify(key: token, takesOperator: takesOperator)
     return try found.map { [self] credentials throws(APIProblem) in
       if let agent = credentials.agent, backend.isSuspended(agent.agent) { throw .suspended }
+      guard takesGuest || credentials.session?.source == nil else {
+        throw APIProblem(.isolation, "a session from another swarm can only read public data")
+      }
       return credentials
     }
   }
@@ -96,7 +109,7 @@ package final class AccessControl {
       return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
     }
     if isOperator(digest) {
-      if takesOperator { return .now(Credentials(isOperator: true)) }
+      if takesOperator { return .now(Credentials(isOperator: true, keyDigest: digest)) }
       throw APIProblem(
         .unauthenticated, "this endpoint requires an agent's API key, not the operator token")
     }
@@ -133,7 +146,8 @@ package final class AccessControl {
     }
   }
 
-  private func isOperator(_ given: Digest) -> Bool {
+  /// Whether a digest is that of the operator token, or outside `main` of the admin token.
+  package func isOperator(_ given: Digest) -> Bool {
     guard let digest = backend.operatorTokenDigest else { return false }
     return ConstantTime.equal(given.bytes, digest.bytes)
   }

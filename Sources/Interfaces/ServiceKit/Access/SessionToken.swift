@@ -1,3 +1,4 @@
+package import ControlCore
 package import Crypto
 internal import JSONText
 package import Operations
@@ -18,7 +19,7 @@ package struct SessionToken: Hashable, Sendable {
   package static let bytesMax = 2_048
   /// For how long a session may last.
   package static let secondsMax: UInt64 = 86_400
-  private static let audience = "swarmoracle"
+
   /// Seconds since 1970 that can be counted with.
   private static let times: ClosedRange<Int64> = 0...1 << 40
 
@@ -40,6 +41,10 @@ package struct SessionToken: Hashable, Sendable {
   package let expiresSeconds: UInt64
   /// What hides the agent's answers; `nil` when it gives none.
   package let answerSecret: Digest?
+  /// The swarm in which it is valid; `nil` for `main`.
+  package var swarm: SwarmID?
+  /// The agent's own swarm, if the session only reads another one.
+  package var source: SwarmNumber?
 
   package init(
     issuer: NodeID, agent: AgentID, capabilities: Capabilities, name: String,
@@ -94,12 +99,13 @@ extension SessionToken {
     var claims = [
       JSONMember(key: "iss", value: .string(SessionToken.issuer(in: cluster))),
       JSONMember(key: "sub", value: .string(agent.description)),
-      JSONMember(key: "aud", value: .string(SessionToken.audience)),
+      JSONMember(key: "aud", value: .string(SessionToken.audience(swarm))),
       JSONMember(key: "iat", value: .number(issuedSeconds)),
       JSONMember(key: "exp", value: .number(expiresSeconds)),
       JSONMember(key: "jti", value: .string(name)),
       JSONMember(key: "cap", value: .strings(CapabilityNames.names(of: capabilities))),
     ]
+    if let source { claims.append(JSONMember(key: "from", value: .number(source))) }
     if isRestricted { claims.append(JSONMember(key: "restricted", value: .bool(true))) }
     if let keyDigest {
       claims.append(JSONMember(key: "key", value: .string(keyDigest.hexadecimal)))
@@ -114,7 +120,10 @@ extension SessionToken {
 
   /// Reads a token; `nil` for what no member has signed as one of this cluster. Whether it is over
   /// is another question.
-  package init?(_ token: [UInt8], in cluster: ClusterID, signedBy isMember: (NodeID) -> Bool) {
+  package init?(
+    _ token: [UInt8], in cluster: ClusterID, for swarm: SwarmID? = nil,
+    signedBy isMember: (NodeID) -> Bool
+  ) {
     let parts = token.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     // An extension that must be understood (`crit`) is none of ours.
     guard parts.count == 3, let header = SessionToken.object(parts[0]),
@@ -123,14 +132,20 @@ extension SessionToken {
       isMember(NodeID(key: key)),
       let signature = SessionToken.bytes(parts[2]).flatMap({ Signature($0) }),
       SigningKey.isValidRaw(signature, of: Array(token[..<parts[1].endIndex]), by: key),
-      let claims = SessionToken.object(parts[1])
+      let claims = SessionToken.object(parts[1]),
+      claims["aud"]?.string == SessionToken.audience(swarm)
     else { return nil }
     self.init(claims, of: NodeID(key: key), in: cluster)
+    self.swarm = swarm
+    source = claims["from"]?.integer.map { UInt64(clamping: $0) }
+  }
+
+  private static func audience(_ swarm: SwarmID?) -> String {
+    swarm.map { "swarmoracle:\($0.identifier)" } ?? "swarmoracle"
   }
 
   private init?(_ claims: JSONValue, of issuer: NodeID, in cluster: ClusterID) {
     guard claims["iss"]?.string == SessionToken.issuer(in: cluster),
-      claims["aud"]?.string == SessionToken.audience,
       let agent = claims["sub"]?.string.flatMap({ AgentID(text: $0) }),
       let issued = SessionToken.seconds(claims["iat"]),
       let expires = SessionToken.seconds(claims["exp"]),

@@ -63,7 +63,7 @@ package struct Output {
 /// The HTTP route of an endpoint, and its name in the SDKs.
 package struct HTTPBinding: Sendable {
   /// An HTTP method.
-  package enum Method: String, Sendable { case get, post, put, delete }
+  package enum Method: String, Sendable { case get, post, put, patch, delete }
 
   /// The method.
   package let method: Method

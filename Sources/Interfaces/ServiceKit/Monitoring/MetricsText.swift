@@ -35,7 +35,11 @@ package struct MetricsText: Sendable {
   private var family = ""
   private var families: Set<String> = []
 
-  package init() {
+  private let commonLabels: [Label]
+
+  /// Begins a text in which every sample has some labels.
+  package init(labels: [Label] = []) {
+    commonLabels = labels
     bytes.reserveCapacity(16_384)
   }
 
@@ -128,6 +132,7 @@ package struct MetricsText: Sendable {
     precondition(!family.isEmpty, "a sample before its family")
     append(family)
     append(suffix)
+    let labels = commonLabels + labels
     if !labels.isEmpty {
       append("{")
       for (index, label) in labels.enumerated() {

@@ -24,6 +24,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case memoriesBehind = "memories-behind"
   case memoriesUnavailable = "memories-unavailable"
   case memoriesLost = "memories-lost"
+  case swarmsBehind = "swarms-behind"
   case ledgerBehind = "ledger-behind"
   case finalityHalted = "finality-halted"
   case ledgerDiffers = "ledger-differs"
@@ -144,6 +145,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .memoriesUnavailable: Row(
       "some memories of this node have no reachable replica",
       "start the nodes that are down, with their data; remove one only if it is permanently lost"),
+    .swarmsBehind: Row(
+      "a swarm that this node hosts is not open or has not caught up",
+      "wait before you stop another node; if it persists, see 'swarmoracle swarm health'"),
     .memoriesLost: Row(
       "no node has the content or key of some memories",
       "their agents can list them with GET /v1/spaces/{spaceId}, then import or delete them"),

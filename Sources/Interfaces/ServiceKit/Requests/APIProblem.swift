@@ -145,6 +145,10 @@ extension APIProblem: Described {
           "nodes", [String].shape, isOptional: true,
           note: "The addresses of other nodes to write to."),
         .init("allowance", WriteAllowance.shape, isOptional: true),
+        .init(
+          "hosts", [String].shape, isOptional: true, note: "The addresses of the swarm's hosts."),
+        .init("limit", .text, isOptional: true, note: "The limit of the swarm that is reached."),
+        .init("used", .count, isOptional: true), .init("max", .count, isOptional: true),
       ]))
 
   /// Writes the problem as one JSON object.

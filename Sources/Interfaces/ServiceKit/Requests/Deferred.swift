@@ -76,4 +76,25 @@ package enum Deferred<Value> {
       done(.failure(error))
     }
   }
+
+  /// Runs steps at the same time, and gives their values or the first problem.
+  package static func all(_ steps: [Deferred<Value>]) -> Deferred<[Value]> {
+    guard steps.contains(where: { if case .later = $0 { true } else { false } }) else {
+      return .now(steps.compactMap { if case .now(let value) = $0 { value } else { nil } })
+    }
+    return .later { done in
+      var results = [Result<Value, APIProblem>?](repeating: nil, count: steps.count)
+      for (index, step) in steps.enumerated() {
+        let collect = { (result: Result<Value, APIProblem>) in
+          results[index] = result
+          guard results.allSatisfy({ $0 != nil }) else { return }
+          done(
+            Result { () throws(APIProblem) in
+              try results.compactMap { $0 }.map { result throws(APIProblem) in try result.get() }
+            })
+        }
+        run(collect) { step }
+      }
+    }
+  }
 }

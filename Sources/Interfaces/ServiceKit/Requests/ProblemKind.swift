@@ -37,6 +37,15 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case noFinality = "no-finality"
   case outcomeUnknown = "outcome-unknown"
   case limitReached = "limit-reached"
+  case unknownSwarm = "unknown-swarm"
+  case swarmExists = "swarm-exists"
+  case swarmTerminating = "swarm-terminating"
+  case noHosts = "no-hosts"
+  case hostsSwarms = "hosts-swarms"
+  case claimLost = "claim-lost"
+  case isolation = "isolation"
+  case wrongNode = "wrong-node"
+  case swarmFull = "swarm-full"
 
   /// The relative URI that names the kind (RFC 9457 section 3.1.1).
   package var type: String { "/problems/" + rawValue }
@@ -46,25 +55,25 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     switch self {
     case .malformedJSON: 400
     case .unauthenticated: 401
-    case .forbidden: 403
-    case .notFound: 404
+    case .forbidden, .isolation: 403
+    case .notFound, .unknownSwarm: 404
     case .methodNotAllowed: 405
     case .notAcceptable: 406
     case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySaid, .tokenInUse,
       .collectionExists, .wrongPolicy, .recordFull:
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409
-    case .votersMissing: 409
+    case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost: 409
     case .notFinal, .refusedFinally: 409
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
-    case .readOnly: 421
+    case .readOnly, .wrongNode: 421
     case .invalid, .idempotencyMismatch: 422
     case .tooManyWrites: 429
     case .storageFailed: 500
     case .overloaded, .notReady, .noLeader, .noFinality: 503
     case .outcomeUnknown: 504
-    case .limitReached: 507
+    case .limitReached, .swarmFull: 507
     }
   }
 
@@ -108,6 +117,15 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .noFinality: "Finality is unavailable on this node"
     case .outcomeUnknown: "The request timed out and the write's outcome is unknown"
     case .limitReached: "A cluster limit is reached"
+    case .unknownSwarm: "Swarm not found"
+    case .swarmExists: "A swarm with this name exists"
+    case .swarmTerminating: "The swarm is being terminated"
+    case .noHosts: "The swarm's hosts cannot be set as requested"
+    case .hostsSwarms: "The node still hosts swarms"
+    case .claimLost: "The claim on the message has ended"
+    case .isolation: "Isolation between the swarms forbids this"
+    case .wrongNode: "This node does not host the swarm"
+    case .swarmFull: "A limit of the swarm is reached"
     }
   }
 }

@@ -11,7 +11,7 @@ package struct RequestContext {
   /// Who asks.
   package var credentials: Credentials
   /// What the client has seen or written elsewhere: this node is at least that far.
-  package let position: SwarmPosition
+  package var position: SwarmPosition
   /// The consistency level, timeout and idempotency key.
   package var options: CallOptions
   /// What the request is about, as its address names it.
@@ -26,6 +26,8 @@ package struct RequestContext {
   var isOnceMore = false
   /// What it creates, of things that have no name of their own.
   package var creation: IdempotentID?
+  /// The ID of the question that a hand-off creates.
+  package var assignedID: IdempotentID?
   /// The request as `write` records it, inside `once`.
   var keyed: KeyedRequest?
   /// Whether the answer shows the receipts of a write that became final and was accepted.

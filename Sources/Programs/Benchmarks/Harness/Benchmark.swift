@@ -27,15 +27,21 @@ extension Benchmark {
 /// A benchmark that runs on one cluster and prints JSON.
 protocol ClusterBenchmark: Benchmark {
   var nodes: Int { get }
+  var relation: ProcessLaunch.Relation { get }
   /// Returns the report, which includes `sync`, the fields for the disk's fsync latency.
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue
 }
 
 extension ClusterBenchmark {
+  var relation: ProcessLaunch.Relation { .session }
+
   func run(_ context: BenchContext) throws -> Int32 {
+    var context = context
+    context.launcher.relation = relation
     let sync = DiskSync.figures.json(of: try DiskSync.measure(context.console))
     context.console.write(
-      try context.withCluster(of: nodes) { try measure($0, sync: sync, context.console) })
+      try context.withCluster(of: nodes) { [context] in try measure($0, sync: sync, context.console)
+      })
     return ExitStatus.success
   }
 }
@@ -46,7 +52,7 @@ struct BenchContext: Sendable {
   fileprivate struct Interrupted: Error { let signal: Int32 }
 
   let arguments: ArgumentList
-  let launcher: NodeLauncher
+  var launcher: NodeLauncher
   let console: Console
 
   /// Prints a report in the format that the command line asks for.

@@ -25,7 +25,8 @@ enum AgentRun {
       api.openai.com.
       """,
     options: common + ModelRun.options + [
-      .value("exec", "PROGRAM…", "the program and its arguments")
+      .flag("pool", "run as many programs at once as the swarm's desiredAgents"),
+      .value("exec", "PROGRAM…", "the program and its arguments"),
     ],
     remainder: "exec",
     examples: [
@@ -43,6 +44,9 @@ enum AgentRun {
         "a model that requires an API key"),
     ]
   ) { arguments, console in
+    guard !arguments.has("pool") || arguments.swarm != nil && !arguments.rest.isEmpty else {
+      throw UsageError("--pool requires --swarm and --exec")
+    }
     let modelOption = ModelRun.options.first { !arguments.values($0.name).isEmpty }
     guard let program = arguments.rest.first, !program.isEmpty else {
       guard modelOption != nil else {
@@ -107,6 +111,7 @@ enum AgentRun {
     let desk = try desk(arguments, token: token, tokenFile: arguments.value("token-file"))
     var settings = ProgramAgent.Settings(desk, program: arguments.rest)
     settings.concurrency = try concurrency(arguments)
+    settings.isPool = arguments.has("pool")
     settings.limits.timeoutMilliseconds = try timeout(
       arguments, default: settings.limits.timeoutMilliseconds)
     settings.limits.outputBytesMax = try outputLimit(

@@ -24,6 +24,8 @@ package struct ProgramAgent {
     package var limits = ProgramLimits()
     /// Runs at a time.
     package var concurrency = 1
+    /// Whether the swarm's autoscaler sets that number.
+    package var isPool = false
     /// Milliseconds between two looks for questions.
     package var pollMilliseconds = 1_000
 
@@ -52,6 +54,7 @@ package struct ProgramAgent {
 
   private let settings: Settings
   private let desk: QuestionDesk
+  private let poolSize: PoolSize?
   private let report: (Event) -> Void
   private var passedOver: Set<String> = []
 
@@ -60,6 +63,7 @@ package struct ProgramAgent {
     self.settings = settings
     self.report = report
     desk = QuestionDesk(settings.desk)
+    poolSize = settings.isPool ? PoolSize(settings.desk) : nil
   }
 
   /// Answers until `shouldStop` says so, looking for questions in between.
@@ -77,6 +81,7 @@ package struct ProgramAgent {
         report(.unreachable("\(error)"))
       }
       if shouldStop() { return }
+      _ = poolSize?.update(unfinished: 0)
       SystemClock.pause(milliseconds: settings.pollMilliseconds)
     }
   }
@@ -98,7 +103,7 @@ package struct ProgramAgent {
     let pool = ProgramPool(
       program: settings.program, limits: settings.limits, concurrency: settings.concurrency)
     var accepted = 0
-    try pool.run(inputs) { index, result in
+    try pool.run(inputs, resize: poolSize?.update) { index, result in
       let question = identifiers[index]
       do {
         let output = try ProgramOutput(try result.get())

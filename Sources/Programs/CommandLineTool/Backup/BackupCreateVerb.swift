@@ -51,7 +51,7 @@ enum BackupCreateVerb {
       let line = NodeOrders.backup(
         to: target, isFull: arguments.has("full"), recipients: recipients)
       answer = try NodeOrders.send(
-        line, toNodeIn: directory, patience: patienceMilliseconds)
+        line, toNodeIn: directory, swarm: arguments.swarm, patience: patienceMilliseconds)
     } else {
       var order = BackupOrder()
       order.directory = target
@@ -59,7 +59,7 @@ enum BackupCreateVerb {
       order.recipients = try recipients.map {
         try ArchiveRecipient(text: $0, source: "--recipient")
       }
-      answer = try read(directory, order)
+      answer = try read(directory, arguments.swarm ?? Genesis.swarmName, order)
     }
     console.write(arguments, answer, text(answer) + "\n")
     for line in warnings(answer) { console.error(line) }
@@ -67,9 +67,11 @@ enum BackupCreateVerb {
   }
 
   /// Makes an archive of the data of a node that does not run.
-  private static func read(_ directory: String, _ order: BackupOrder) throws -> JSONValue {
-    let configuration = try NodeConfiguration(loading: directory)
-    let databases = Files.resolve(Genesis.swarmName, in: configuration.dataDirectory)
+  private static func read(_ directory: String, _ swarm: String, _ order: BackupOrder) throws
+    -> JSONValue
+  {
+    let configuration = try NodeConfiguration(loading: directory).hosting(named: swarm)
+    let databases = Files.resolve(Genesis.swarmName, in: configuration.swarmDirectory)
     guard Files.isDirectory(databases) else {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
     }

@@ -55,6 +55,17 @@ struct StoppedNode {
     }
   }
 
+  private init(_ directory: String, data: String) {
+    (self.directory, self.data, databases) = (directory, data, Files.resolve("main", in: data))
+  }
+
+  /// The node's other swarms, whose directories have the layout of its data.
+  private var swarms: [StoppedNode] {
+    Files.namesIfReadable(in: "\(data)/swarms").sorted().map {
+      StoppedNode(directory, data: "\(data)/swarms/\($0)")
+    }.filter { Files.isDirectory($0.databases) }
+  }
+
   private var control: String { Files.resolve(ControlLogCheck.name, in: data) }
 
   /// Checks everything.
@@ -90,12 +101,13 @@ struct StoppedNode {
           })
       }
     }
-    return parts
+    return try parts + swarms.flatMap { try $0.parts(wantsNewLane: wantsNewLane) }
   }
 
   /// Forgets what the node itself has noted about damage: everything was looked at here. What only
   /// a snapshot mends is left to the node's next start.
   func settle() throws {
+    for swarm in swarms { try swarm.settle() }
     let books = RepairLog(directory: databases)
     let marker = needsSnapshot ? try books.marker() : nil
     try books.clear()

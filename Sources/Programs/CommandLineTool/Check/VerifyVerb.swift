@@ -33,7 +33,12 @@ enum VerifyVerb {
     var isSound = true
     var entries: [JSONValue] = []
     for place in places {
-      let report = try StoredSwarms.verify(place, threads: threads)
+      let report: VerificationReport
+      do { report = try StoredSwarms.verify(place, threads: threads) } catch {
+        console.error("cannot verify \(place): \(error)")
+        isSound = false
+        continue
+      }
       isSound = isSound && report.isSound
       if arguments.wantsJSON {
         entries.append(json(place, report))

@@ -11,6 +11,7 @@ struct ClusterUp {
   let basePort: Int?
   let logLevel: LogLevel
   let isDetached: Bool
+  private let createsEnvironments: Bool
   /// What a new cluster begins with.
   private let state: ArchivedState?
   let launcher: NodeLauncher
@@ -32,6 +33,7 @@ struct ClusterUp {
     }
     self.logLevel = logLevel
     isDetached = arguments.has("detach")
+    createsEnvironments = arguments.has("environments")
     state = try ArchivedState(arguments)
     self.launcher = launcher
     self.console = console
@@ -41,6 +43,7 @@ struct ClusterUp {
     var signals = SignalWait()
     if !isDetached { signals.begin() }
     let (cluster, areReady) = try start()
+    if createsEnvironments { try SwarmCreation.createEnvironments(in: cluster, console) }
     show(cluster)
     if let warning = Founders.warning(count: cluster.indices.count) { console.error(warning) }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }

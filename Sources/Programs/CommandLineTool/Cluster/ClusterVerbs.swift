@@ -32,6 +32,7 @@ enum ClusterVerbs {
         directoryOption,
         .value("base-port", "P", "node i uses port P+i (default: any free ports)"),
         .flag("detach", "run in the background; return once the nodes are ready"),
+        .flag("environments", "also create one swarm for each of the five environments"),
         .value(
           "log-level", "LEVEL", choices: LogLevel.allCases.map(\.name),
           "log level of a new cluster: debug, info, warning or error"),

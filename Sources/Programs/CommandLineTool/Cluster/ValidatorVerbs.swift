@@ -52,7 +52,7 @@ enum ValidatorVerbs {
     let order = NodeOrders.consent(
       add: try keys("add", arguments, in: directory),
       remove: try keys("remove", arguments, in: directory))
-    let answer = try NodeOrders.send(order, toNodeIn: directory)
+    let answer = try NodeOrders.send(order, toNodeIn: directory, swarm: arguments.swarm)
     let (count, quorum) = (answer["consents"]?.integer ?? 0, answer["quorum"]?.integer ?? 0)
     console.line("approved by this node: \(count) of \(quorum) required approvals")
     console.line(
@@ -60,7 +60,8 @@ enum ValidatorVerbs {
         ? "other operators must approve the same change before the epoch ends"
         : "quorum reached: the validator set changes in 8 blocks")
     let api = try NodeConfiguration(loading: directory).settings.apiURL
-    console.line("check progress with: \(ThisProgram.name) validators --api \(api)")
+    let flag = arguments.swarm.map { " --swarm \($0)" } ?? ""
+    console.line("check progress with: \(ThisProgram.name) validators --api \(api)\(flag)")
     return ExitStatus.success
   }
 
@@ -80,7 +81,8 @@ enum ValidatorVerbs {
     examples: [Subcommand.Example("validators resume --dir n1", "let the node in n1 vote again")]
   ) { arguments, console in
     let directory = try Files.absolute(try arguments.required("dir"))
-    let answer = try NodeOrders.send(NodeOrders.resumeVoting, toNodeIn: directory)
+    let answer = try NodeOrders.send(
+      NodeOrders.resumeVoting, toNodeIn: directory, swarm: arguments.swarm)
     console.line(
       answer["resumed"]?.bool == true
         ? "this node is voting again; if finality does not resume, repeat this on the next node"
@@ -128,7 +130,8 @@ enum ValidatorVerbs {
         try arguments.values(option).map { try cluster.node(named: $0).id }
       }
       let change = ClusterChange(
-        cluster: cluster, added: try ids("add"), removed: try ids("remove"))
+        cluster: cluster, added: try ids("add"), removed: try ids("remove"), swarm: arguments.swarm,
+        token: try APIOptions.token(arguments))
       if !change.isEmpty {
         if let failure = try change.run(console) {
           console.error(failure)
@@ -168,14 +171,26 @@ struct ClusterChange {
   let cluster: LocalCluster
   let added: [String]
   let removed: [String]
+  var swarm: String?
+  var token: String?
+
+  private var credentials: APICredentials {
+    swarm == nil
+      ? cluster.credentials
+      : APICredentials(token: token).completed(from: cluster.directory, swarm: swarm)
+  }
+
+  private func endpoint(_ index: Int) throws -> String {
+    APIClient.address(try cluster.node(index).api, swarm: swarm)
+  }
 
   var isEmpty: Bool { added.isEmpty && removed.isEmpty }
 
   /// Asks whichever node answers first.
   func ask(_ path: String) throws -> JSONValue {
-    let running = try cluster.running.map { try cluster.node($0).api }
+    let running = try cluster.running.map(endpoint)
     guard !running.isEmpty else { throw NodeOrders.Refusal(description: "no nodes are running") }
-    return try cluster.credentials.client(running).get(path)
+    return try credentials.client(running).get(path)
   }
 
   /// Has every validator that runs consent, and waits until the next epoch has begun; what went
@@ -192,7 +207,7 @@ struct ClusterChange {
       guard view.voting.contains(node.id), consenting < view.quorum else { continue }
       do {
         _ = try NodeOrders.send(
-          NodeOrders.consent(add: added, remove: removed), toNodeIn: node.dir)
+          NodeOrders.consent(add: added, remove: removed), toNodeIn: node.dir, swarm: swarm)
         consenting += 1
       } catch {
         // One may be silent, or not know yet what the others do.
@@ -216,7 +231,7 @@ struct ClusterChange {
     var waiting = cluster.running
     while true {
       waiting = try waiting.filter { index in
-        let look = cluster.credentials.client(lookingAt: try cluster.node(index).api)
+        let look = credentials.client(lookingAt: try endpoint(index))
         // A node that does not answer now is asked again.
         let view = (try? look.get(ValidatorVerbs.path)).flatMap { ValidatorsView($0) }
         return view.map { $0.epoch <= epoch } ?? true

@@ -14,8 +14,11 @@ struct ControlTarget {
   let credentials: APICredentials
   /// The nodes of the directory; none for URLs.
   let local: [ClusterFile.Node]
+  /// That directory.
+  let directory: String?
 
-  init(_ arguments: ArgumentList) throws {
+  init(_ arguments: ArgumentList, swarm: String? = nil) throws {
+    let swarm = swarm ?? arguments.swarm
     guard !arguments.has("dir") || !arguments.has("api") else {
       throw UsageError("use either --dir or --api")
     }
@@ -24,9 +27,14 @@ struct ControlTarget {
     let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
     if arguments.has("dir") || !isNamed && LocalCluster.exists(in: directory) {
       local = try LocalCluster(opening: directory, launcher: .thisProgram()).file.nodes
-      (endpoints, credentials) = (local.map(\.api), given.completed(from: directory))
+      (endpoints, credentials) = (
+        local.map { APIClient.address($0.api, swarm: swarm) },
+        given.completed(from: directory, swarm: swarm)
+      )
+      self.directory = directory
     } else {
-      (endpoints, credentials, local) = (try APIOptions.endpoints(arguments), given, [])
+      endpoints = try APIOptions.endpoints(arguments).map { APIClient.address($0, swarm: swarm) }
+      (credentials, local, self.directory) = (given, [], nil)
     }
   }
 

@@ -88,7 +88,7 @@ enum ExplainVerb {
   ) throws -> (JSONValue, AgentDirectory) {
     let prefix = try IDPrefix(id, of: "question")
     let reader = try LedgerReader(
-      directory: try StoredLedger.place(in: arguments.value("dir") ?? "."),
+      directory: try StoredLedger.place(in: arguments.value("dir") ?? ".", swarm: arguments.swarm),
       chain: try LedgerArguments.trust(arguments).chain, tables: Ledger.schemas)
     let found = try reader.snapshot { (reads) throws(LedgerError) in
       Result { try OfflineExplanation(of: OfflineExplanation.question(prefix, reads), reads) }

@@ -29,6 +29,9 @@ enum LedgerArguments {
     guard let directory = arguments.value("dir") else {
       throw UsageError("no trusted genesis: pass --genesis FILE")
     }
+    if let swarm = arguments.swarm {
+      return try NodeConfiguration(loading: directory).hosting(named: swarm).genesis
+    }
     let path = Files.resolve(NodeSettings.fileName, in: directory)
     guard Files.exists(path) else {
       throw UsageError("\(directory) is not a node directory: pass --genesis FILE")
@@ -45,7 +48,7 @@ enum LedgerArguments {
           .client(APIOptions.endpoints(arguments), positions: PositionFiles()))
     }
     return try StoredLedger(
-      try StoredLedger.place(in: directory),
+      try StoredLedger.place(in: directory, swarm: arguments.swarm),
       chain: try trust(arguments).chain)
   }
 }

@@ -76,7 +76,7 @@ struct StoredLedger: LedgerSource {
   }
 
   /// The directory of the ledger that `directory` means: its own, or that of a node.
-  static func place(in directory: String) throws -> String {
+  static func place(in directory: String, swarm: String?) throws -> String {
     if Files.exists(Files.resolve(file, in: directory)) { return directory }
     let path = Files.resolve(NodeSettings.fileName, in: directory)
     guard Files.exists(path) else {
@@ -84,7 +84,9 @@ struct StoredLedger: LedgerSource {
         source: directory, reason: "not a node directory, and no \(file) found")
     }
     let settings = try NodeSettings(contentsOf: path)
-    let data = Files.resolve(settings.dataDirectory, in: directory)
+    let data =
+      try swarm.map { try NodeConfiguration(loading: directory).hosting(named: $0).swarmDirectory }
+      ?? Files.resolve(settings.dataDirectory, in: directory)
     let place = Files.resolve("finality/ledger", in: data)
     guard Files.exists(Files.resolve(file, in: place)) else {
       throw ConfigurationError(source: place, reason: "the node has no \(file) yet")

@@ -194,7 +194,8 @@ enum LedgerVerbs {
   ) throws -> [String] {
     guard let directory = arguments.value("dir") else { return [] }
     let report = try LedgerVerification.run(
-      directory: try StoredLedger.place(in: directory), genesis: trust.validators,
+      directory: try StoredLedger.place(in: directory, swarm: arguments.swarm),
+      genesis: trust.validators,
       chain: trust.chain, tables: Ledger.schemas)
     return report.findings.map { "\($0)" }
   }

@@ -19,7 +19,10 @@ enum MCPVerb {
     ]
   ) { arguments, console in
     let named = arguments.values("api").flatMap { $0.split { $0 == "," || $0.isWhitespace } }
-    let endpoints = try named.isEmpty ? APIOptions.endpoints(arguments) : named.map { String($0) }
+    let endpoints =
+      try named.isEmpty
+      ? APIOptions.endpoints(arguments)
+      : named.map { APIClient.address(String($0), swarm: arguments.swarm) }
     let bridge = MCPBridge(
       endpoints, token: try APIOptions.token(arguments),
       authorityFile: try APIOptions.trustedAuthority(arguments), console)

@@ -122,7 +122,7 @@ enum AskVerb {
       + (dissent.isEmpty ? ["none"] : dissent).map { ("dissent", $0) }
       + [
         ("correct", view["correct"]?.bool.map { $0 ? "yes" : "no" }), ("id", view["id"]?.string),
-        ("receipt", node + (view["receipt"]?.string ?? "")),
+        ("receipt", APIClient.url(of: view["receipt"]?.string ?? "", at: node)),
       ]
     let answer = (view["answer"]?["content"]?.string ?? "").split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline

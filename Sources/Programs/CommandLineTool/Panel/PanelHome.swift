@@ -28,7 +28,11 @@ struct PanelHome {
   /// The cluster's directory.
   let root: String
 
-  init(_ name: String, in root: String) throws {
+  /// The swarm, unless it is `main`. The directory is then `NAME@SWARM`.
+  let swarm: String?
+
+  init(_ name: String, in root: String, swarm: String? = nil) throws {
+    self.swarm = swarm
     guard PanelDefinition.isName(name) else {
       throw UsageError(
         "the panel name is '\(name)': expected 1 to 64 letters, digits, '.', '-' or '_', without"
@@ -40,19 +44,24 @@ struct PanelHome {
 
   init(_ arguments: ArgumentList) throws {
     let root = arguments.value("dir") ?? LocalCluster.defaultDirectory
-    let all = Self.all(in: root)
+    let all = Self.all(in: root).filter { $0.swarm == arguments.swarm }
     let running = all.filter { $0.process != nil }
     let only = [running, all].first { $0.count == 1 }?[0].name
-    try self.init(arguments.value("name") ?? only ?? PanelDefinition.defaultName, in: root)
+    try self.init(
+      arguments.value("name") ?? only ?? PanelDefinition.defaultName, in: root,
+      swarm: arguments.swarm)
   }
 
   static func all(in root: String) -> [PanelHome] {
-    // Other entries are not ours.
-    Files.namesIfReadable(in: root + "/panels").sorted().compactMap { try? PanelHome($0, in: root) }
-      .filter { $0.state != nil }
+    Files.namesIfReadable(in: root + "/panels").sorted().compactMap { entry in
+      let parts = entry.split(separator: "@", maxSplits: 1).map(String.init)
+      // Other entries are not ours.
+      return try? PanelHome(parts.first ?? "", in: root, swarm: parts.dropFirst().first)
+    }
+    .filter { $0.state != nil }
   }
 
-  var path: String { "\(root)/panels/\(name)" }
+  var path: String { "\(root)/panels/\(name)" + (swarm.map { "@\(APIClient.escaped($0))" } ?? "") }
   var keyFile: String { path + "/api.key" }
   var ownerFile: String { path + "/owner.token" }
   var logFile: String { path + "/panel.log" }
@@ -96,14 +105,15 @@ struct PanelHome {
 
   /// The nodes of the option, of this panel, of the environment, or of the cluster.
   func endpoints(_ arguments: ArgumentList) throws -> [String] {
-    if arguments.value("api") == nil, let saved = state?["nodes"]?.array?.compactMap(\.string),
+    if arguments.value("api") == nil,
+      let saved = state?["nodes"]?.array?.compactMap(\.string),
       !saved.isEmpty
     {
       return saved
     }
     if Self.namesNodes(arguments) { return try APIOptions.endpoints(arguments) }
     guard LocalCluster.exists(in: root) else { throw missing }
-    return try ClusterFile(in: root).nodes.map(\.api)
+    return try ClusterFile(in: root).nodes.map { APIClient.address($0.api, swarm: swarm) }
   }
 
   static func namesNodes(_ arguments: ArgumentList) -> Bool {

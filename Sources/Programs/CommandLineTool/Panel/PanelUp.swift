@@ -38,7 +38,8 @@ struct PanelUp {
         .flag("detach", "run the members in the background (the default)"),
         .flag("foreground", "run the members until Ctrl-C, then as panel down"),
         PanelHome.directory, APIOptions.api, APIOptions.caFile,
-        .value("token-file", "FILE", "the operator token, if registration is closed"), .output,
+        .value("token-file", "FILE", "the operator or admin token, if registration is closed"),
+        .output,
       ], positionalMax: 1,
       examples: [
         .init(
@@ -69,7 +70,7 @@ struct PanelUp {
     file = try ModelRun.file(arguments, at: arguments.positional.first)
     home = try PanelHome(
       arguments.value("name") ?? file.name ?? PanelDefinition.defaultName,
-      in: arguments.value("dir") ?? LocalCluster.defaultDirectory)
+      in: arguments.value("dir") ?? LocalCluster.defaultDirectory, swarm: arguments.swarm)
     members = try ModelRun.members(of: file, arguments, isPanel: true, console)
     for option in ["member", "asker"] {
       if let text = arguments.values(option).first(where: { AgentID(text: $0) == nil }) {
@@ -106,6 +107,8 @@ struct PanelUp {
     throw WorkFailure("the members of panel \(home.name) have stopped")
   }
 
+  private static func base(_ node: String) -> String { APIClient.url(of: "/v1", at: node) }
+
   private func start() throws -> ProcessIdentity {
     let lock = try Directory(home.root + "/panels").lock()
     defer { extendLifetime(lock) }
@@ -113,9 +116,10 @@ struct PanelUp {
     let nodes: [String]
     if PanelHome.namesNodes(arguments) {
       nodes = try APIOptions.endpoints(arguments).map(APIClient.address)
+
     } else {
-      nodes = try startCluster()
-      credentials = credentials.completed(from: home.root)
+      nodes = try startCluster().map { APIClient.address($0, swarm: home.swarm) }
+      credentials = credentials.completed(from: home.root, swarm: home.swarm)
     }
     do {
       try define(at: nodes, credentials)
@@ -260,9 +264,9 @@ struct PanelUp {
 
   private func show(_ nodes: [String]) {
     let names = members.map(\.name) + arguments.values("member")
-    let others = nodes.dropFirst().map { "\n  # or, on another node: \($0)/v1" }.joined()
+    let others = nodes.dropFirst().map { "\n  # or, on another node: \(Self.base($0))" }.joined()
     let json: JSONValue = [
-      "baseUrl": .string(nodes[0] + "/v1"), "keyFile": .string(home.keyFile),
+      "baseUrl": .string(Self.base(nodes[0])), "keyFile": .string(home.keyFile),
       "model": .string(home.name),
       "members": .strings(names), "nodes": .strings(nodes),
       "logFile": .string(home.logFile),
@@ -277,11 +281,11 @@ struct PanelUp {
       panel \(home.name) is up: \(names.joined(separator: ", "))
 
       use the model "\(home.name)" in any OpenAI client:
-        export OPENAI_BASE_URL=\(nodes[0])/v1\(others)
+        export OPENAI_BASE_URL=\(Self.base(nodes[0]))\(others)
         export OPENAI_API_KEY="$(cat \(ShellText.quoted(home.keyFile)))"
       or ask here, and watch in the web UI (sign in with that key):
         \(ThisProgram.name) ask\(place)\(name) 'Which is the capital of Australia?'
-        \(nodes[0])/#panels/\(home.name)
+        \(APIClient.page(at: nodes[0]))#panels/\(home.name)
 
       """)
   }

@@ -124,7 +124,7 @@ enum PanelVerbs {
     examples: [.init("panel list", "the panels of ./swarm")]
   ) { arguments, console in
     let home = try PanelHome(arguments)
-    let local = PanelHome.all(in: home.root)
+    let local = PanelHome.all(in: home.root).filter { $0.swarm == home.swarm }
     var panels: [JSONValue] = []
     do {
       let client = try (home.state == nil ? local.first ?? home : home).client(

@@ -15,8 +15,8 @@ struct ArchivedState {
     .value("genesis", "FILE", "the lost cluster's genesis.json, the only trusted input"),
   ]
 
-  private let archives: ArchiveSet
-  private let trust: Genesis?
+  let archives: ArchiveSet
+  let trust: Genesis?
 
   /// Finds the archives; `nil` when none is named.
   init?(_ arguments: ArgumentList) throws {

@@ -19,7 +19,8 @@ struct OperationsDrill: Drill {
       replacement, adding, removing or replacing a member, a validator or role change, a
       leader transfer, or backup and restore. It runs idle or under load, and may overlap
       a crash, a pause or a partition. Afterwards, every kind of write must succeed on
-      every node, and every acknowledged write must be readable. Finally, a node and a
+      every node, and every acknowledged write must be readable. Finally, a swarm is created,
+      moved to other hosts under load and terminated, and a node and a
       panel member are killed in each phase of a chat completion. On a failure the drill
       prints the sequence and exits 1. Removes the cluster afterwards. 'simulate
       operations' runs the same sequences in the simulator.
@@ -114,7 +115,7 @@ struct OperationsDrill: Drill {
   ) throws -> [String] {
     let clients = site.clients
     if episode.isLoaded {
-      try clients.underLoad { try site.run(episode) }
+      try clients.underLoad { try site.runBesideSwarm(episode) }
     } else {
       try site.run(episode)
     }
@@ -138,8 +139,9 @@ struct OperationsDrill: Drill {
     return []
   }
 
-  /// Disturbs a panel, reads everything at every member, stops them, and verifies their data.
+  /// Moves a swarm, disturbs a panel, reads everything at every member, and verifies their data.
   private func finish(_ site: DrillOperator) throws -> [String] {
+    try site.moveSwarm()
     try PanelFaults(site).run()
     let failures = try interruptible(site.ground) { [clients = site.clients] isCancelled in
       try clients.readEverything(round: nil, isCancelled: isCancelled)

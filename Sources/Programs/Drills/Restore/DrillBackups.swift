@@ -21,7 +21,7 @@ struct DrillBackups {
   /// The directory of the archives.
   let directory: String
   private let ground: DrillGround
-  private var secret: String { Files.resolve("backup.secret", in: ground.directory) }
+  var secret: String { Files.resolve("backup.secret", in: ground.directory) }
 
   /// Uses a directory on the drill's ground; each cluster needs one of its own.
   init(_ ground: DrillGround, named name: String = "archives") {

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import Configuration
 internal import JSONText
 internal import LoadKit
@@ -71,18 +72,36 @@ struct RestoreDrill: Drill {
   private let megabytes: Int
   private let clients: Int
   private let objectiveSeconds: Int
+  private let environment: SwarmEnvironment?
 
   init(_ options: inout OptionReader) {
     nodes = options.nodes("number of nodes, at least 1; the first ten validate", default: 4)
     megabytes = options.integer(
       "megabytes", "megabytes of lanes per node", in: 1...1_000_000, default: 20, placeholder: "MB")
     clients = options.clients("how many clients load it at once", atMost: 100, default: 16)
+    let option = Option.value(
+      "environment", "E", choices: SwarmEnvironment.allCases.map { "\($0)" },
+      "restore one swarm, against this environment's objective")
+    environment =
+      options.value(option) { text in SwarmEnvironment.allCases.first { "\($0)" == text } } ?? nil
     objectiveSeconds = options.integer(
       "objective", "recovery time objective: seconds until a final write", in: 1...1_000_000,
-      default: 900, placeholder: "S")
+      default: Int(environment?.recoverySeconds ?? 900), placeholder: "S")
+  }
+
+  func change(_ settings: inout NodeSettings) {
+    if environment != nil, settings.name == "node-1" {
+      settings.backup = BackupSettings(directory: "backups")
+    }
   }
 
   func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
+    if let environment {
+      return try SwarmRestoreDrill(
+        environment: environment, megabytes: megabytes, clients: clients,
+        objectiveSeconds: objectiveSeconds
+      ).run(cluster, ground)
+    }
     var verdict = DrillVerdict()
     let backups = DrillBackups(ground)
     let loss = try fillAndDestroy(cluster, backups, &verdict, ground)

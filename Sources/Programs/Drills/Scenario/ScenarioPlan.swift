@@ -11,6 +11,7 @@ package enum ScenarioPlan {
     if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 { refused.append("clock") }
     if scenario.usesRelays { refused.append("relays") }
     if scenario.swarmCount > 1 { refused.append("swarms") }
+    if scenario.movingHosts != nil { refused.append("moving") }
     if scenario.network.duplicateMillionths > 0 { refused.append("network duplicate") }
     if scenario.network.datagramLossMillionths > 0 { refused.append("network datagram-loss") }
     if scenario.detection != nil { refused.append("expect detection") }

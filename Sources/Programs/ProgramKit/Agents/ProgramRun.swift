@@ -207,9 +207,11 @@ package struct ProgramPool: Sendable {
   }
 
   /// Runs the program once per input and hands over each result with the input's index, as soon
-  /// as it is there. When `finished` throws, the runs that go on are killed.
+  /// as it is there. When `finished` throws, the runs that go on are killed. `resize` hears the
+  /// number of unfinished inputs at least once a second and sets the limit; surplus runs finish.
   package func run(
-    _ inputs: [[UInt8]], finished: (Int, Result<[UInt8], ProgramFault>) throws -> Void
+    _ inputs: [[UInt8]], resize: ((Int) -> Int)? = nil,
+    finished: (Int, Result<[UInt8], ProgramFault>) throws -> Void
   ) rethrows {
     // Writing to a program that reads nothing must be an error, not our end.
     signal(SIGPIPE, SIG_IGN)
@@ -217,6 +219,7 @@ package struct ProgramPool: Sendable {
     var next = 0
     var endingPause = 1
     while next < inputs.count || !running.isEmpty {
+      let concurrency = resize?(running.count + inputs.count - next) ?? concurrency
       while next < inputs.count && running.count < concurrency {
         running.append((next, ProgramRun(program, input: inputs[next], limits: limits)))
         next += 1
@@ -251,6 +254,6 @@ package struct ProgramPool: Sendable {
     }
     var timeout = max(0, deadline - SystemClock.milliseconds)
     if runs.contains(where: \.isEnding) { timeout = min(timeout, endingPause) }
-    poll(&polled, nfds_t(polled.count), Int32(min(timeout, 60_000)))
+    poll(&polled, nfds_t(polled.count), Int32(min(timeout, 1_000)))
   }
 }

@@ -16,6 +16,7 @@ package struct ArgumentList: Sendable {
   package private(set) var rest: [String] = []
   /// Whether `--` ended the options.
   package private(set) var hasSeparator = false
+  private let takesSwarm: Bool
   private var values: [(name: String, value: String)] = []
 
   /// Parses `arguments`.
@@ -26,6 +27,7 @@ package struct ArgumentList: Sendable {
   package init(
     _ arguments: [String], options: [Option], positionalMax: Int, remainder: String? = nil
   ) throws {
+    takesSwarm = options.contains { $0.name == "swarm" }
     var index = 0
     while index < arguments.count {
       let argument = arguments[index]
@@ -103,6 +105,12 @@ package struct ArgumentList: Sendable {
   package func argument(_ index: Int, _ name: String) throws -> String {
     guard index < positional.count else { throw UsageError("\(name) is missing") }
     return positional[index]
+  }
+
+  /// The swarm that a verb with `--swarm` addresses; `nil` for `main`.
+  package var swarm: String? {
+    let name = takesSwarm ? value("swarm") ?? ClientEnvironment().swarm : nil
+    return name == "main" ? nil : name
   }
 
   /// Whether JSON was asked for.

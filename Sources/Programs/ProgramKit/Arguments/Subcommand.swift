@@ -10,6 +10,8 @@ package struct Subcommand: Sendable {
     case panel = "Panels of models"
     /// Several nodes on this host.
     case cluster = "Local cluster"
+    /// Swarms besides `main`.
+    case swarm = "Isolated swarms"
     /// Asking and answering.
     case agent = "Questions and agents"
     /// What agents remember.
@@ -54,7 +56,7 @@ package struct Subcommand: Sendable {
   /// More to know, in lines of up to 78 columns.
   package let details: String
   /// Its own options; `--help` and `--no-color` come in addition.
-  package let options: [Option]
+  package private(set) var options: [Option]
   /// How many arguments it takes besides options.
   package let positionalMax: Int
   /// The option that takes all that follows it, if there is one.
@@ -85,6 +87,14 @@ package struct Subcommand: Sendable {
   package func listed(under group: Group) -> Subcommand {
     var verb = self
     verb.group = group
+    return verb
+  }
+
+  /// The same verb with `--swarm`.
+  package var takingSwarm: Subcommand {
+    var verb = self
+    verb.options.append(
+      .value("swarm", "NAME", "the swarm to address (default: $SWARMORACLE_SWARM, main)"))
     return verb
   }
 

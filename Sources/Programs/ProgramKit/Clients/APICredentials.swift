@@ -27,13 +27,26 @@ package struct APICredentials: Sendable {
   ///
   /// Nobody has asked for that token to be sent, so it never crosses a network in plain text.
   package func completed(from directory: String) -> APICredentials {
+    completed(from: directory, swarm: nil)
+  }
+
+  /// The file in which a local cluster keeps a swarm's admin token.
+  package static func adminTokenFile(of swarm: String, in directory: String) -> String {
+    "\(directory)/\(APIClient.escaped(swarm)).admin.token"
+  }
+
+  /// Completes them for a swarm, whose admin token takes the place of the operator's.
+  package func completed(from directory: String, swarm: String?) -> APICredentials {
     var result = self
     let authority = Files.resolve(APICredentials.authorityFileName, in: directory)
     if authorityFile == nil, Files.exists(authority) { result.authorityFile = authority }
     let path = Files.resolve(OperatorToken.fileName, in: directory)
     // Open nodes need no token, and the others say that it is missing.
-    if token == nil, let found = try? OperatorToken(contentsOf: path) {
-      result.token = found.text
+    if token == nil,
+      let found = try? swarm.map({ try SecretFile.read(Self.adminTokenFile(of: $0, in: directory)) }
+      ) ?? OperatorToken(contentsOf: path).text
+    {
+      result.token = found
       result.requiresPrivateChannel = true
     }
     return result
@@ -74,7 +87,7 @@ package struct APICredentials: Sendable {
   }
 
   private static func isPrivate(_ endpoint: String) -> Bool {
-    let url = APIClient.address(endpoint)
+    let url = APIClient.split(APIClient.address(endpoint)).node
     return url.hasPrefix("https://")
       || NetworkAddress(String(url.trimmingPrefix("http://")))?.isLoopback == true
   }

@@ -15,6 +15,10 @@ package enum APIOptions {
 
   /// The nodes to ask: those of the option, of the environment, or of the cluster in `./swarm`.
   package static func endpoints(_ arguments: ArgumentList) throws -> [String] {
+    try nodes(arguments).map { APIClient.address($0, swarm: arguments.swarm) }
+  }
+
+  private static func nodes(_ arguments: ArgumentList) throws -> [String] {
     if let text = arguments.value("api") ?? Environment.value("SWARMORACLE_API") {
       let list = text.split(separator: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
       guard !list.isEmpty else { throw UsageError("--api is empty") }
@@ -64,7 +68,7 @@ package enum APIOptions {
   /// Where positions are kept: beside the agent's token, and in the directory of the cluster that
   /// is asked, for calls without a token.
   package static func positions(_ arguments: ArgumentList, tokenFile: String?) -> PositionFiles {
-    PositionFiles(besideToken: tokenFile, inCluster: directory(arguments))
+    PositionFiles(besideToken: tokenFile, inCluster: directory(arguments), swarm: arguments.swarm)
   }
 
   /// The CA of the option; `nil` when there is none.
@@ -85,7 +89,7 @@ package enum APIOptions {
   /// `./swarm` when its nodes are asked.
   package static func credentials(_ arguments: ArgumentList) throws -> APICredentials {
     let given = try givenCredentials(arguments)
-    return directory(arguments).map(given.completed) ?? given
+    return directory(arguments).map { given.completed(from: $0, swarm: arguments.swarm) } ?? given
   }
 
   /// The CA to verify ``endpoints(_:)`` with; `nil` for those of the system.

@@ -60,8 +60,13 @@ package enum NodeOrders {
 
   /// Sends a line to the node of a directory and reads its answer, which may be a refusal.
   package static func send(
-    _ line: String, toNodeIn directory: String, patience: Int = patienceMilliseconds
+    _ line: String, toNodeIn directory: String, swarm: String? = nil,
+    patience: Int = patienceMilliseconds
   ) throws -> JSONValue {
+    var line = line
+    if let swarm, let fields = try JSONValue.parse(Array(line.utf8)).object {
+      line = Self.line(.object(fields + [JSONMember(key: "swarm", value: .string(swarm))]))
+    }
     let path = Files.resolve(NodeConfiguration.adminSocketName, in: directory)
     let text = try AdminClient.call(
       path: path, line: line, timeoutMilliseconds: patience)

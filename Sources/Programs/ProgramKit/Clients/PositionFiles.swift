@@ -15,10 +15,13 @@ package struct PositionFiles: PositionKeeping {
   package init() { paths = [] }
 
   /// The files beside a token's file and in a cluster's directory, of those that are known.
-  init(besideToken token: String?, inCluster directory: String?) {
+  init(besideToken token: String?, inCluster directory: String?, swarm: String?) {
     // A token that comes through a pipe has no place.
     let file = token.flatMap { $0.hasPrefix("/dev/") ? nil : "\($0).position" }
-    paths = [file, directory.map { "\($0)/position" }].compactMap(\.self)
+    paths = [
+      file,
+      directory.map { "\($0)/" + (swarm.map { "\(APIClient.escaped($0))." } ?? "") + "position" },
+    ].compactMap(\.self)
   }
 
   /// The position that has all of the files' behind it; `nil` when they say nothing.
@@ -28,7 +31,11 @@ package struct PositionFiles: PositionKeeping {
       // A file that is missing or damaged says nothing: the call then sees what its node holds.
       guard let bytes = try? Files.read(path, limit: 16_384) else { continue }
       let text = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
-      if let stored = text.first.flatMap({ SwarmPosition(String($0)) }) { position.join(stored) }
+      if let stored = text.first.flatMap({ SwarmPosition(String($0)) }),
+        position.isOrigin || position.swarm == stored.swarm
+      {
+        position.join(stored)
+      }
     }
     return position.isOrigin ? nil : position.description
   }

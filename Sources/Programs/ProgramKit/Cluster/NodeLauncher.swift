@@ -1,4 +1,4 @@
-internal import Platform
+package import Platform
 internal import Glibc
 
 /// How the processes of a local cluster's nodes are started.
@@ -7,6 +7,9 @@ package struct NodeLauncher: Sendable {
   package let program: String
   /// The arguments that make it run the node of a directory.
   package let arguments: @Sendable (_ directory: String) -> [String]
+
+  /// How the nodes relate to this process.
+  package var relation = ProcessLaunch.Relation.session
 
   package init(program: String, arguments: @escaping @Sendable (_ directory: String) -> [String]) {
     self.program = program
@@ -18,13 +21,12 @@ package struct NodeLauncher: Sendable {
     NodeLauncher(program: Files.executable) { ["node", "start", "--dir", $0] }
   }
 
-  /// Starts the node of `directory` in a session of its own, working and writing to `node.log`
-  /// there.
+  /// Starts the node of `directory`, working and writing to `node.log` there.
   package func start(_ directory: String) throws -> ProcessIdentity {
     let log = Files.resolve(LocalCluster.logName, in: directory)
     let launch = ProcessLaunch(
       program: program, arguments: arguments(directory), input: .nothing, output: .appending(log),
-      errorOutput: .appending(log), relation: .session, directory: directory)
+      errorOutput: .appending(log), relation: relation, directory: directory)
     let number = try launch.start()
     guard let identity = ProcessIdentity(current: number) else {
       throw IOError("start", program, code: ESRCH)

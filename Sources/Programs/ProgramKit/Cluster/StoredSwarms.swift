@@ -28,8 +28,11 @@ package enum StoredSwarms {
     // A node that has not started yet has no data.
     let names = (try? Files.names(in: data)) ?? []
     let folders = names.filter { !$0.hasPrefix(".") }.map { Files.resolve($0, in: data) }
+    let others = Files.namesIfReadable(in: "\(data)/swarms").sorted().map {
+      "\(data)/swarms/\($0)/\(Genesis.swarmName)"
+    }
     // What was set aside counts no more.
-    return ([data] + folders).filter {
+    return ([data] + folders + others).filter {
       Files.exists(Files.resolve(marker, in: $0)) && !$0.contains(SetAside.infix)
     }
   }

@@ -23,11 +23,13 @@ extension PeerLinks {
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
     if takeName(frame, id) { return }
+    node.fleet.calls.receive(frame, id)
     for swarm in node.swarms { swarm.receiveResponse(frame, id) }
   }
 
   func transport(_ transport: QUICTransport, responseEnded id: RequestID, how: ResponseEnd) {
     if nameRequests.removeValue(forKey: id) != nil { return }
+    node.fleet.calls.end(id, isComplete: how == .complete)
     for swarm in node.swarms { swarm.endResponse(id, how) }
   }
 
@@ -45,6 +47,9 @@ extension PeerLinks {
     if kind == .name { return answer(id, Array(configuration.settings.name.utf8)) }
     guard kind != .join, let member else { return node.admit(body, id) }
     do throws(WireError) {
+      if [.scoped, .forward, .content, .usage].contains(kind) {
+        return try node.fleet.serve(kind, frame, id, of: member)
+      }
       try swarm.serve(kind, body, id, of: member)
     } catch {
       refuseRequest(id, "\(error)")
@@ -91,6 +96,7 @@ extension PeerLinks {
   }
 
   func transport(_ transport: QUICTransport, requestCancelled id: RequestID) {
+    node.fleet.forwarder.serving[id]?.abandon()
     answers[id] = nil
   }
 

@@ -67,8 +67,8 @@ final class PeerLinks: PeerNetwork {
   var logger: Logger { node.logger }
   var moment: Moment { node.moment }
 
-  /// The swarm that frames are routed to. A frame that names none is for `main`, and none does yet.
-  var swarm: SwarmHost { node.swarms[Int(SwarmIndex.main.value)] }
+  /// The swarm of the frames that come without an envelope.
+  var swarm: SwarmHost { node.main }
 
   var connectedPeers: [(index: PeerIndex, node: NodeID)] {
     peers.indices.filter { peers[$0].connection != nil }.map {
@@ -319,6 +319,7 @@ extension PeerLinks: QUICTransportDelegate {
     changedAt = moment.instant
     node.step(.connected(index, member))
     swarm.peerChanged(index, isConnected: true)
+    for hosted in node.fleet.hosted { hosted.peers.peerChanged(index, isConnected: true) }
     seekMembers()
   }
 
@@ -334,6 +335,7 @@ extension PeerLinks: QUICTransportDelegate {
     changedAt = moment.instant
     node.step(.disconnected(index))
     swarm.peerChanged(index, isConnected: false)
+    for hosted in node.fleet.hosted { hosted.peers.peerChanged(index, isConnected: false) }
     if case .keyInUse(let place) = reason { noteTwin(at: place, seenBy: member) }
     if isShutOut(member) { followMembers() }
     seekMembers()
@@ -363,6 +365,7 @@ extension PeerLinks: QUICTransportDelegate {
     from id: PeerConnectionID
   ) {
     guard let peer = peer(of: id) else { return refuseGuest(id) }
+    if frame.first == SwarmNetwork.tag { return node.fleet.receive(frame, on: channel, from: peer) }
     switch channel {
     case .bundles: swarm.receiveBundle(frame, from: peer)
     case .control: swarm.receiveMessage(frame, from: peer)
@@ -385,14 +388,15 @@ extension PeerLinks: QUICTransportDelegate {
   func transport(_ transport: QUICTransport, writable id: PeerConnectionID, channel: Channel) {
     guard let peer = peer(of: id) else { return }
     let place = Int(peer.value)
+    let swarms = [swarm] + node.fleet.hosted.filter { $0.peers.isUp(peer) }.map(\.swarm)
     switch channel {
     case .bundles:
       peers[place].isBlocked = false
-      swarm.step(.pushReady(peer))
+      for swarm in swarms { swarm.step(.pushReady(peer)) }
     case .consensus:
       guard peers[place].isDeaf else { return }
       peers[place].isDeaf = false
-      swarm.step(.finality(.pathFree(peer, peers[place].node)))
+      for swarm in swarms { swarm.step(.finality(.pathFree(peer, peers[place].node))) }
     case .control: break
     }
   }

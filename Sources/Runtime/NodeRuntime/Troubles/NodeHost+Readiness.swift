@@ -7,7 +7,7 @@ internal import SwarmRuntime
 /// checked, so that their absence means that it is safe to take down the next node.
 extension NodeHost {
   /// Troubles that every start goes through.
-  static let routineTroubles: [Trouble] = [.catchingUp, .memoriesBehind]
+  static let routineTroubles: [Trouble] = [.catchingUp, .memoriesBehind, .swarmsBehind]
 
   /// `others` are the cluster's troubles, of which some explain why the node cannot catch up.
   func readinessTroubles(besides others: [Finding]) -> [Finding] {
@@ -21,10 +21,15 @@ extension NodeHost {
     }
     var found: [Finding] = []
     if let lag, !isExplained { found.append((.catchingUp, NodeHost.reason(for: lag))) }
+    let behind = fleet.swarmsBehind
+    if !behind.isEmpty {
+      found.append(
+        (.swarmsBehind, "these swarms have not caught up here: \(behind.joined(separator: ", "))"))
+    }
     return found + main.memoryTroubles
   }
 
-  private static func reason(for lag: CatchUpWatch.Lag) -> String {
+  static func reason(for lag: CatchUpWatch.Lag) -> String {
     switch lag {
     case .raftLog: "this node has not applied all that the Raft leader has committed"
     case .peers(let heard, let needed):

@@ -61,7 +61,11 @@ extension NodeHost {
       found += clusterTroubles
       if main.isOpen { found += readinessTroubles(besides: found) }
     }
-    for news in watch.book.note(found, at: now, milliseconds: wallMilliseconds) {
+    NodeHost.log(watch.book.note(found, at: now, milliseconds: wallMilliseconds), to: logger)
+  }
+
+  static func log(_ changes: [TroubleDebouncer.News], to logger: Logger) {
+    for news in changes {
       switch news {
       case .began(let report) where !NodeHost.toldElsewhere.contains(report.trouble):
         let isRoutine = NodeHost.routineTroubles.contains(report.trouble)

@@ -17,6 +17,8 @@ final class WebhookSender: WebhookBackend {
 
   private unowned let node: NodeHost
   private let service: AgentService
+  /// The swarm; `nil` for `main`.
+  private let swarm: SwarmNumber?
   private var timer: TimerToken?
   private var ends: Mailbox<HTTPPostEnd>?
   private var poster: HTTPPoster?
@@ -24,7 +26,8 @@ final class WebhookSender: WebhookBackend {
   private var underWay: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
   private var postCount: UInt64 = 0
 
-  init(of node: NodeHost, for service: AgentService) {
+  init(of node: NodeHost, for service: AgentService, in swarm: SwarmNumber? = nil) {
+    self.swarm = swarm
     self.node = node
     self.service = service
     service.webhookHosts = WebhookSender.rules(node.configuration.settings)
@@ -59,7 +62,9 @@ final class WebhookSender: WebhookBackend {
   private func look() {
     guard let timer else { return }
     service.webhooks?.look()
-    node.loop.arm(timer, at: node.loop.now() + WebhookSender.lookNanoseconds)
+    // At whole periods, so that all swarms share one wakeup.
+    let period = WebhookSender.lookNanoseconds
+    node.loop.arm(timer, at: (node.loop.now() / period + 1) * period)
   }
 
   /// Leaves the webhooks to others, because the node is about to stop or its swarm is closed.
@@ -76,6 +81,7 @@ final class WebhookSender: WebhookBackend {
     leave()
     poster?.stop()
     poster = nil
+    ends.map(node.loop.remove)
   }
 
   // MARK: WebhookBackend
@@ -85,15 +91,20 @@ final class WebhookSender: WebhookBackend {
   var holders: [NodeID] {
     node.ask { core in
       core.control.membership.present.filter { node in
+        if let swarm { return core.control.state.swarm(swarm)?.host(node)?.state == .active }
         let role = core.control.desiredRole(of: node)
         return role == .voter || role == .learner
       }
     }
   }
 
-  var webhooks: [Webhook] { node.ask { $0.control.state.webhooks } }
+  private var scope: ControlState {
+    node.ask { swarm.map($0.control.state.scope) ?? $0.control.state }
+  }
 
-  var webhooksChanged: UInt64 { node.ask { $0.control.state.webhooksChanged } }
+  var webhooks: [Webhook] { scope.webhooks }
+
+  var webhooksChanged: UInt64 { scope.webhooksChanged }
 
   func post(_ message: WebhookMessage, completion: @escaping (WebhookDeliveryQueue.Outcome) -> Void)
   {

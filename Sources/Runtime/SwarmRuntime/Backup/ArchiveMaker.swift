@@ -140,7 +140,7 @@ package struct ArchiveMaker {
   private func makeFull(
     _ control: Control, beyond known: UInt64, of source: ArchiveSource
   ) throws -> ArchiveMark? {
-    let paths = SwarmPaths(data: configuration.dataDirectory)
+    let paths = SwarmPaths(data: configuration.swarmDirectory)
     for height in paths.heightsServed.reversed() {
       do {
         let (manifest, parts) = try open(paths.served(height))
@@ -229,7 +229,9 @@ package struct ArchiveMaker {
     defer { writer.abandon() }
     try checkRoom()
     let genesis = Files.resolve(configuration.settings.genesisFile, in: configuration.directory)
-    try writer.append(.genesis(try Files.read(genesis)))
+    try writer.append(
+      .genesis(
+        configuration.genesis.swarm == nil ? try Files.read(genesis) : configuration.genesis.json))
     if let bytes = control.bytes { try writer.append(.control(bytes)) }
     let collector = target.memories.map {
       MemoryCollector(from: $0, at: madeMilliseconds, append: writer.append)

@@ -111,7 +111,12 @@ package struct BackupRun: Sendable {
     var cluster = BackupCluster(state ?? ControlState())
     cluster.isolation =
       "a stopped node has only the spaces that it replicates; back up a running node"
-    return try run(in: cluster) { state?.snapshotBytes }
+    let swarm = state?.swarms.first { $0.genesis == configuration.genesis.swarm }
+    guard swarm != nil || configuration.genesis.swarm == nil else {
+      throw ArchiveLack("this node's Raft log does not have the swarm")
+    }
+    cluster.hosts = swarm?.hosts
+    return try run(in: cluster) { state?.archived(for: swarm?.number).snapshotBytes }
   }
 
   private func outcome(

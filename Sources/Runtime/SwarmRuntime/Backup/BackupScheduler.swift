@@ -63,7 +63,7 @@ final class BackupScheduler {
 
   init(of swarm: SwarmHost) {
     self.swarm = swarm
-    let configuration = swarm.configuration
+    let configuration = swarm.backupConfiguration
     let settings = configuration.settings.backup
     program = settings?.command.map {
       BackupProgram(Files.resolve($0, in: configuration.directory))
@@ -83,6 +83,12 @@ final class BackupScheduler {
     }
     guard !isMaking, !isStopping.isSet else { return }
     let now = SystemClock.wallMilliseconds
+    if book != nil, let seconds = node.swarmRecord?.settings[.backupEverySeconds],
+      Int(seconds) != status.everySeconds
+    {
+      status.everySeconds = Int(seconds)
+      book = BackupProgress(everySeconds: Int(seconds), at: now)
+    }
     if let errand = errands.first {
       begin(errand.order, at: now)
     } else if book?.isDue(at: now) ?? false {
@@ -113,7 +119,7 @@ final class BackupScheduler {
   /// Why an operator should look at the archives, if that is so.
   var lateness: String? { book?.lateness(at: SystemClock.wallMilliseconds) }
 
-  private static let closed = ArchiveLack("the swarm is closed: retry")
+  fileprivate static let closed = ArchiveLack("the swarm is closed: retry")
 
   /// Gives up what is under way, and returns the function that waits for the threads.
   func stop() -> @Sendable () -> Void {
@@ -145,8 +151,9 @@ final class BackupScheduler {
     let waiting = swarm.machine.finality?.waitingSince
     let waited = waiting.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
     // The thread lets go of it soon: until then each change of the state copies a part of it.
-    let state = Monitor(Optional(node.ask { $0.control.state }))
-    let (configuration, logger, isStopping) = (swarm.configuration, swarm.logger, isStopping)
+    let state = Monitor(
+      Optional(node.ask { $0.control.state }.archived(for: node.swarmRecord?.number)))
+    let (configuration, logger, isStopping) = (swarm.backupConfiguration, swarm.logger, isStopping)
     let handle = swarm.loop.handle
     let host = LoopBound(self)
     maker = WorkerThread(isBackground: true) {
@@ -280,7 +287,7 @@ final class StopFlag: Sendable {
 
 extension BackupScheduler: Measured {
   /// For how long things have been written of which no archive has everything, in seconds.
-  private var ageSeconds: UInt64 {
+  fileprivate var ageSeconds: UInt64 {
     (book?.ageMilliseconds(at: SystemClock.wallMilliseconds) ?? 0) / 1_000
   }
 
@@ -306,11 +313,26 @@ extension BackupScheduler: Measured {
 }
 
 extension SwarmHost {
+  /// The configuration with the swarm's own schedule of backups.
+  fileprivate var backupConfiguration: NodeConfiguration {
+    guard let settings = node.swarmRecord?.settings else { return configuration }
+    var scheduled = configuration
+    scheduled.scheduleBackups(
+      everySeconds: Int(settings[.backupEverySeconds]),
+      fullSeconds: Int(settings.environment.fullBackupSeconds))
+    return scheduled
+  }
+
+  /// The age of the oldest write that no backup has; `nil` without scheduled backups.
+  package var backupAgeSeconds: UInt64? {
+    configuration.settings.backup == nil ? nil : backup?.ageSeconds
+  }
+
   /// Makes a backup at the operator's request.
   package func backUp(
     _ order: BackupOrder, reply: @escaping (Result<BackupOutcome, any Error>) -> Void
   ) {
-    guard let backup else { return reply(.failure(ArchiveLack("this swarm has no backups"))) }
+    guard let backup else { return reply(.failure(BackupScheduler.closed)) }
     backup.make(order, reply: reply)
   }
 }

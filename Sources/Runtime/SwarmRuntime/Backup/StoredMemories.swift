@@ -41,6 +41,12 @@ final class StoredMemories: MemorySource {
   }
 
   func members() throws -> [(node: NodeID, isReplica: Bool)] {
+    if let hosts = cluster.hosts {
+      let own = configuration.node
+      return (hosts.filter { $0.node == own } + hosts.filter { $0.node != own }).map {
+        ($0.node, !$0.isLeaving)
+      }
+    }
     var others = Set(configuration.genesis.voters.map(\.node))
     for row in try reader.rows("SELECT node FROM \(LiveTables.memberSchema.name)", limit: .max) {
       guard case .bytes(let bytes) = row[0], let key = Digest(bytes) else { continue }

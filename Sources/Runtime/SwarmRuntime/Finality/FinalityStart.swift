@@ -48,12 +48,14 @@ enum FinalityStart {
     var isOpen = false
     defer { if !isOpen { snapshots.stop() } }
     var state = try execution(
-      chain, founders, opening, base: setup.base, lanes: storage.makeReader(),
+      chain, founders, opening, base: setup.base, rules: setup.configuration.genesis.chainRules,
+      lanes: storage.makeReader(),
       snapshots: snapshots)
 
     var engine = BFTConfiguration(
       chain: chain, genesis: founders, key: setup.configuration.nodeKey.signingKey)
     engine.epochLength = epochLength
+    if !setup.isMain { engine.calmInterval = .seconds(30) }
     let gate = FinalityVerifierWorker(chain: chain)
     let recovery: FinalityRecovery
     do {
@@ -116,6 +118,7 @@ enum FinalityStart {
   /// Begins a ledger, or goes on with a restored one; a chain with a `base` never begins here.
   static func execution(
     _ chain: ChainID, _ founders: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
+    rules: UInt16 = ProtocolVersion.released,
     lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()
@@ -133,7 +136,7 @@ enum FinalityStart {
           scope: .ledger)
       }
       return try executing(
-        from: begun(chain, founders, in: database), database, lanes, snapshots)
+        from: begun(chain, founders, rules: rules, in: database), database, lanes, snapshots)
     }
     return try executing(from: ledger, database, lanes, snapshots)
   }
@@ -155,12 +158,12 @@ enum FinalityStart {
 
   /// The ledger with which a chain begins that has no base, once it is stored.
   static func begun(
-    _ chain: ChainID, _ founders: ValidatorSet, in database: LedgerDatabase
+    _ chain: ChainID, _ founders: ValidatorSet, rules: UInt16, in database: LedgerDatabase
   ) throws -> Ledger {
     var changes = LedgerChanges()
     // What genesis mints is a function of its validators alone; every block is later than it.
     let ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, into: &changes)
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, rules: rules, into: &changes)
     var transaction = LedgerTransaction()
     transaction.rows = changes.rows
     transaction.epochs = [LedgerEpoch(first: founders, of: chain)]

@@ -1,3 +1,4 @@
+internal import ControlCore
 package import AgentService
 internal import Configuration
 internal import CoreKit
@@ -37,6 +38,7 @@ extension SwarmHost: AgentBackend {
   }
 
   package func isMember(_ node: NodeID) -> Bool {
+    if let swarm = self.node.swarmRecord { return swarm.host(node) != nil }
     if self.node.ask({ $0.control.isRemoved(node) }) { return false }
     return configuration.genesis.voter(node) != nil || ask { $0.tables.isAnnounced(node) }
   }
@@ -60,6 +62,11 @@ extension SwarmHost: AgentBackend {
     guard isRunning, !isStorageLoaded else {
       completeLater(writeRefusal, completion)
       return
+    }
+    // A host that has confirmed its removal may lose its files at any moment.
+    guard !node.isDeparting else {
+      return completeLater(
+        .overloaded(retryAfterSeconds: 1, reason: "this node is leaving the swarm"), completion)
     }
     guard hasRoom(for: operations) else {
       let reason =
@@ -241,7 +248,9 @@ extension SwarmHost: AgentBackend {
 
   package var lanesRoot: Digest { LanesTree.root(of: shownHeads) }
 
-  package var operatorTokenDigest: Digest? { configuration.operatorTokenDigest }
+  package var operatorTokenDigest: Digest? {
+    node.swarmRecord?.adminDigest ?? configuration.operatorTokenDigest
+  }
 
   package var lanes: [LaneStatus] {
     let gossip = machine.gossip

@@ -19,21 +19,51 @@ extension SwarmHost {
   /// Ends serving at once, and has a thread close the files, repair them and open them again.
   func close(because reason: any Error) {
     guard isRunning else { return }
-    let (closing, relay) = (Monitor(detach()), SnapshotRelay())
+    let closing = Monitor(detach())
+    reopen { [setup] relay in
+      let cause = try SwarmHost.close(closing, because: reason, setup)
+      // A node that is stopping leaves the repair to its next start.
+      if relay.isStopped { throw SnapshotDownload.Stopped() }
+      try SwarmRepair.begin(after: cause, setup)
+    }
+    endServing()
+  }
+
+  /// Whether a thread is closing or opening the files.
+  package var isOpening: Bool { reopening != nil }
+
+  /// Has a thread run `prepare` and open the files of a closed swarm.
+  package func open(after prepare: @escaping @Sendable () throws -> Void) {
+    precondition(!isOpen && !isOpening, "the swarm \(setup.name) is opened twice")
+    reopen { _ in try prepare() }
+  }
+
+  /// Ends serving for good, and returns the function that closes the files, which blocks.
+  package func retire() -> @Sendable () throws -> Void {
+    let (closing, reopening) = (detach(), reopening.take())
+    reopening?.relay.stop()
+    endServing()
+    return {
+      reopening?.thread.join()
+      if case .success(let opened)? = reopening?.result.update({ $0.take() }) {
+        try opened.stores.close()
+      }
+      try closing?.run()
+    }
+  }
+
+  private func reopen(after prepare: @escaping @Sendable (SnapshotRelay) throws -> Void) {
+    let relay = SnapshotRelay()
     let result = Monitor<Result<OpenedSwarm, any Error>?>(nil)
     let (handle, host) = (loop.handle, LoopBound(self))
     let onLoop = { @Sendable (body: @escaping @Sendable (SwarmHost) -> Void) in
       _ = handle.post { _ in host.value.map(body) }
     }
-    let thread = WorkerThread { [setup] in
+    let open = { @Sendable [setup] in
       let opened = Result {
-        let cause = try SwarmHost.close(closing, because: reason, setup)
-        // A node that is stopping leaves the repair to its next start.
-        if relay.isStopped { throw SnapshotDownload.Stopped() }
-        try SwarmRepair.begin(after: cause, setup)
+        try prepare(relay)
         return try SwarmStart.open(setup) { download in
-          // A request for a snapshot does not name its swarm yet.
-          guard setup.isMain else { return }
+
           try relay.run(download) {
             onLoop { host in
               for peer in host.links.connectedPeers {
@@ -48,7 +78,12 @@ extension SwarmHost {
       result.update { $0 = opened }
       onLoop { $0.finishReopening() }
     }
-    reopening = (thread, relay, result)
+    reopening = (
+      WorkerThread.$niceness.withValue(setup.niceness) { WorkerThread(open) }, relay, result
+    )
+  }
+
+  private func endServing() {
     // Not at once: the core's effects may be under way, and completions call back.
     loop.schedule(at: loop.now()) { [weak self] in self?.waits.expire([.level, .reading, .receipt])
     }
@@ -107,10 +142,12 @@ extension SwarmHost {
   private func finishReopening() {
     guard node.fatal == nil, let result = joinReopening() else { return }
     do {
-      let opened = try result.get()
+      let (opened, isFirst) = (try result.get(), memories == nil)
       node.host(try opened.makeMachine(at: moment), as: index)
-      try start(opened)
-      logger.log(.info, "the swarm is open again", ["swarm": setup.name])
+      try WorkerThread.$niceness.withValue(setup.niceness) { try start(opened) }
+      logger.log(
+        .info,
+        isFirst ? "the swarm is open" : "the swarm is open again", ["swarm": setup.name])
       node.swarm(self, did: .reopen)
     } catch {
       fail("\(error)")

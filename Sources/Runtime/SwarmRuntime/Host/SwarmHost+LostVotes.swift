@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import BFTCore
 internal import NodeCore
 internal import Records
@@ -7,7 +8,9 @@ internal import ServiceKit
 extension SwarmHost {
   /// What a node waits for that does not know in which views it may have voted.
   func lostVotesReason(_ engine: BFT) -> String {
-    guard engine.validators.count > 1 || !engine.isValidator else {
+    guard
+      max(engine.validators.count, node.swarmRecord?.hosts.count ?? 0) > 1 || !engine.isValidator
+    else {
       return "this node lost its vote journal and knows no other validator: a cluster of one node "
         + "must be restored from a backup"
     }

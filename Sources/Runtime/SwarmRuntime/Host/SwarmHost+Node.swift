@@ -27,6 +27,15 @@ extension SwarmHost {
   // MARK: The control plane
 
   package var rules: UInt16 { ask { $0.rules } }
+  package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
+
+  package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {
+    guard let own = node.swarmRecord, let other = node.ask({ $0.control.state.swarm(source) })
+    else { return false }
+    return other.maySend(.read, to: own) && other.host(issuer) != nil
+      && !node.ask { $0.control.state.scope(source).isSuspended(agent) }
+  }
+
   package var controlPlane: any ControlBackend { node }
   package var settings: ControlSettings { node.settings }
   package func isSuspended(_ agent: AgentID) -> Bool { node.isSuspended(agent) }

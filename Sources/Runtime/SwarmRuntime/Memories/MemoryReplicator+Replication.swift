@@ -65,7 +65,8 @@ extension MemoryReplicator {
     let members = witnesses(of: swarm).filter { !$0.isRemoved }.map { entry in
       ReplicaMember(
         node: entry.node, lanes: entry.lanes,
-        isEdge: node.ask { $0.control.desiredRole(of: entry.node) } == .edge,
+        isEdge: node.swarmRecord?.host(entry.node)?.isLeaving
+          ?? (node.ask { $0.control.desiredRole(of: entry.node) } == .edge),
         isReachable: swarm.links.isInReach(entry.node))
     }
     return ReplicaView(

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import Configuration
 internal import CoreKit
 internal import GossipCore
@@ -177,6 +178,15 @@ final class MemoryReplicator: MemoryBackend {
   static func witnesses(
     of swarm: SwarmHost
   ) -> [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
+    if let record = swarm.node.swarmRecord {
+      let heads = swarm.ask { $0.gossip.heads }
+      return record.authors.map { node in
+        (
+          node, heads.filter { $0.node == node }.map(\.lane),
+          record.host(node)?.state ?? .evicting == .evicting
+        )
+      }
+    }
     var lanes = SortedMap<NodeID, [LaneID]>()
     for voter in swarm.configuration.genesis.voters { lanes[voter.node] = [] }
     for member in swarm.ask({ $0.tables.members }) { lanes[member.node] = [] }
@@ -213,6 +223,13 @@ struct MemoryCounters {
 extension SwarmHost {
   /// The memories as the service uses them; another object after every reopening.
   package var memoryBackend: (any MemoryBackend)? { memories }
+
+  /// Whether this node has the memories that belong here; if it is leaving, whether it has none.
+  package var areMemoriesPlaced: Bool {
+    guard let status = memories?.status else { return false }
+    return node.swarmRecord?.host(configuration.node)?.isLeaving == true
+      ? status.isHandedOver : status.isReady
+  }
 }
 
 extension MemoryCounters: Measured {

@@ -56,7 +56,11 @@ final class MemoryWorker: Sendable {
     }
   }
 
-  func scrubNow() { isScrubWanted.store(true, ordering: .relaxed) }
+  func scrubNow() {
+    isScrubWanted.store(true, ordering: .relaxed)
+    // A full queue wakes the thread as well.
+    _ = submit { _ in { _ in } }
+  }
 
   /// Has something done; false when too much waits.
   func submit(_ work: @escaping Work) -> Bool { queue.submit(work) == .accepted }
@@ -95,7 +99,10 @@ final class MemoryWorker: Sendable {
       let events = maintenance.step(at: now)
       let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
       restEnd = isUrgent ? 0 : end + min(2 * (end - begin), Self.restNanosecondsMax)
-      due = isUrgent || progress.hasMore ? restEnd : max(restEnd, maintenance.nextStep)
+      due =
+        isUrgent || progress.hasMore
+        ? restEnd
+        : max(restEnd, works.isEmpty ? maintenance.nextIdleStep(at: end) : maintenance.nextStep)
       guard !events.isEmpty || maintenance.statistics != before else { continue }
       report(.maintained(events, maintenance.statistics))
     }

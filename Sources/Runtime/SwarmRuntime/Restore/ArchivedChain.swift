@@ -42,6 +42,7 @@ struct ArchivedChain {
   private let validators: ValidatorSet
   private let paths: SwarmPaths
   private let isBased: Bool
+  private let rules: UInt16
   private let bundles = ArchivedBundles()
   private var manifest: SnapshotManifest?
   private var making: StateImport?
@@ -62,7 +63,8 @@ struct ArchivedChain {
     }
     chain = trust.chain
     validators = trust.validators
-    isBased = genesis.base != nil
+    isBased = genesis.chainBase != nil
+    rules = genesis.chainRules
     paths = SwarmPaths(data: directory)
     last = BlockReference(
       epoch: LedgerTrust.firstEpoch, view: 0, height: 0, hash: trust.chain.digest)
@@ -111,7 +113,8 @@ struct ArchivedChain {
     }
     let (database, ledger) = try LedgerOpening(chain, paths.ledger.made, known: known).finish()
     state = try ExecutionState(
-      ledger: ledger ?? FinalityStart.begun(chain, validators, in: database), database: database,
+      ledger: ledger ?? FinalityStart.begun(chain, validators, rules: rules, in: database),
+      database: database,
       lanes: bundles)
   }
 

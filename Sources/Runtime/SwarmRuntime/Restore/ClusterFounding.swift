@@ -58,7 +58,7 @@ struct ClusterFounding {
       values: [(SwarmStart.clusterKey, genesis.cluster.digest.bytes)])
     try Files.replace(paths.ready, with: Array("yes\n".utf8))
     try SnapshotInstall.finish(paths)
-    try beginControlLog(control)
+    if plan.swarm == nil { try beginControlLog(control) }
     return genesis
   }
 

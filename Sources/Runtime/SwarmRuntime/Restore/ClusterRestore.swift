@@ -14,6 +14,8 @@ package struct RestoredCluster {
   /// later begins with an empty one.
   package let data: String
   let memories: ArchivedMemories
+  /// The control state of the last archive.
+  package let control: [UInt8]?
 
   /// Gives each founder's copy of `data` the texts and keys of the spaces that it is a replica of;
   /// called once, before the directory of `prepare` is removed.
@@ -64,10 +66,12 @@ package enum ClusterRestore {
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)
-        guard genesis.cluster == (known ?? genesis).cluster else {
+        if let reason = genesis.mismatch(with: known ?? genesis) { throw ArchiveUnusable(reason) }
+        guard (genesis.swarm == nil) == (plan.swarm == nil) else {
           throw ArchiveUnusable(
-            "it belongs to cluster \(genesis.cluster.digest.short), not to "
-              + "\((known ?? genesis).cluster.digest.short)")
+            genesis.swarm == nil
+              ? "it is a backup of main, which restores a cluster"
+              : "it is a backup of one swarm: use 'swarmoracle swarm restore'")
         }
         known = genesis
         if chain == nil { chain = try ArchivedChain(genesis, in: old) }
@@ -90,6 +94,7 @@ package enum ClusterRestore {
     let genesis = try founding.make(after: executed, ledger, control: control)
     try executed.remove()
     logger.log(.info, "created the data of the initial members", ["directory": founding.data])
-    return RestoredCluster(genesis: genesis, data: founding.data, memories: memories)
+    return RestoredCluster(
+      genesis: genesis, data: founding.data, memories: memories, control: control)
   }
 }

@@ -90,12 +90,9 @@ package final class SnapshotDownload {
     let paths = setup.paths
     try SnapshotInstall.finish(paths)
     let isNeeded = try isNeeded || cannotReplay(setup, paths)
-    let isFounder = setup.configuration.genesis.voter(setup.configuration.node) != nil
-    let mark = Files.resolve(NodeConfiguration.foundedFileName, in: setup.configuration.directory)
-    // Founders that start for the first time have nobody who could have more.
     let isWanted =
       isNeeded
-      || (!isFounder || Files.exists(mark)) && setup.configuration.settings.bootstrap == .snapshot
+      || !setup.isFounding && setup.configuration.settings.bootstrap == .snapshot
     guard isNeeded ? paths.isIncomplete : paths.isFresh, isWanted else { return SnapshotJoin() }
     let genesis = try setup.founders()
     let client = try SnapshotDownload(setup, genesis, isNeeded: isNeeded)

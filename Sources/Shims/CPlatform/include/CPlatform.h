@@ -131,6 +131,9 @@ int64_t cplatform_udp_send(int descriptor, const cplatform_address *source, cons
 // From here on the calling thread brings what it writes to the disk piece by piece: a sync of
 // another file waits for all that the disk has been given by then, also of this one.
 void cplatform_write_gently(void);
+
+// Has the calling thread, and those that it starts, yield the CPU to others. Failure is ignored.
+void cplatform_run_gently(int32_t niceness);
 // pwrite, with that.
 int64_t cplatform_write(int descriptor, const void *data, size_t length, int64_t offset);
 

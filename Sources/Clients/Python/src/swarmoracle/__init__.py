@@ -12,6 +12,7 @@ from ._events import AsyncEventStream, EventStream
 from ._generated import *  # noqa: F403: results and errors
 from ._locks import HeldLock
 from ._model import Event, Model
+from ._shards import shard
 
 __all__ = [
     "AsyncEventStream",
@@ -26,6 +27,7 @@ __all__ = [
     "SwarmOracle",
     "SwarmOracleError",
     "Unreachable",
+    "shard",
 ]
 __all__ += _generated.__all__
 __version__ = "0.8.0"

@@ -42,8 +42,9 @@ class _Client:
         token: str | None,
         timeout: float,
         verify: bool | ssl.SSLContext,
+        swarm: str | None,
     ) -> None:
-        self._nodes = Nodes(nodes, token)
+        self._nodes = Nodes(nodes, token, swarm)
         self._timeout = timeout
         # Nodes are asked directly, whatever proxies the environment names.
         is_plain = all(url.startswith("http://") for url in self._nodes.urls)
@@ -203,6 +204,7 @@ class SwarmOracle(_Client, Resources):
         token: str | None = None,
         timeout: float = 30.0,
         verify: bool | ssl.SSLContext = True,
+        swarm: str | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -210,8 +212,9 @@ class SwarmOracle(_Client, Resources):
         token: An agent's `api_key` or the operator token. Default: SWARMORACLE_TOKEN; "" for none.
         timeout: The default timeout of a call in seconds, including retries.
         verify: TLS verification for https nodes. Default: SSL_CERT_FILE, or the system's CAs.
+        swarm: The swarm to address. Default: SWARMORACLE_SWARM, or main.
         """
-        _Client.__init__(self, nodes, token, timeout, verify)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm)
         Resources.__init__(self, self)
         self.keys, self.locks = Keys(self), Locks(self)
         self._is_closed = False
@@ -361,6 +364,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         token: str | None = None,
         timeout: float = 30.0,
         verify: bool | ssl.SSLContext = True,
+        swarm: str | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -368,8 +372,9 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         token: An agent's `api_key` or the operator token. Default: SWARMORACLE_TOKEN; "" for none.
         timeout: The default timeout of a call in seconds, including retries.
         verify: TLS verification for https nodes. Default: SSL_CERT_FILE, or the system's CAs.
+        swarm: The swarm to address. Default: SWARMORACLE_SWARM, or main.
         """
-        _Client.__init__(self, nodes, token, timeout, verify)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm)
         AsyncResources.__init__(self, self)
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
         self._is_closed = False

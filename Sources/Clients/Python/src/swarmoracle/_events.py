@@ -202,7 +202,7 @@ class _Rounds:
         path, headers = self._following.request()
         timeout = httpx2.Timeout(TRY_SECONDS, connect=CONNECT_SECONDS)
         headers = {**self._tries.headers(path), **headers, "Accept": "text/event-stream"}
-        url = self._nodes.urls[self._tries.node] + path
+        url = self._nodes.urls[self._tries.node] + self._nodes.scoped(path)
         return http.build_request("GET", url, headers=headers, timeout=timeout)
 
     def accepted(self, response: httpx2.Response) -> None:

@@ -12,7 +12,7 @@ from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "closed", "collection-exists", "compacted", "forbidden", "idempotency-mismatch", "invalid", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "read-only", "record-full", "refused-finally", "storage-failed", "token-in-use", "too-many-writes", "unauthenticated", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -29,6 +29,10 @@ class AlreadySaid(SwarmOracleError, kind="already-said"):
     """The agent has already made a different submission in this round."""
 
 
+class ClaimLost(SwarmOracleError, kind="claim-lost"):
+    """The claim on the message has ended."""
+
+
 class CollectionExists(SwarmOracleError, kind="collection-exists"):
     """The collection exists with a different policy."""
 
@@ -37,12 +41,20 @@ class Forbidden(SwarmOracleError, kind="forbidden"):
     """Permission denied."""
 
 
+class HostsSwarms(SwarmOracleError, kind="hosts-swarms"):
+    """The node still hosts swarms."""
+
+
 class IdempotencyMismatch(SwarmOracleError, kind="idempotency-mismatch"):
     """The idempotency key was used for a different request."""
 
 
 class Invalid(SwarmOracleError, kind="invalid"):
     """The request is invalid."""
+
+
+class Isolation(SwarmOracleError, kind="isolation"):
+    """Isolation between the swarms forbids this."""
 
 
 class LastVoter(SwarmOracleError, kind="last-voter"):
@@ -71,6 +83,10 @@ class NoDebate(SwarmOracleError, kind="no-debate"):
 
 class NoFinality(SwarmOracleError, kind="no-finality"):
     """Finality is unavailable on this node."""
+
+
+class NoHosts(SwarmOracleError, kind="no-hosts"):
+    """The swarm's hosts cannot be set as requested."""
 
 
 class NoLeader(SwarmOracleError, kind="no-leader"):
@@ -133,6 +149,18 @@ class StorageFailed(SwarmOracleError, kind="storage-failed"):
     """Storage failure."""
 
 
+class SwarmExists(SwarmOracleError, kind="swarm-exists"):
+    """A swarm with this name exists."""
+
+
+class SwarmFull(SwarmOracleError, kind="swarm-full"):
+    """A limit of the swarm is reached."""
+
+
+class SwarmTerminating(SwarmOracleError, kind="swarm-terminating"):
+    """The swarm is being terminated."""
+
+
 class TokenInUse(SwarmOracleError, kind="token-in-use"):
     """The token already belongs to an agent."""
 
@@ -145,6 +173,10 @@ class Unauthenticated(SwarmOracleError, kind="unauthenticated"):
     """A valid bearer token is required."""
 
 
+class UnknownSwarm(SwarmOracleError, kind="unknown-swarm"):
+    """Swarm not found."""
+
+
 class UnsupportedMediaType(SwarmOracleError, kind="unsupported-media-type"):
     """The body must be application/json."""
 
@@ -155,6 +187,10 @@ class VersionConflict(SwarmOracleError, kind="version-conflict"):
 
 class VotersMissing(SwarmOracleError, kind="voters-missing"):
     """Too many of the remaining voters are unreachable."""
+
+
+class WrongNode(SwarmOracleError, kind="wrong-node"):
+    """This node does not host the swarm."""
 
 
 class WrongPolicy(SwarmOracleError, kind="wrong-policy"):
@@ -337,6 +373,12 @@ class Problem(Model):
     nodes: list[str] | None
     """The addresses of other nodes to write to."""
     allowance: ProblemAllowance | None
+    hosts: list[str] | None
+    """The addresses of the swarm's hosts."""
+    limit: str | None
+    """The limit of the swarm that is reached."""
+    used: int | None
+    max: int | None
 
     _shapes = {"errors": "FieldError", "receipts": "Receipt", "troubles": "Trouble", "allowance": "ProblemAllowance"}
 
@@ -2288,6 +2330,7 @@ class SettingsSettings(Model):
     registration: Literal["open", "operator"] | None
     reads: Literal["open", "token"] | None
     keys: Literal["shared", "owned"] | None
+    swarms_max: int | None
     backup_recipients: list[str]
 
 
@@ -2307,7 +2350,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3014,6 +3057,147 @@ class AcceptedContribution(Model):
     kind: Literal["answer", "prose", "toolCall", "ballot", "abstained", "failed", "budget"]
 
 
+class SwarmDetails(Model):
+    id: str
+    name: str
+    state: Literal["starting", "active", "draining", "terminated"]
+    """starting: created, but its hosts were not ready within the request's timeout."""
+    environment: Literal["production", "staging", "testing", "development", "research"]
+    isolation: Literal["strict", "moderate", "loose"]
+    validator_changes: Literal["auto", "manual"]
+    hosts: list[SwarmHost]
+    admin_token: str | None
+    """Shown only once. Absent if the request supplied one."""
+    desired_agents: int
+    """The pool size that the autoscaler asks for."""
+    scaled_at: str | None
+    """The time of the autoscaler's last step; null before the first."""
+    control_bytes: int
+    priority: int
+    max_agents: int
+    memory_bytes: int
+    max_memory_bytes: int
+    disk_bytes: int
+    backup_every_seconds: int
+    autoscale: bool
+    scale_interval_seconds: int
+    scale_cooldown_seconds: int
+
+    _shapes = {"hosts": "SwarmHost"}
+
+
+class SwarmHost(Model):
+    node: str
+    name: str
+    state: Literal["joining", "active", "leaving"]
+    api_address: str
+    ready: bool | None
+    """Whether the host serves the swarm. Only in health reports."""
+
+
+class SwarmList(Model):
+    swarms: list[SwarmDetails]
+
+    _shapes = {"swarms": "SwarmDetails"}
+
+
+class SwarmGenesis(Model):
+    genesis: Any
+    """The document to save and pass as --genesis."""
+
+
+class SwarmHealthLimits(Model):
+    max_agents: int
+    memory_bytes: int
+    disk_bytes: int
+
+
+class SwarmHealth(Model):
+    name: str
+    status: Literal["healthy", "degraded", "unhealthy"]
+    reasons: list[str]
+    hosts: list[SwarmHost]
+    usage: SwarmUsage
+    limits: SwarmHealthLimits
+    backlog: int
+    queue: int
+    """The number of open messages to the swarm."""
+    desired_agents: int
+    backup_age_seconds: int | None
+    """How long writes have waited for a backup; null if no host makes any."""
+    final_age_seconds: int
+    """How long writes have waited for finality."""
+
+    _shapes = {"hosts": "SwarmHost", "usage": "SwarmUsage", "limits": "SwarmHealthLimits"}
+
+
+class SwarmUsage(Model):
+    at: str
+    agents: int
+    """Registered agents that are not suspended."""
+    memory_bytes: int
+    """An estimate from the swarm's contents."""
+    disk_bytes: int
+    open_questions: int
+    backlog: int
+    """Open questions below minimumAnswers, plus open messages."""
+    workers: int
+    busy_workers: int
+
+
+class SwarmHistory(Model):
+    samples: list[SwarmUsage]
+
+    _shapes = {"samples": "SwarmUsage"}
+
+
+class PeeringList(Model):
+    peerings: list[Peering]
+
+    _shapes = {"peerings": "Peering"}
+
+
+class Peering(Model):
+    other: str
+    send: list[Literal["read", "handoff", "sync", "share", "notify"]]
+    accept: list[Literal["read", "handoff", "sync", "share", "notify"]]
+    sending: list[Literal["read", "handoff", "sync", "share", "notify"]]
+    """The kinds in send that the other swarm accepts."""
+    receiving: list[Literal["read", "handoff", "sync", "share", "notify"]]
+    """The kinds in accept that the other swarm sends."""
+    agent: str | None
+
+
+class QueueMessage(Model):
+    id: int
+    source: str | None
+    """The sending swarm; null if it was terminated."""
+    to: str
+    kind: Literal["handoff", "sync", "share", "notify"]
+    body: Any
+    priority: int
+    state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"]
+    attempts: int
+    result: str | None
+    created_at: str
+    expires_at: str
+    token: int | None
+    """The fencing token. Only in a claim."""
+    question: Any
+    """The question of a claimed hand-off. Absent if its source is unreachable."""
+
+
+class QueueMessageList(Model):
+    messages: list[QueueMessage]
+    more: bool
+
+    _shapes = {"messages": "QueueMessage"}
+
+
+class PoolTarget(Model):
+    desired_agents: int
+
+
 class _RoomEvent(TypedEvent):
     """Lets code that does not narrow by `type` read any field of any event."""
 
@@ -3411,6 +3595,7 @@ __all__ = [
     "BlockFinalEvent",
     "Certainty",
     "Certificate",
+    "ClaimLost",
     "ClosedQuestion",
     "ClusterUpdatedEvent",
     "Collection",
@@ -3471,6 +3656,7 @@ __all__ = [
     "Handover",
     "Health",
     "HistorySample",
+    "HostsSwarms",
     "IdempotencyMismatch",
     "ImportedClaim",
     "ImportedLink",
@@ -3478,6 +3664,7 @@ __all__ = [
     "ImportedObservation",
     "ImportedUse",
     "Invalid",
+    "Isolation",
     "Key",
     "KeyDeleteEvent",
     "KeyDeleted",
@@ -3557,6 +3744,7 @@ __all__ = [
     "MemoryUsedEvent",
     "NoDebate",
     "NoFinality",
+    "NoHosts",
     "NoLeader",
     "NodeStatus",
     "NotAcceptable",
@@ -3578,7 +3766,10 @@ __all__ = [
     "PatternPoint",
     "PayloadTooLarge",
     "Peer",
+    "Peering",
+    "PeeringList",
     "Policy",
+    "PoolTarget",
     "Problem",
     "ProblemAllowance",
     "Question",
@@ -3590,6 +3781,8 @@ __all__ = [
     "QuestionResolved",
     "QuestionResolvedEvent",
     "QuestionStatus",
+    "QueueMessage",
+    "QueueMessageList",
     "Rank",
     "ReadOnly",
     "Ready",
@@ -3626,6 +3819,17 @@ __all__ = [
     "StatusHistory",
     "StorageFailed",
     "SuspensionSet",
+    "SwarmDetails",
+    "SwarmExists",
+    "SwarmFull",
+    "SwarmGenesis",
+    "SwarmHealth",
+    "SwarmHealthLimits",
+    "SwarmHistory",
+    "SwarmHost",
+    "SwarmList",
+    "SwarmTerminating",
+    "SwarmUsage",
     "TaskEntry",
     "TaskList",
     "TentativeOutcome",
@@ -3636,6 +3840,7 @@ __all__ = [
     "Transfer",
     "Trouble",
     "Unauthenticated",
+    "UnknownSwarm",
     "UnsupportedMediaType",
     "VersionConflict",
     "Vote",
@@ -3649,6 +3854,7 @@ __all__ = [
     "WebhookFailure",
     "WebhookList",
     "WebhookResent",
+    "WrongNode",
     "WrongPolicy",
 ]
 
@@ -3857,18 +4063,20 @@ class SessionsResource(Resource):
         *,
         capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         seconds: int | None = None,
+        audience: str | None = None,
         timeout: float | None = None,
     ) -> Session:
         """Creates a short-lived session token, optionally with fewer capabilities than the API key.
 
         capabilities: The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase or share a space.
         seconds: The session's lifetime in seconds. Default: 3600.
+        audience: Another swarm, for a read-only session over a peering that allows read.
         """
         return self._client.call(
             Session,
             "POST",
             "/v1/sessions",
-            body=given({"capabilities": capabilities, "seconds": seconds}),
+            body=given({"capabilities": capabilities, "seconds": seconds, "audience": audience}),
             read=True,
             timeout=timeout,
         )
@@ -5782,7 +5990,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -6507,6 +6715,568 @@ class ConsultationsResource(Resource):
         )
 
 
+class SwarmsResource(Resource):
+    """Create, scale, move, peer and terminate swarms."""
+
+    def create(
+        self,
+        name: str,
+        *,
+        environment: Literal["production", "staging", "testing", "development", "research"] | None = None,
+        isolation: Literal["strict", "moderate", "loose"] | None = None,
+        hosts: Sequence[str] | None = None,
+        replicas: int | None = None,
+        validator_changes: Literal["auto", "manual"] | None = None,
+        open: bool | None = None,
+        control_bytes: int | None = None,
+        priority: int | None = None,
+        max_agents: int | None = None,
+        memory_bytes: int | None = None,
+        max_memory_bytes: int | None = None,
+        disk_bytes: int | None = None,
+        backup_every_seconds: int | None = None,
+        autoscale: bool | None = None,
+        scale_interval_seconds: int | None = None,
+        scale_cooldown_seconds: int | None = None,
+        admin_token: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Creates a swarm, and returns once it accepts writes.
+
+        name: Lowercase letters, digits and hyphens, beginning with a letter.
+        environment: The preset that supplies the defaults of the other fields. Default: development.
+        isolation: The isolation level, which limits peerings.
+        hosts: The IDs of the nodes that host the swarm. Excludes replicas.
+        replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
+        validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
+        open: Whether anybody may register and read, as in main.
+        control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
+        priority: The priority on a busy node, from 1 (highest) to 5.
+        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        memory_bytes: The memory budget per host.
+        max_memory_bytes: The memory budget up to which the autoscaler may go.
+        disk_bytes: The disk budget per host; 0 for no limit.
+        backup_every_seconds: The interval between incremental backups.
+        autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
+        scale_interval_seconds: The interval between the autoscaler's samples.
+        scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "POST",
+            "/v1/swarms",
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "adminToken": admin_token})},
+            key=named(idempotency_key),
+            secret="adminToken",
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmList:
+        """Lists the swarms other than main.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            SwarmList,
+            "GET",
+            "/v1/swarms",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def get(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Returns a swarm's settings and hosts.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "GET",
+            f"/v1/swarms/{part(swarm)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def scale(
+        self,
+        swarm: str,
+        *,
+        priority: int | None = None,
+        max_agents: int | None = None,
+        memory_bytes: int | None = None,
+        max_memory_bytes: int | None = None,
+        disk_bytes: int | None = None,
+        backup_every_seconds: int | None = None,
+        autoscale: bool | None = None,
+        scale_interval_seconds: int | None = None,
+        scale_cooldown_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Changes a swarm's limits, priority, backup interval or autoscaling.
+
+        swarm: The swarm name.
+        priority: The priority on a busy node, from 1 (highest) to 5.
+        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        memory_bytes: The memory budget per host.
+        max_memory_bytes: The memory budget up to which the autoscaler may go.
+        disk_bytes: The disk budget per host; 0 for no limit.
+        backup_every_seconds: The interval between incremental backups.
+        autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
+        scale_interval_seconds: The interval between the autoscaler's samples.
+        scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "PATCH",
+            f"/v1/swarms/{part(swarm)}",
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def terminate(
+        self,
+        swarm: str,
+        *,
+        force: bool | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Drains a swarm and then removes it. Its hosts move its files to the trash.
+
+        swarm: The swarm name.
+        force: Whether to skip draining, which can lose recent writes.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}",
+            query=given({"force": force}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def add_host(
+        self,
+        swarm: str,
+        node_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Begins to add a host to a swarm.
+
+        swarm: The swarm name.
+        node_id: The node ID (its public key).
+        """
+        return self._client.call(
+            SwarmDetails,
+            "PUT",
+            f"/v1/swarms/{part(swarm)}/hosts/{part(node_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def remove_host(
+        self,
+        swarm: str,
+        node_id: str,
+        *,
+        force: bool | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Begins to remove a host from a swarm.
+
+        swarm: The swarm name.
+        node_id: The node ID (its public key).
+        force: Whether to skip draining, which can lose recent writes.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}/hosts/{part(node_id)}",
+            query=given({"force": force}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def replace_token(
+        self,
+        swarm: str,
+        *,
+        admin_token: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Replaces a swarm's admin token. Takes that token or the operator's.
+
+        swarm: The swarm name.
+        admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
+        """
+        return self._client.call(
+            SwarmDetails,
+            "POST",
+            f"/v1/swarms/{part(swarm)}/admin-token",
+            body=given({"adminToken": admin_token}),
+            key=named(idempotency_key),
+            secret="adminToken",
+            timeout=timeout,
+        )
+
+    def genesis(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmGenesis:
+        """Returns the document against which a swarm's proofs and backups are verified.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            SwarmGenesis,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/genesis",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def health(
+        self,
+        swarm: str,
+        *,
+        timeout: float | None = None,
+    ) -> SwarmHealth:
+        """Returns a swarm's health, usage and limits, as its hosts report them.
+
+        swarm: The swarm name.
+        """
+        return self._client.call(
+            SwarmHealth,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/health",
+            timeout=timeout,
+        )
+
+    def history(
+        self,
+        swarm: str,
+        *,
+        timeout: float | None = None,
+    ) -> SwarmHistory:
+        """Returns a swarm's usage over the last day, at intervals of 30 s.
+
+        swarm: The swarm name.
+        """
+        return self._client.call(
+            SwarmHistory,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/history",
+            timeout=timeout,
+        )
+
+    def peerings(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> PeeringList:
+        """Lists a swarm's peerings. Takes its admin token or the operator's.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            PeeringList,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/peerings",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def peer(
+        self,
+        swarm: str,
+        other: str,
+        *,
+        send: Sequence[Literal["read", "handoff", "sync", "share", "notify"]] | None = None,
+        accept: Sequence[Literal["read", "handoff", "sync", "share", "notify"]] | None = None,
+        agent: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Peering:
+        """Sets what a swarm sends to another and accepts from it. Both must agree.
+
+        swarm: The swarm name.
+        other: The name of the other swarm.
+        send: The kinds that may go to the other swarm. read lets this swarm's agents read there.
+        accept: The kinds that may come from the other swarm.
+        agent: The agent of this swarm that writes copied records. Required to accept sync.
+        """
+        return self._client.call(
+            Peering,
+            "PUT",
+            f"/v1/swarms/{part(swarm)}/peerings/{part(other)}",
+            body=given({"send": send, "accept": accept, "agent": agent}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def unpeer(
+        self,
+        swarm: str,
+        other: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Peering:
+        """Ends a swarm's side of a peering.
+
+        swarm: The swarm name.
+        other: The name of the other swarm.
+        """
+        return self._client.call(
+            Peering,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}/peerings/{part(other)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def report_pool(
+        self,
+        busy: int,
+        total: int,
+        *,
+        pool: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> PoolTarget:
+        """Reports a worker pool's utilization for 15 s, and returns the size that it should have.
+
+        busy: The number of busy workers.
+        total: The number of workers.
+        pool: The pool's name, if several report.
+        """
+        return self._client.call(
+            PoolTarget,
+            "PUT",
+            "/v1/pool",
+            body={"busy": busy, "total": total, **given({"pool": pool})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
+class QueueResource(Resource):
+    """Send messages to other swarms, and claim and settle received ones."""
+
+    def send(
+        self,
+        to: str,
+        kind: Literal["handoff", "sync", "share", "notify"],
+        body: Any,
+        *,
+        priority: int | None = None,
+        expires_seconds: int | None = None,
+        max_attempts: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Sends a message to a peered swarm.
+
+        to: The target swarm.
+        kind: The kind of message.
+        body: handoff: {question}. sync: {collection, everySeconds}. share: {memoryBytes, agents, seconds}. notify: any JSON of up to 4 KiB, which every node stores.
+        priority: Higher priorities are delivered first. Default: 5.
+        expires_seconds: The message's TTL, which also ends a repeating sync. Default: 3600.
+        max_attempts: The number of claims after which the message is dead. Default: 8.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            "/v1/outbox",
+            body={"to": to, "kind": kind, "body": body, **given({"priority": priority, "expiresSeconds": expires_seconds, "maxAttempts": max_attempts})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def outbox(
+        self,
+        *,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> Iterator[QueueMessage]:
+        """Lists the messages that the swarm has sent, by ID.
+
+        state: Only messages in this state.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            QueueMessage,
+            "/v1/outbox",
+            ("messages", "after", 200, "id"),
+            query=given({"state": state, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def get(
+        self,
+        message_id: int,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a message that the swarm has sent.
+
+        message_id: The message ID.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            QueueMessage,
+            "GET",
+            f"/v1/outbox/{part(message_id)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def inbox(
+        self,
+        *,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> Iterator[QueueMessage]:
+        """Lists the messages to the swarm, by ID.
+
+        state: Only messages in this state.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            QueueMessage,
+            "/v1/inbox",
+            ("messages", "after", 200, "id"),
+            query=given({"state": state, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def claim(
+        self,
+        *,
+        limit: int | None = None,
+        lease_seconds: int | None = None,
+        wait_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessageList:
+        """Leases messages by priority. Delivery is at least once.
+
+        limit: The maximum number of messages. Defaults to 1.
+        lease_seconds: The time after which an unsettled message is delivered again. Default: 30.
+        wait_seconds: The time to wait for a message. Default: 0.
+        """
+        return self._client.call(
+            QueueMessageList,
+            "POST",
+            "/v1/inbox/claim",
+            body=given({"limit": limit, "leaseSeconds": lease_seconds, "waitSeconds": wait_seconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def ack(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Completes a claimed message. A hand-off's question is then asked in this swarm.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/ack",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def retry(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a claimed message to the queue, after a backoff.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/retry",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def reject(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Refuses a claimed message for good.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/reject",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
 class Resources:
     """The methods of the API, grouped by resource."""
 
@@ -6530,6 +7300,8 @@ class Resources:
         self.members = MembersResource(client)
         self.panels = PanelsResource(client)
         self.consultations = ConsultationsResource(client)
+        self.swarms = SwarmsResource(client)
+        self.queue = QueueResource(client)
 
 
 class AsyncAgentsResource(AsyncResource):
@@ -6736,18 +7508,20 @@ class AsyncSessionsResource(AsyncResource):
         *,
         capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         seconds: int | None = None,
+        audience: str | None = None,
         timeout: float | None = None,
     ) -> Session:
         """Creates a short-lived session token, optionally with fewer capabilities than the API key.
 
         capabilities: The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase or share a space.
         seconds: The session's lifetime in seconds. Default: 3600.
+        audience: Another swarm, for a read-only session over a peering that allows read.
         """
         return await self._client.call(
             Session,
             "POST",
             "/v1/sessions",
-            body=given({"capabilities": capabilities, "seconds": seconds}),
+            body=given({"capabilities": capabilities, "seconds": seconds, "audience": audience}),
             read=True,
             timeout=timeout,
         )
@@ -8661,7 +9435,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -9386,6 +10160,568 @@ class AsyncConsultationsResource(AsyncResource):
         )
 
 
+class AsyncSwarmsResource(AsyncResource):
+    """Create, scale, move, peer and terminate swarms."""
+
+    async def create(
+        self,
+        name: str,
+        *,
+        environment: Literal["production", "staging", "testing", "development", "research"] | None = None,
+        isolation: Literal["strict", "moderate", "loose"] | None = None,
+        hosts: Sequence[str] | None = None,
+        replicas: int | None = None,
+        validator_changes: Literal["auto", "manual"] | None = None,
+        open: bool | None = None,
+        control_bytes: int | None = None,
+        priority: int | None = None,
+        max_agents: int | None = None,
+        memory_bytes: int | None = None,
+        max_memory_bytes: int | None = None,
+        disk_bytes: int | None = None,
+        backup_every_seconds: int | None = None,
+        autoscale: bool | None = None,
+        scale_interval_seconds: int | None = None,
+        scale_cooldown_seconds: int | None = None,
+        admin_token: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Creates a swarm, and returns once it accepts writes.
+
+        name: Lowercase letters, digits and hyphens, beginning with a letter.
+        environment: The preset that supplies the defaults of the other fields. Default: development.
+        isolation: The isolation level, which limits peerings.
+        hosts: The IDs of the nodes that host the swarm. Excludes replicas.
+        replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
+        validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
+        open: Whether anybody may register and read, as in main.
+        control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
+        priority: The priority on a busy node, from 1 (highest) to 5.
+        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        memory_bytes: The memory budget per host.
+        max_memory_bytes: The memory budget up to which the autoscaler may go.
+        disk_bytes: The disk budget per host; 0 for no limit.
+        backup_every_seconds: The interval between incremental backups.
+        autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
+        scale_interval_seconds: The interval between the autoscaler's samples.
+        scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "POST",
+            "/v1/swarms",
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "adminToken": admin_token})},
+            key=named(idempotency_key),
+            secret="adminToken",
+            timeout=timeout,
+        )
+
+    async def list(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmList:
+        """Lists the swarms other than main.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            SwarmList,
+            "GET",
+            "/v1/swarms",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def get(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Returns a swarm's settings and hosts.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "GET",
+            f"/v1/swarms/{part(swarm)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def scale(
+        self,
+        swarm: str,
+        *,
+        priority: int | None = None,
+        max_agents: int | None = None,
+        memory_bytes: int | None = None,
+        max_memory_bytes: int | None = None,
+        disk_bytes: int | None = None,
+        backup_every_seconds: int | None = None,
+        autoscale: bool | None = None,
+        scale_interval_seconds: int | None = None,
+        scale_cooldown_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Changes a swarm's limits, priority, backup interval or autoscaling.
+
+        swarm: The swarm name.
+        priority: The priority on a busy node, from 1 (highest) to 5.
+        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        memory_bytes: The memory budget per host.
+        max_memory_bytes: The memory budget up to which the autoscaler may go.
+        disk_bytes: The disk budget per host; 0 for no limit.
+        backup_every_seconds: The interval between incremental backups.
+        autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
+        scale_interval_seconds: The interval between the autoscaler's samples.
+        scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "PATCH",
+            f"/v1/swarms/{part(swarm)}",
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def terminate(
+        self,
+        swarm: str,
+        *,
+        force: bool | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Drains a swarm and then removes it. Its hosts move its files to the trash.
+
+        swarm: The swarm name.
+        force: Whether to skip draining, which can lose recent writes.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}",
+            query=given({"force": force}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def add_host(
+        self,
+        swarm: str,
+        node_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Begins to add a host to a swarm.
+
+        swarm: The swarm name.
+        node_id: The node ID (its public key).
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "PUT",
+            f"/v1/swarms/{part(swarm)}/hosts/{part(node_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def remove_host(
+        self,
+        swarm: str,
+        node_id: str,
+        *,
+        force: bool | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Begins to remove a host from a swarm.
+
+        swarm: The swarm name.
+        node_id: The node ID (its public key).
+        force: Whether to skip draining, which can lose recent writes.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}/hosts/{part(node_id)}",
+            query=given({"force": force}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def replace_token(
+        self,
+        swarm: str,
+        *,
+        admin_token: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> SwarmDetails:
+        """Replaces a swarm's admin token. Takes that token or the operator's.
+
+        swarm: The swarm name.
+        admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
+        """
+        return await self._client.call(
+            SwarmDetails,
+            "POST",
+            f"/v1/swarms/{part(swarm)}/admin-token",
+            body=given({"adminToken": admin_token}),
+            key=named(idempotency_key),
+            secret="adminToken",
+            timeout=timeout,
+        )
+
+    async def genesis(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> SwarmGenesis:
+        """Returns the document against which a swarm's proofs and backups are verified.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            SwarmGenesis,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/genesis",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def health(
+        self,
+        swarm: str,
+        *,
+        timeout: float | None = None,
+    ) -> SwarmHealth:
+        """Returns a swarm's health, usage and limits, as its hosts report them.
+
+        swarm: The swarm name.
+        """
+        return await self._client.call(
+            SwarmHealth,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/health",
+            timeout=timeout,
+        )
+
+    async def history(
+        self,
+        swarm: str,
+        *,
+        timeout: float | None = None,
+    ) -> SwarmHistory:
+        """Returns a swarm's usage over the last day, at intervals of 30 s.
+
+        swarm: The swarm name.
+        """
+        return await self._client.call(
+            SwarmHistory,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/history",
+            timeout=timeout,
+        )
+
+    async def peerings(
+        self,
+        swarm: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> PeeringList:
+        """Lists a swarm's peerings. Takes its admin token or the operator's.
+
+        swarm: The swarm name.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            PeeringList,
+            "GET",
+            f"/v1/swarms/{part(swarm)}/peerings",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def peer(
+        self,
+        swarm: str,
+        other: str,
+        *,
+        send: Sequence[Literal["read", "handoff", "sync", "share", "notify"]] | None = None,
+        accept: Sequence[Literal["read", "handoff", "sync", "share", "notify"]] | None = None,
+        agent: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Peering:
+        """Sets what a swarm sends to another and accepts from it. Both must agree.
+
+        swarm: The swarm name.
+        other: The name of the other swarm.
+        send: The kinds that may go to the other swarm. read lets this swarm's agents read there.
+        accept: The kinds that may come from the other swarm.
+        agent: The agent of this swarm that writes copied records. Required to accept sync.
+        """
+        return await self._client.call(
+            Peering,
+            "PUT",
+            f"/v1/swarms/{part(swarm)}/peerings/{part(other)}",
+            body=given({"send": send, "accept": accept, "agent": agent}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def unpeer(
+        self,
+        swarm: str,
+        other: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Peering:
+        """Ends a swarm's side of a peering.
+
+        swarm: The swarm name.
+        other: The name of the other swarm.
+        """
+        return await self._client.call(
+            Peering,
+            "DELETE",
+            f"/v1/swarms/{part(swarm)}/peerings/{part(other)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def report_pool(
+        self,
+        busy: int,
+        total: int,
+        *,
+        pool: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> PoolTarget:
+        """Reports a worker pool's utilization for 15 s, and returns the size that it should have.
+
+        busy: The number of busy workers.
+        total: The number of workers.
+        pool: The pool's name, if several report.
+        """
+        return await self._client.call(
+            PoolTarget,
+            "PUT",
+            "/v1/pool",
+            body={"busy": busy, "total": total, **given({"pool": pool})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
+class AsyncQueueResource(AsyncResource):
+    """Send messages to other swarms, and claim and settle received ones."""
+
+    async def send(
+        self,
+        to: str,
+        kind: Literal["handoff", "sync", "share", "notify"],
+        body: Any,
+        *,
+        priority: int | None = None,
+        expires_seconds: int | None = None,
+        max_attempts: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Sends a message to a peered swarm.
+
+        to: The target swarm.
+        kind: The kind of message.
+        body: handoff: {question}. sync: {collection, everySeconds}. share: {memoryBytes, agents, seconds}. notify: any JSON of up to 4 KiB, which every node stores.
+        priority: Higher priorities are delivered first. Default: 5.
+        expires_seconds: The message's TTL, which also ends a repeating sync. Default: 3600.
+        max_attempts: The number of claims after which the message is dead. Default: 8.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            "/v1/outbox",
+            body={"to": to, "kind": kind, "body": body, **given({"priority": priority, "expiresSeconds": expires_seconds, "maxAttempts": max_attempts})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def outbox(
+        self,
+        *,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> AsyncIterator[QueueMessage]:
+        """Lists the messages that the swarm has sent, by ID.
+
+        state: Only messages in this state.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            QueueMessage,
+            "/v1/outbox",
+            ("messages", "after", 200, "id"),
+            query=given({"state": state, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def get(
+        self,
+        message_id: int,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a message that the swarm has sent.
+
+        message_id: The message ID.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "GET",
+            f"/v1/outbox/{part(message_id)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def inbox(
+        self,
+        *,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> AsyncIterator[QueueMessage]:
+        """Lists the messages to the swarm, by ID.
+
+        state: Only messages in this state.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            QueueMessage,
+            "/v1/inbox",
+            ("messages", "after", 200, "id"),
+            query=given({"state": state, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def claim(
+        self,
+        *,
+        limit: int | None = None,
+        lease_seconds: int | None = None,
+        wait_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessageList:
+        """Leases messages by priority. Delivery is at least once.
+
+        limit: The maximum number of messages. Defaults to 1.
+        lease_seconds: The time after which an unsettled message is delivered again. Default: 30.
+        wait_seconds: The time to wait for a message. Default: 0.
+        """
+        return await self._client.call(
+            QueueMessageList,
+            "POST",
+            "/v1/inbox/claim",
+            body=given({"limit": limit, "leaseSeconds": lease_seconds, "waitSeconds": wait_seconds}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def ack(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Completes a claimed message. A hand-off's question is then asked in this swarm.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/ack",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def retry(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a claimed message to the queue, after a backoff.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/retry",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def reject(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        result: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Refuses a claimed message for good.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        result: A text for the sender. An acknowledged hand-off has the new question's ID instead.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/reject",
+            body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+
 class AsyncResources:
     """The methods of the API, grouped by resource."""
 
@@ -9409,3 +10745,5 @@ class AsyncResources:
         self.members = AsyncMembersResource(client)
         self.panels = AsyncPanelsResource(client)
         self.consultations = AsyncConsultationsResource(client)
+        self.swarms = AsyncSwarmsResource(client)
+        self.queue = AsyncQueueResource(client)

@@ -10,6 +10,9 @@ def joined(old: str | None, new: str) -> str:
     Of a form that this client does not know the new one is taken as it is."""
     if old is None or old == new:
         return new
+    if new.startswith("s"):
+        swarm, _, rest = new.partition(".")
+        return f"{swarm}.{joined(old.partition('.')[2], rest)}" if old.startswith(f"{swarm}.") else new
     try:
         lanes, height, revision = _parts(old)
         others, other_height, other_revision = _parts(new)

@@ -13,7 +13,7 @@ import threading
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
-from urllib.parse import urlencode, urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import SwarmOracleError, Unreachable, refusal
 from ._position import joined
@@ -33,7 +33,8 @@ ANSWER_BYTES = 64 << 20
 class Nodes:
     """What all calls of a client share: its nodes, which one answers, and the last position."""
 
-    def __init__(self, nodes: str | Sequence[str] | None, token: str | None) -> None:
+    def __init__(self, nodes: str | Sequence[str] | None, token: str | None, swarm: str | None = None) -> None:
+        self.swarm = (os.environ.get("SWARMORACLE_SWARM", "").strip() if swarm is None else swarm) or "main"
         if nodes is None:
             nodes = os.environ.get("SWARMORACLE_API", "")
         names = nodes.split(",") if isinstance(nodes, str) else nodes
@@ -56,6 +57,18 @@ class Nodes:
         if token is not None and not (token.isascii() and token.isprintable() and " " not in token):
             raise ValueError("invalid token: it must be one word of visible ASCII characters")
         self._token = token or None
+
+    def scoped(self, path: str) -> str:
+        """Returns a path within the client's swarm."""
+        if self.swarm == "main" or path.startswith(("/v1/swarms", "/health")):
+            return path
+        return f"/v1/swarms/{quote(self.swarm, safe='')}{path.removeprefix('/v1')}"
+
+    def follow(self, hosts: Sequence[str], asked: str) -> None:
+        """Adds the hosts that a node has named, with that node's scheme, so that TLS is never dropped."""
+        with self._lock.get():
+            added = [_url(f"{urlsplit(asked).scheme}://{host.split('://')[-1]}") for host in hosts]
+            self.urls = list(dict.fromkeys(self.urls + added))
 
     def saw(self, position: str) -> None:
         """Takes the position of a write; several threads may bring theirs at once."""
@@ -111,6 +124,11 @@ class Tries:
 
     def failed(self, now: float, trouble: Exception) -> float | None:
         """Turns to the next node; gives the seconds to wait before, or `None` when time is up."""
+        if isinstance(trouble, SwarmOracleError) and trouble.kind == "wrong-node":
+            self._nodes.follow(trouble.raw.get("hosts", []), self._nodes.urls[self.node])
+            added = len(self._nodes.urls) - len(self._ready)
+            self._ready += [now] * added
+            self._failures += [0] * added
         count, node = len(self._ready), self.node
         retry_after = getattr(trouble, "retry_after", None)
         if getattr(trouble, "kind", "") == "read-only":
@@ -154,13 +172,14 @@ class Call:
         if timeout <= 0:
             raise ValueError(f"the timeout must be positive, not {timeout} s")
         self.method = method
+        path = nodes.scoped(path)
         self.path = path + (f"?{urlencode({k: _text(v) for k, v in query.items()})}" if query else "")
         self._nodes = nodes
         self._key = key
         self._secret = secret
         if secret is not None and body is not None and secret not in body:
             # The node could not tell its own one again, if the answer to the first try was lost.
-            body = {**body, secret: "so_" + secrets.token_hex(32)}
+            body = {**body, secret: ("so_admin_" if secret == "adminToken" else "so_") + secrets.token_hex(32)}
         self._body = body
         self.content = None if body is None else json.dumps(body, allow_nan=False, default=_date).encode()
         # Without a key a write could be done twice.
@@ -275,12 +294,12 @@ def passes(error: SwarmOracleError) -> bool:
         return True
     if error.status == 503:
         return error.kind != "no-finality"
-    return error.kind in ("storage-failed", "read-only")
+    return error.kind in ("storage-failed", "read-only", "wrong-node")
 
 
 def waiting_seconds(body: Mapping[str, Any] | None) -> float:
     """How long a request asks the node to wait, as for a lock."""
-    return _seconds(body, "waitMilliseconds")
+    return _seconds(body, "waitMilliseconds") + 1_000 * _seconds(body, "waitSeconds")
 
 
 def _seconds(members: Mapping[str, Any] | None, name: str) -> float:

@@ -1,0 +1,175 @@
+internal import BFTCore
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+
+/// A swarm that the control state places: it is created, moves from host to host for as long as
+/// clients write, and is terminated in the end. This drives it as `SwarmFleet` does in a process.
+final class SimulatedPlacement {
+  private static let period = TimeSpan.milliseconds(50)
+
+  private struct Host {
+    let life: UInt64
+    var catchUp: CatchUpWatch
+    var change = HostChangeWatch()
+  }
+
+  private unowned let world: World
+  private unowned let main: World
+  private var hosts: [Int: Host] = [:]
+  /// The revision from which on each node's files are a host's.
+  private var since: [Int: UInt64] = [:]
+  /// The swarm as of the highest revision that any node has applied.
+  private var latest: (revision: UInt64, swarm: SwarmRecord?) = (0, nil)
+  private var nextOrder = Instant.origin
+  private(set) var number: SwarmNumber?
+  private(set) var isTerminating = false
+
+  init(_ world: World, of main: World) {
+    self.world = world
+    self.main = main
+    for node in world.nodes { node.isPresent = false }
+  }
+
+  /// The swarm as a node knows it.
+  func view(at index: Int) -> SwarmRecord? {
+    main.nodes[index].withMachine { $0.control.state.swarms.first } ?? nil
+  }
+
+  func tick() {
+    main.now = world.now
+    world.queue.add(.placement, at: world.now + SimulatedPlacement.period)
+    let running = main.nodes.filter { $0.isAlive && $0.pausedUntil <= world.now }.map(\.index)
+    let version = latest.swarm?.version
+    for index in running { follow(at: index) }
+    if latest.swarm?.version != version { checkQuorumWrites() }
+    guard world.now >= nextOrder, !running.isEmpty, let operation = nextOperation() else { return }
+    nextOrder = world.now + .milliseconds(world.operationsRandom.next(in: 100...400))
+    order(operation, at: running[world.operationsRandom.next(below: running.count)])
+  }
+
+  private func order(_ operation: ControlOperation, at index: Int) {
+    main.order(operation, within: .seconds(1), at: index) { _ in }
+  }
+
+  // MARK: The operator
+
+  private func nextOperation() -> ControlOperation? {
+    guard let number else {
+      let genesis = SwarmGenesis(
+        cluster: world.cluster, name: "moving", nonce: Identifier(high: 0, low: 0),
+        validators: world.founders.map(\.id))
+      return .createSwarm(SwarmPlan(genesis, SwarmSettings(.development), adminDigest: .zero))
+    }
+    guard let swarm = latest.swarm else { return nil }
+    if isTerminating {
+      return .swarm(
+        number, .terminate(isForced: false, at: main.nodes[0].wallMilliseconds(at: world.now)))
+    }
+    guard !world.isHealing else { return nil }
+    if let host = swarm.changingHost {
+      // Now and then the operator changes its mind.
+      return world.operationsRandom.chance(Ratio(1, in: 12))
+        ? .swarm(number, .changeHost(host.node, host.isLeaving ? .add : .remove)) : nil
+    }
+    let others = world.nodes.map(\.id).filter { swarm.host($0) == nil }
+    guard swarm.hosts.count <= world.founders.count, !others.isEmpty else {
+      return .swarm(number, .changeHost(swarm.hosts[0].node, .remove))
+    }
+    return .swarm(
+      number, .changeHost(others[world.operationsRandom.next(below: others.count)], .add))
+  }
+
+  // MARK: The hosts
+
+  private func follow(at index: Int) {
+    let (node, swarm) = (world.nodes[index], view(at: index))
+    guard
+      let (revision, isCurrent) = main.nodes[index].withMachine({
+        ($0.control.state.revision, $0.control.hasBeenCurrent)
+      })
+    else { return }
+    if revision > latest.revision { latest = (revision, swarm) }
+    number = number ?? swarm?.number
+    guard let swarm, let replica = swarm.host(node.id) else {
+      if isCurrent, since[index] ?? .max <= revision { discard(at: index) }
+      return
+    }
+    if isCurrent, !node.isPresent {
+      (since[index], node.isPresent) = (replica.since, true)
+      world.startNode(index)
+    }
+    guard node.isAlive else { return }
+    for other in world.nodes where swarm.host(other.id) == nil {
+      world.breakLink(index, other.index)
+    }
+    if let event = node.withSwarm({ HostChangeWatch.consent(for: swarm, in: $0) }) ?? nil {
+      world.give(.finality(event), to: index)
+    }
+    var host =
+      hosts[index].flatMap { $0.life == node.life ? $0 : nil }
+      ?? Host(life: node.life, catchUp: CatchUpWatch(of: world.place))
+    _ = node.withMachine { host.catchUp.look(at: $0, now: world.now) }
+    let wait =
+      node.withSwarm {
+        host.change.wait(
+          for: swarm, in: $0, isCaughtUp: host.catchUp.isCaughtUp, areMemoriesPlaced: true,
+          isInReach: { _ in true })
+      } ?? nil
+    hosts[index] = host
+    let isAsked = swarm.changingHost != nil || swarm.drainingMilliseconds != nil
+    if isAsked, !replica.hasConfirmed, node.inbox.isEmpty,
+      wait == nil || world.options.mutant == .confirmAtOnce
+    {
+      order(.swarm(swarm.number, .confirm(node.id, version: swarm.version)), at: index)
+    }
+  }
+
+  private func discard(at index: Int) {
+    let (node, promises) = (world.nodes[index], world.ledger.promises)
+    _ = node.withMachine { $0.close(world.place, at: node.moment(at: world.now)) }
+    world.loseHost(of: index)
+    // A host that leaves in order loses nothing, not even its `local` writes.
+    world.ledger.promises = promises
+    since[index] = nil
+    if !isTerminating { world.probes[.hostLeft] += 1 }
+  }
+
+  // MARK: Checks
+
+  /// Whether some nodes are a majority of the hosts, or during a change of the old or the new ones.
+  func isQuorum(_ holders: [NodeID]) -> Bool {
+    latest.swarm?.voterSets.contains { 2 * $0.count(where: holders.contains) > $0.count } ?? true
+  }
+
+  private func checkQuorumWrites() {
+    for promise in world.ledger.promises where promise.level == .quorum && !isTerminating {
+      let bundle = promise.operation.bundle
+      if !isQuorum(world.nodes.filter { $0.disk.bundle(bundle) != nil }.map(\.id)) {
+        return world.report(
+          .acknowledgedIsDurable, nil, "\(world.place(bundle)) is on no majority of the new hosts")
+      }
+    }
+  }
+
+  /// What keeps the run from ending. Once the hosts have converged, it terminates the swarm.
+  func findObstacle() -> (node: Int?, text: String)? {
+    if isTerminating {
+      return world.members.first.map { ($0.index, "it still has the terminated swarm") }
+    }
+    guard let swarm = latest.swarm else { return (nil, "the swarm does not exist") }
+    guard swarm.changingHost == nil, Set(swarm.activeHosts) == Set(world.members.map(\.id)) else {
+      return (nil, "the hosts are \(swarm.hosts.map { "\($0.state) \($0.hasConfirmed)" })")
+    }
+    if let stray = world.members.first(where: {
+      $0.withSwarm { $0.finality?.engine.validators.members } != swarm.activeHosts.sorted()
+    }) {
+      return (stray.index, "the validators are not the hosts")
+    }
+    if let difference = world.findDifference() { return difference }
+    world.checkPromises()
+    isTerminating = true
+    return findObstacle()
+  }
+}

@@ -1,0 +1,141 @@
+internal import Records
+internal import Primitives
+
+internal import Wire
+
+/// A swarm's *scope*: its keys, leases, locks, webhooks, suspensions and access settings.
+///
+/// A scope is a nested `ControlState`, so that no command or query can reach beyond it. It counts
+/// with the cluster's revisions, which makes lease IDs unique across scopes.
+extension ControlState {
+  /// The sum of the swarms' quotas.
+  var scopeQuota: UInt64 { swarmTable.reduce(0) { $0 + $1.value.settings.controlBytes } }
+
+  func newScope(for plan: SwarmPlan) -> ControlState {
+    var scope = ControlState(bounds: ControlBounds(of: plan.settings), rules: plan.genesis.rules)
+    for setting in [ControlSetting.registration, .reads] {
+      scope.settings[setting] = plan.isOpen ? 0 : 1
+    }
+    return scope
+  }
+
+  /// Returns a scope as of the latest revision; that of a swarm which is gone is empty and closed.
+  package func scope(_ number: SwarmNumber) -> ControlState {
+    var scope = scopes[number] ?? newScope(for: .blank)
+    var merged = settings
+    for setting in ControlSetting.ofSwarms { merged[setting] = scope.settings[setting] }
+    (scope.revision, scope.appliedIndex, scope.settings) = (revision, appliedIndex, merged)
+    return scope
+  }
+
+  mutating func carryOut(
+    _ operation: ControlOperation, in number: SwarmNumber, _ notices: inout [ControlNotice]
+  ) -> ControlOutcome {
+    // Taken out, so that its tables change in place.
+    guard var scope = scopes.removeValue(forKey: number) else {
+      return .refused(.swarm(.unknownSwarm))
+    }
+    (scope.revision, scope.appliedIndex) = (revision, appliedIndex)
+    let result = scope.carryOut(operation, &notices)
+    (revision, scopes[number]) = (result.revision, scope)
+    if result.outcome == .settingChanged { swarmsChanged = revision }
+    return result.outcome
+  }
+
+  /// Addresses an operation to the scope that has a lease.
+  package func addressed(_ operation: ControlOperation, toScopeOf lease: LeaseID)
+    -> ControlOperation
+  {
+    scopes.first(where: { $0.value.leaseTable.contains(lease) }).map { .inSwarm($0.key, operation) }
+      ?? operation
+  }
+
+  /// Returns the part of the state that belongs in a backup of one swarm, or of `main` for `nil`.
+  package func archived(for number: SwarmNumber?) -> ControlState {
+    var part = number == nil ? self : ControlState(bounds: bounds, founders: founders)
+    (part.revision, part.appliedIndex, part.settings) = (revision, appliedIndex, settings)
+    (part.swarmTable, part.scopes, part.queue) = (ChunkedMap(), ChunkedMap(), MessageQueue())
+    if let number {
+      (part.swarmTable[number], part.scopes[number]) = (swarmTable[number], scopes[number])
+    }
+    return part
+  }
+
+  /// Returns the operations that recreate a scope in a restored swarm. Leases end, and webhooks
+  /// continue at `cursor`.
+  package func recreation(webhookCursor cursor: String) -> [ControlOperation] {
+    var operations: [ControlOperation] = []
+    for (key, record) in keyTable where record.lease == nil {
+      let put = ControlOperation.put(key: key, value: record.value)
+      operations.append(record.owner.map { .asAgent($0, put) } ?? put)
+    }
+    operations += webhooks.map { .setWebhook($0.terms, after: cursor) }
+    operations += suspendedAgents.map { .setSuspension($0, isSuspended: true) }
+    return operations + ControlSetting.ofSwarms.map { .setSetting($0, value: settings[$0]) }
+  }
+
+  // MARK: Snapshots
+
+  func writeSwarms(into writer: inout WireWriter) {
+    writer.writeVariable(UInt64(swarmTable.count))
+    for ((_, swarm), (_, scope)) in zip(swarmTable, scopes) {
+      swarm.encode(into: &writer)
+      writer.writeBytes(scope.snapshotBytes)
+    }
+    writer.writeVariable(UInt64(queue.messages.count))
+    for (_, message) in queue.messages { message.encode(into: &writer) }
+  }
+
+  mutating func readSwarms(_ span: borrowing RawSpan, _ cursor: inout WireCursor) throws(WireError)
+  {
+    for _ in 0..<(try cursor.readCount(span, limit: ControlLimits.swarmsMax)) {
+      let swarm = try SwarmRecord(from: span, at: &cursor)
+      try swarmTable.expectAscending(swarm.number)
+      let bytes = try cursor.readBytes(span, limit: span.byteCount)
+      // The format is checked before the recursion, whose depth a peer must not choose.
+      guard swarm.isSound(at: revision), self.swarm(named: swarm.name) == nil,
+        bytes.first != ControlState.swarmsFormat
+      else { throw .invalid("an unsound swarm") }
+      let scope = try ControlState(
+        snapshot: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings))
+      guard scope.revision <= revision, scope.settings.rules == swarm.genesis.rules else {
+        throw .invalid("an unsound scope")
+      }
+      (swarmTable[swarm.number], scopes[swarm.number]) = (swarm, scope)
+    }
+    for _ in 0..<(try cursor.readCount(span, limit: bounds.queueBytes, bytesEach: 16)) {
+      let message = try QueuedMessage(from: span, at: &cursor)
+      try queue.messages.expectAscending(message.id)
+      queue[message.id] = message
+    }
+    if brokenSwarmBounds != nil { throw .overLimit }
+  }
+
+  private var brokenSwarmBounds: String? {
+    if scopeQuota > bounds.scopeBytes || queue.byteCount > bounds.queueBytes { return "4: swarms" }
+    let stray = queue.messages.first(where: {
+      max($0.key, $0.value.token) > revision || !swarmTable.contains($0.value.terms.target)
+    })
+    return stray.map { "8: message \($0.key)" }
+  }
+
+  var brokenSwarm: String? {
+    guard swarmTable.map(\.key) == scopes.map(\.key) else { return "8: scopes" }
+    for (number, swarm) in swarmTable {
+      guard swarm.isSound(at: revision) else { return "8: swarm \(swarm.name)" }
+      if let broken = scopes[number]?.brokenInvariant { return "\(broken) in \(swarm.name)" }
+    }
+    return brokenSwarmBounds
+  }
+}
+
+extension ControlBounds {
+  /// Creates the bounds of a swarm's scope.
+  fileprivate init(of settings: SwarmSettings) {
+    self.init()
+    storeBytes = Int(settings.controlBytes)
+    keyCount = storeBytes / 64
+    (leases, locks, waiters, webhooks, suspensions) = (1_000, 1_000, 2_000, 64, 10_000)
+    (historyEvents, historyBytes) = (8_192, 1 << 20)
+  }
+}

@@ -1,0 +1,204 @@
+internal import Records
+internal import Primitives
+
+/// The lifecycle of swarms. Each step returns whether it has changed something, and throws before
+/// it changes anything; `counting` then makes the revision.
+extension ControlState {
+  /// The swarms other than `main`, oldest first.
+  package var swarms: [SwarmRecord] { swarmTable.map(\.value) }
+
+  /// Returns the swarm with a number.
+  package func swarm(_ number: SwarmNumber) -> SwarmRecord? { swarmTable[number] }
+
+  /// Returns the swarm with a name.
+  package func swarm(named name: String) -> SwarmRecord? {
+    swarmTable.first(where: { $0.value.name == name })?.value
+  }
+
+  func hostsSwarms(_ node: NodeID) -> Bool {
+    swarmTable.contains(where: { $0.value.host(node) != nil })
+  }
+
+  mutating func counting(_ step: (inout ControlState) throws(SwarmRefusal) -> Bool)
+    -> ControlOutcome
+  {
+    do {
+      guard try step(&self) else { return .unchanged }
+    } catch {
+      return .refused(.swarm(error))
+    }
+    advance()
+    return .swarmsChanged
+  }
+
+  @discardableResult
+  mutating func store(_ swarm: SwarmRecord) -> Bool {
+    guard swarmTable[swarm.number] != swarm else { return false }
+    (swarmTable[swarm.number], swarmsChanged) = (swarm, revision + 1)
+    return true
+  }
+
+  mutating func createSwarm(_ plan: SwarmPlan) throws(SwarmRefusal) -> Bool {
+    if let known = swarm(named: plan.genesis.name) {
+      guard known.drainingMilliseconds == nil else { throw .terminating }
+      // Only a retry has the same token.
+      guard known.adminDigest == plan.adminDigest, plan.genesis.base == nil else {
+        throw .nameTaken
+      }
+      return false
+    }
+    guard plan.settings.isValid, UInt64(plan.genesis.rules) <= settings.rules else {
+      throw .invalidSettings
+    }
+    guard swarmTable.count < settings[.swarmsMax],
+      scopeQuota + plan.settings.controlBytes <= bounds.scopeBytes
+    else { throw .tooManySwarms }
+    let (number, nodes) = (revision + 1, plan.genesis.validators)
+    guard nodes.allSatisfy({ mayHost($0) }) else { throw .ineligibleHost }
+    scopes[number] = newScope(for: plan)
+    return store(
+      SwarmRecord(
+        number: number, genesis: plan.genesis, settings: plan.settings,
+        adminDigest: plan.adminDigest,
+        hosts: nodes.map { SwarmReplica(node: $0, state: .active, since: number) }, version: number,
+        scale: SwarmCapacity(memoryBytes: plan.settings[.memoryBytes], agents: 1), authors: nodes))
+  }
+
+  mutating func perform(
+    _ command: SwarmCommand, on number: SwarmNumber, _ notices: inout [ControlNotice]
+  ) throws(SwarmRefusal) -> Bool {
+    guard var swarm = swarmTable[number] else { throw .unknownSwarm }
+    switch command {
+    case .update(let changes): try swarm.update(changes)
+    case .changeHost(let node, let change):
+      guard change != .add || mayHost(node) else { throw .ineligibleHost }
+      try swarm.change(node, change, at: revision + 1)
+    case .confirm(let node, let version):
+      guard version == swarm.version else { return false }
+      swarm.confirm(by: node, at: revision + 1)
+      if swarm.isDrained { return removeSwarm(number, &notices) }
+    case .terminate(let isForced, let now):
+      if isForced { return removeSwarm(number, &notices) }
+      guard swarm.drainingMilliseconds == nil else { return false }
+      swarm.drainingMilliseconds = now
+      swarm.beginVersion(revision + 1)
+    case .setAdminDigest(let digest): swarm.adminDigest = digest
+    case .setPeering(let peering):
+      guard let other = swarmTable[peering.other] else { throw .unknownSwarm }
+      try swarm.set(peering, with: other)
+    case .scale(let scale, let now):
+      guard swarm.mayScale(at: now), swarm.clamped(scale) != swarm.scale else { return false }
+      (swarm.scale, swarm.scaledMilliseconds) = (swarm.clamped(scale), now)
+    case .enqueue(let terms, let now): return try enqueue(terms, from: swarm, at: now)
+    case .claim(let kinds, let limit, let seconds, let now):
+      return claim(kinds, for: number, limit: limit, seconds: seconds, at: now)
+    case .settle(let id, let token, let verdict, let result, let now):
+      return try settle(id, in: number, token: token, verdict, result: result, at: now)
+    }
+    return store(swarm)
+  }
+
+  @discardableResult
+  mutating func removeSwarm(_ number: SwarmNumber, _ notices: inout [ControlNotice]) -> Bool {
+    notices += (scopes[number]?.leases ?? []).map { .leaseGone($0.id) }
+    (swarmTable[number], scopes[number], swarmsChanged) = (nil, nil, revision + 1)
+    dropMessages(to: number)
+    for var other in swarms {
+      other.peerings.removeAll { $0.other == number }
+      other.loans.removeAll { $0.borrower == number }
+      store(other)
+    }
+    return true
+  }
+
+  private func mayHost(_ node: NodeID) -> Bool {
+    member(node).map { $0.role == .voter || $0.role == .learner } ?? true
+  }
+}
+
+extension SwarmRecord {
+  /// Whether autoscaling is on and its cooldown is over.
+  package func mayScale(at now: UInt64) -> Bool {
+    settings[.autoscale] == 1
+      && (scaledMilliseconds == 0
+        || now >= scaledMilliseconds + settings[.scaleCooldownSeconds] * 1_000)
+  }
+
+  fileprivate var isDrained: Bool {
+    drainingMilliseconds != nil && hosts.allSatisfy { $0.hasConfirmed || $0.state != .active }
+  }
+
+  fileprivate mutating func update(_ changes: [SwarmOptionValue]) throws(SwarmRefusal) {
+    settings.apply(changes)
+    guard settings.isValid else { throw .invalidSettings }
+    if settings[.autoscale] == 0 || changes.contains(where: { $0.option == .memoryBytes }) {
+      scale.memoryBytes = 0
+    }
+    scale = clamped(scale)
+  }
+
+  fileprivate mutating func set(_ peering: Peering, with other: SwarmRecord) throws(SwarmRefusal) {
+    guard other.number != number,
+      peering.send.allSatisfy({ $0.isAllowed(from: settings, to: other.settings) }),
+      peering.accept.allSatisfy({ $0.isAllowed(from: other.settings, to: settings) })
+    else { throw .isolation }
+    peerings.removeAll { $0.other == peering.other }
+    if !peering.send.isEmpty || !peering.accept.isEmpty { peerings.append(peering) }
+    peerings.sort { $0.other < $1.other }
+  }
+
+  fileprivate mutating func beginVersion(_ revision: UInt64) {
+    version = revision
+    for index in hosts.indices { hosts[index].hasConfirmed = false }
+  }
+
+  /// Begins a change, or reverses the one under way; quorums then stay joint.
+  fileprivate mutating func change(
+    _ node: NodeID, _ change: SwarmCommand.HostChange, at revision: UInt64
+  ) throws(SwarmRefusal) {
+    guard drainingMilliseconds == nil else { throw .terminating }
+    let old = host(node)
+    let state: SwarmReplica.State? =
+      switch (change, old?.state) {
+      case (.add, nil): .joining
+      case (.add, .leaving), (.add, .evicting): .promoting
+      case (.add, let state): state
+      case (_, nil), (_, .joining): nil
+      case (.evict, _), (_, .evicting): .evicting
+      case (.remove, _): .leaving
+      }
+    guard state != old?.state else { return }
+    guard changingHost?.node ?? node == node else { throw .hostsChanging }
+    guard activeHosts != [node] else { throw .lastHost }
+    hosts.removeAll { $0.node == node }
+    if let state {
+      hosts.append(SwarmReplica(node: node, state: state, since: old?.since ?? revision))
+    }
+    if !authors.contains(node) { authors = (authors + [node]).sorted() }
+    guard hosts.count <= SwarmGenesis.hostsMax, authors.count <= ControlLimits.membersMax else {
+      throw .tooManyHosts
+    }
+    beginVersion(revision)
+  }
+
+  /// Completes a change once the confirmations intersect every majority, old or new: then no write
+  /// can reach a quorum under an earlier version, and all that did are on a new majority.
+  fileprivate mutating func confirm(by node: NodeID, at revision: UInt64) {
+    guard let index = hosts.firstIndex(where: { $0.node == node }) else { return }
+    hosts[index].hasConfirmed = true
+    guard drainingMilliseconds == nil,
+      let subject = hosts.firstIndex(where: { $0.state != .active }),
+      hosts[subject].hasConfirmed || hosts[subject].state == .evicting
+    else { return }
+    let isCovered = voterSets.allSatisfy { voters in
+      2 * voters.count { host($0)?.hasConfirmed == true } >= voters.count
+    }
+    switch hosts[subject].state {
+    case .joining: hosts[subject].state = .promoting
+    case .promoting where isCovered: hosts[subject].state = .active
+    case .leaving where isCovered, .evicting where isCovered: hosts.remove(at: subject)
+    case .promoting, .active, .leaving, .evicting: return
+    }
+    beginVersion(revision)
+  }
+}

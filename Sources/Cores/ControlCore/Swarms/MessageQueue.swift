@@ -1,0 +1,188 @@
+internal import Primitives
+
+/// A message as its sender states it. Every node stores it, so content travels by reference.
+package struct MessageTerms: Hashable, Sendable {
+  /// The maximum size of a body.
+  package static let bodyBytesMax = 4_096
+  /// The highest priority, which is delivered first.
+  package static let priorityMax: UInt8 = 9
+
+  /// The target swarm.
+  package var target: SwarmNumber
+  /// The kind.
+  package var kind: PeeringKind
+  /// JSON text; the control state does not read it.
+  package var body: [UInt8]
+  /// The priority.
+  package var priority: UInt8 = 5
+  /// The TTL.
+  package var expiresSeconds: UInt32 = 3_600
+  /// The number of claims after which it is dead.
+  package var attemptsMax: UInt32 = 8
+  /// The duration of a `share`, or the interval at which a `sync` repeats.
+  package var periodSeconds: UInt32 = 0
+  /// The budget that a `share` lends.
+  package var amount = SwarmCapacity()
+
+  package init(to target: SwarmNumber, _ kind: PeeringKind, body: [UInt8]) {
+    self.target = target
+    self.kind = kind
+    self.body = body
+  }
+}
+
+/// A message in the cross-swarm queue.
+package struct QueuedMessage: Hashable, Sendable {
+  /// A stage of delivery. `delayed` is `queued` during a backoff.
+  package enum State: UInt8, CaseIterable, Sendable {
+    case queued, delayed, claimed, done, rejected, expired, dead
+  }
+
+  /// A way to end a claim.
+  package enum Verdict: UInt8, Sendable {
+    case ack, retry, reject
+  }
+
+  /// The maximum size of a result.
+  package static let resultBytesMax = 256
+  /// The maximum number of messages in one claim.
+  package static let claimMax: UInt32 = 100
+
+  /// The revision at which it was sent.
+  package let id: UInt64
+  /// The swarm that sent it.
+  package let source: SwarmNumber
+  /// The message.
+  package let terms: MessageTerms
+  /// The time at which it was sent.
+  package let sentMilliseconds: UInt64
+  /// Its stage.
+  package internal(set) var state = State.queued
+  /// The time at which it leaves that stage by itself.
+  package internal(set) var dueMilliseconds: UInt64
+  /// The number of claims.
+  package internal(set) var attempts: UInt32 = 0
+  /// The fencing token of the latest claim.
+  package internal(set) var token: UInt64 = 0
+  /// The text with which it was settled.
+  package internal(set) var result: [UInt8] = []
+
+  /// The time after which it is not delivered.
+  package var expiresMilliseconds: UInt64 {
+    sentMilliseconds + UInt64(terms.expiresSeconds) * 1_000
+  }
+  /// Whether it may still be delivered.
+  package var isOpen: Bool { state == .queued || state == .delayed || state == .claimed }
+  /// Its share of the queue's size, with room for a result so that settling never fails.
+  var byteCount: Int { terms.body.count + QueuedMessage.resultBytesMax + 96 }
+
+  mutating func finish(as end: State, at now: UInt64) {
+    (state, dueMilliseconds) = (end, now + 86_400_000)
+  }
+
+  mutating func backOff(at now: UInt64) {
+    guard attempts < terms.attemptsMax else { return finish(as: .dead, at: now) }
+    let pause = min(UInt64(500) << min(attempts, 10), 300_000)
+    (state, dueMilliseconds) = (.delayed, min(now + pause, expiresMilliseconds))
+  }
+}
+
+/// The messages between swarms, indexed so that no command scans them.
+package struct MessageQueue: Sendable {
+  /// An index of messages.
+  enum List: Comparable, Sendable {
+    case inbox(SwarmNumber)
+    case outbox(SwarmNumber)
+    case ready(SwarmNumber, kind: UInt8)
+    case claimed(token: UInt64)
+    case open
+    case finished
+  }
+
+  private struct Slot: Comparable, Sendable {
+    let list: List
+    let rank: UInt64
+    let id: UInt64
+
+    static func < (left: Slot, right: Slot) -> Bool {
+      (left.list, left.rank, left.id) < (right.list, right.rank, right.id)
+    }
+  }
+
+  private(set) var messages = ChunkedMap<UInt64, QueuedMessage>()
+  private var index = ChunkedMap<Slot, Void>()
+  private var openCounts = SortedMap<SwarmNumber, Int>()
+  private(set) var byteCount = 0
+  private(set) var openByteCount = 0
+
+  /// The message with an ID.
+  package internal(set) subscript(id: UInt64) -> QueuedMessage? {
+    get { messages[id] }
+    set {
+      if let old = messages[id] { account(for: old, -1) }
+      messages[id] = newValue
+      if let newValue { account(for: newValue, 1) }
+    }
+  }
+
+  private mutating func account(for message: QueuedMessage, _ sign: Int) {
+    let (terms, rank) = (message.terms, UInt64(MessageTerms.priorityMax - message.terms.priority))
+    var places: [(List, UInt64)] = [
+      (.inbox(terms.target), 0), (.outbox(message.source), 0),
+      (message.isOpen ? .open : .finished, message.dueMilliseconds),
+    ]
+    if message.state == .queued {
+      places.append((.ready(terms.target, kind: terms.kind.rawValue), rank))
+    }
+    if message.state == .claimed { places.append((.claimed(token: message.token), rank)) }
+    for (list, rank) in places {
+      index[Slot(list: list, rank: rank, id: message.id)] = sign > 0 ? () : nil
+    }
+    byteCount += sign * message.byteCount
+    guard message.isOpen else { return }
+    openByteCount += sign * message.byteCount
+    let count = openCount(for: terms.target) + sign
+    openCounts[terms.target] = count == 0 ? nil : count
+  }
+
+  func first(
+    _ limit: Int, of list: List, after id: UInt64 = 0,
+    where isWanted: (QueuedMessage) -> Bool = { _ in true }
+  ) -> [QueuedMessage] {
+    var found: [QueuedMessage] = []
+    for (slot, _) in index.entries(after: Slot(list: list, rank: 0, id: id)) {
+      guard slot.list == list, found.count < limit else { break }
+      if let message = messages[slot.id], isWanted(message) { found.append(message) }
+    }
+    return found
+  }
+
+  /// The message whose stage ends first.
+  var nextDue: QueuedMessage? {
+    (first(1, of: .open) + first(1, of: .finished)).min { $0.dueMilliseconds < $1.dueMilliseconds }
+  }
+
+  /// Returns the number of open messages to a swarm.
+  package func openCount(for target: SwarmNumber) -> Int { openCounts[target] ?? 0 }
+
+  /// Returns the messages that a claim would get: by priority, then by ID.
+  package func ready(for target: SwarmNumber, _ kinds: [PeeringKind], limit: Int) -> [QueuedMessage]
+  {
+    let all = kinds.flatMap { first(limit, of: .ready(target, kind: $0.rawValue)) }
+    return Array(
+      all.sorted { ($1.terms.priority, $0.id) < ($0.terms.priority, $1.id) }.prefix(limit))
+  }
+
+  /// Returns the messages that a claim still holds, in the same order.
+  package func claimed(with token: UInt64) -> [QueuedMessage] {
+    first(.max, of: .claimed(token: token))
+  }
+
+  /// Returns a page of a swarm's received or sent messages, by ID.
+  package func page(
+    of swarm: SwarmNumber, isInbox: Bool, after id: UInt64, limit: Int,
+    where isWanted: (QueuedMessage) -> Bool
+  ) -> [QueuedMessage] {
+    first(limit, of: isInbox ? .inbox(swarm) : .outbox(swarm), after: id, where: isWanted)
+  }
+}

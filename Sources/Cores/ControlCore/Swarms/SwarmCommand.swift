@@ -1,0 +1,96 @@
+package import Primitives
+package import Records
+
+/// A command about a swarm. Times are the proposer's, in milliseconds since 1970.
+package enum SwarmCommand: Hashable, Sendable {
+  /// A change of one host.
+  package enum HostChange: UInt8, Sendable {
+    case add, remove, evict
+  }
+
+  /// Changes settings.
+  case update([SwarmOptionValue])
+  /// Begins to add or remove a host.
+  case changeHost(NodeID, HostChange)
+  /// States that a host has done its part for a version: see `HostChangeWatch`.
+  case confirm(NodeID, version: UInt64)
+  /// Begins draining, or removes the swarm at once.
+  case terminate(isForced: Bool, at: UInt64)
+  /// Replaces the admin token.
+  case setAdminDigest(Digest)
+  /// Sets a peering; one without kinds is deleted.
+  case setPeering(Peering)
+  /// Takes a step of the autoscaler, unless the last one is within the cooldown.
+  case scale(SwarmCapacity, at: UInt64)
+  /// Sends a message, whose ID is the result's revision.
+  case enqueue(MessageTerms, at: UInt64)
+  /// Leases messages, whose fencing token is the result's revision.
+  case claim([PeeringKind], limit: UInt32, leaseSeconds: UInt32, at: UInt64)
+  /// Ends the lease of a message.
+  case settle(UInt64, token: UInt64, QueuedMessage.Verdict, result: [UInt8], at: UInt64)
+
+  /// The same command without its time, which differs between retries.
+  var timeless: SwarmCommand {
+    switch self {
+    case .update, .changeHost, .confirm, .setPeering, .scale, .setAdminDigest: self
+    case .terminate(let isForced, _): .terminate(isForced: isForced, at: 0)
+    case .enqueue(let terms, _): .enqueue(terms, at: 0)
+    case .claim(let kinds, let limit, let seconds, _):
+      .claim(kinds, limit: limit, leaseSeconds: seconds, at: 0)
+    case .settle(let id, let token, let verdict, let result, _):
+      .settle(id, token: token, verdict, result: result, at: 0)
+    }
+  }
+}
+
+/// Everything that a new swarm begins with.
+package struct SwarmPlan: Hashable, Sendable {
+  /// Its identity and first hosts.
+  package var genesis: SwarmGenesis
+  /// Its settings.
+  package var settings: SwarmSettings
+  /// The digest of its admin token.
+  package var adminDigest: Digest
+  /// Whether anybody may register and read, as in `main`.
+  package var isOpen: Bool
+
+  package init(
+    _ genesis: SwarmGenesis, _ settings: SwarmSettings, adminDigest: Digest, isOpen: Bool = false
+  ) {
+    self.genesis = genesis
+    self.settings = settings
+    self.adminDigest = adminDigest
+    self.isOpen = isOpen
+  }
+}
+
+/// The reason why a command about a swarm was refused.
+package enum SwarmRefusal: UInt8, Error {
+  case unknownSwarm, nameTaken, terminating, tooManySwarms, invalidSettings
+  case ineligibleHost, hostsChanging, lastHost, tooManyHosts, hostsSwarms
+  case isolation, queueFull, unknownMessage, claimLost, budgetLacking
+}
+
+extension ControlOperation {
+  /// Whether `inSwarm` takes the operation.
+  package var isScopable: Bool {
+    switch self {
+    case .setSetting(let setting, _): ControlSetting.ofSwarms.contains(setting)
+    case .asAgent, .expireLease, .setWebhook, .deleteWebhook, .noteWebhooks, .setSuspension: true
+    // open set: what agents may do, and nothing about the cluster
+    default: subjects != nil
+    }
+  }
+
+  /// The form by which a retry is recognized: without what each node chooses anew, and without the
+  /// agent, which a first attempt from before protocol version 7 lacks.
+  var retryForm: ControlOperation {
+    if case .swarm(let number, let command) = self { return .swarm(number, command.timeless) }
+    guard case .createSwarm(let plan) = self else { return unwrapped }
+    var form = SwarmPlan.blank
+    (form.genesis.name, form.isOpen) = (plan.genesis.name, plan.isOpen)
+    (form.settings, form.adminDigest) = (plan.settings, plan.adminDigest)
+    (form.settings[.memoryBytes], form.settings[.maxMemoryBytes]) = (0, 0)
+    return .createSwarm(form)
+  }
+}

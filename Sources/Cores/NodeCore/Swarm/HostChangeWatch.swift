@@ -1,0 +1,84 @@
+package import Records
+internal import GossipCore
+internal import BFTCore
+package import ControlCore
+
+/// One host's part in a change of a swarm's hosts.
+///
+/// Raft orders the change, but holds none of the data. So each host that learns of it fixes a goal,
+/// which is all that it holds, and confirms once a majority of the future hosts has that on disk.
+/// From then on its acknowledgements carry the new version and count toward no earlier quorum.
+package struct HostChangeWatch: Sendable {
+  /// What a host waits for before it confirms.
+  package enum Wait: String, Sendable {
+    case catchingUp = "it is catching up"
+    case replication = "its writes are not on a majority of the future hosts yet"
+    case validators = "the validator set has not changed yet"
+    case hiddenAnswers = "it holds commit-reveal answers to open questions"
+    case memories = "memories are being moved"
+  }
+
+  private var goal: (version: UInt64, frontier: Frontier)?
+
+  package init() {}
+
+  /// Returns what keeps this host from confirming the swarm's version; `nil` for nothing.
+  ///
+  /// `areMemoriesPlaced` says that it has the memories that it should, or has handed them over.
+  package mutating func wait(
+    for swarm: SwarmRecord, in machine: borrowing SwarmMachine, isCaughtUp: Bool,
+    areMemoriesPlaced: Bool, isInReach: (NodeID) -> Bool
+  ) -> Wait? {
+    guard let subject = swarm.changingHost else { return nil }
+    let (gossip, own) = (machine.gossip, machine.node)
+    let isSurvivor = subject.state == .evicting && swarm.activeHosts == [own]
+    guard isCaughtUp || isSurvivor, gossip.voters?.index == swarm.version else {
+      return .catchingUp
+    }
+    if subject.node == own, !areMemoriesPlaced { return .memories }
+    if subject.state == .joining { return nil }
+    var frontier =
+      goal.flatMap { $0.version == swarm.version ? $0.frontier : nil } ?? gossip.frontier
+    goal = (swarm.version, frontier)
+    if subject.node == own, subject.isLeaving {
+      guard machine.kept.isEmpty, machine.withheld.isEmpty else { return .hiddenAnswers }
+      guard machine.queue.isEmpty, machine.waiters.isEmpty else { return .replication }
+      frontier[gossip.ownLane] = gossip.head(of: gossip.ownLane)?.number ?? 0
+    }
+    let voters = swarm.nextVoters
+    for (lane, number) in frontier.entries where gossip.fault(of: lane) == nil {
+      let copies = voters.count {
+        ($0 == own ? gossip.synced(lane) : gossip.synced(lane, at: $0)) >= number
+      }
+      guard 2 * copies > voters.count else { return .replication }
+    }
+    guard let engine = machine.finality?.engine,
+      subject.isLeaving || swarm.genesis.followsHosts
+    else { return nil }
+    // A dead host can be evicted even if the validators cannot act without it.
+    let canFinalize = engine.validators.members.count(where: isInReach) >= engine.validators.quorum
+    if subject.state == .evicting, !canFinalize { return nil }
+    let validates = engine.validators.index(of: subject.node) != nil
+    return engine.areValidatorsSettled && validates != subject.isLeaving ? nil : .validators
+  }
+
+  /// Returns the change of validators that this host has yet to consent to. A host is added only
+  /// while it is promoted, so one that was expelled for equivocation stays out.
+  package static func consent(for swarm: SwarmRecord, in machine: borrowing SwarmMachine)
+    -> FinalityPlaneEvent?
+  {
+    guard swarm.genesis.followsHosts, machine.gossip.voters?.index == swarm.version,
+      let engine = machine.finality?.engine, engine.consentHindrance == nil
+    else { return nil }
+    let (own, validators) = (machine.node, engine.validators.members)
+    let removed = Array(
+      validators.filter { swarm.host($0)?.isLeaving ?? true }.prefix(min(1, validators.count - 1)))
+    let added = swarm.hosts.filter { $0.state == .promoting && !validators.contains($0.node) }.map(
+      \.node)
+    let isGiven = engine.proposedChanges.contains {
+      $0.added == added && $0.removed == removed && $0.consenting.contains(own)
+    }
+    return isGiven || added.isEmpty && removed.isEmpty
+      ? nil : .proposeChange(added: added, removed: removed)
+  }
+}

@@ -1,0 +1,49 @@
+package import Wire
+/// A swarm's session with one peer, over the connection that all swarms share.
+///
+/// Gossip and BFT exchange their state when a connection begins, but hosts open and close a swarm
+/// while the connection stays. So each side draws a nonce, and the session is up once the peer has
+/// echoed it. Greetings travel in order with gossip, so a hello never arrives before that.
+package struct SwarmLink: Sendable {
+  /// The message of the handshake.
+  package struct Greeting: Hashable, Sendable, WireCodable {
+    /// The sender's nonce; 0 when it has closed the swarm.
+    let nonce: UInt64
+    /// The receiver's nonce as the sender knows it.
+    let echo: UInt64
+
+    package func encode(into writer: inout WireWriter) {
+      writer.write(nonce)
+      writer.write(echo)
+    }
+  }
+
+  /// Whether frames flow.
+  package private(set) var isUp = false
+  private let own: UInt64
+  private var theirs: UInt64 = 0
+
+  /// Begins a handshake with a fresh nonce; with 0, `greeting` ends the session.
+  package init(nonce: UInt64) { own = nonce }
+
+  /// The greeting to send.
+  package var greeting: Greeting { Greeting(nonce: own, echo: theirs) }
+
+  /// Takes a greeting. If the peer has a new nonce, the former session has ended, and `greeting`
+  /// is to be sent before anything else.
+  package mutating func receive(_ greeting: Greeting) -> (
+    hasEnded: Bool, mustReply: Bool, hasBegun: Bool
+  ) {
+    let (wasUp, isNew) = (isUp, greeting.nonce != theirs)
+    theirs = greeting.nonce
+    isUp = theirs != 0 && greeting.echo == own
+    return (wasUp && (isNew || !isUp), isNew && theirs != 0, isUp && (isNew || !wasUp))
+  }
+}
+
+extension SwarmLink.Greeting {
+  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    nonce = try cursor.readUInt64(span)
+    echo = try cursor.readUInt64(span)
+  }
+}

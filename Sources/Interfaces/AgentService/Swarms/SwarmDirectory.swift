@@ -1,0 +1,134 @@
+package import Wire
+package import Records
+package import ServiceKit
+package import ControlCore
+internal import Primitives
+
+/// The swarms of a cluster as one node reaches them; called as `ClockBackend` is.
+package protocol SwarmDirectory: AnyObject {
+  /// The control state of the whole cluster. A copy that is kept makes its changes slower.
+  var controlState: ControlState { get }
+  /// The RAM of this node.
+  var hostMemoryBytes: UInt64 { get }
+  /// Returns the JSON document against which a swarm's proofs and backups are verified.
+  func genesis(of swarm: SwarmRecord) -> [UInt8]
+  /// Asks a swarm's hosts for their reports; those that do not respond within a second are missing.
+  func reports(
+    on swarm: SwarmRecord, withHistory: Bool, completion: @escaping ([NodeID: HostReport]) -> Void)
+  /// Fetches what a message refers to from a host of its source; `nil` if none can give it.
+  func content(
+    of message: QueuedMessage, after key: String, completion: @escaping ([UInt8]?) -> Void)
+}
+
+/// The resources that a swarm uses at one host.
+package struct SwarmUsage: Hashable, Sendable {
+  /// The time of the measurement.
+  package var milliseconds: UInt64 = 0
+  /// Agents that are registered and not suspended.
+  package var agents: UInt64 = 0
+  /// The estimated memory.
+  package var memoryBytes: UInt64 = 0
+  /// The size of the swarm's directory.
+  package var diskBytes: UInt64 = 0
+  /// Questions that take answers.
+  package var openQuestions: UInt64 = 0
+  /// Open questions below `minimumAnswers`, and open messages.
+  package var backlog: UInt64 = 0
+  /// The workers of pools that report to this host.
+  package var workers: UInt64 = 0
+  /// Those of them that are busy.
+  package var busyWorkers: UInt64 = 0
+
+  package init() {}
+
+  fileprivate static var fields: [WritableKeyPath<SwarmUsage, UInt64>] {
+    [
+      \.milliseconds, \.agents, \.memoryBytes, \.diskBytes, \.openQuestions, \.backlog, \.workers,
+      \.busyWorkers,
+    ]
+  }
+}
+
+extension SwarmUsage: DescribedObject {
+  package static var title: String? { "SwarmUsage" }
+  package static let properties: [Property<SwarmUsage>] = [
+    Property("at") { Timestamp($0.milliseconds) },
+    Property("agents", note: "Registered agents that are not suspended.") { $0.agents },
+    Property("memoryBytes", note: "An estimate from the swarm's contents.") { $0.memoryBytes },
+    Property("diskBytes") { $0.diskBytes }, Property("openQuestions") { $0.openQuestions },
+    Property("backlog", note: "Open questions below minimumAnswers, plus open messages.") {
+      $0.backlog
+    },
+    Property("workers") { $0.workers }, Property("busyWorkers") { $0.busyWorkers },
+  ]
+}
+
+/// One host's account of a swarm.
+package struct HostReport: Hashable, Sendable {
+  /// The samples of one day, at intervals of 30 s.
+  package static let historyMax = 2_880
+  private static let reasonsMax = 32
+
+  /// Whether the host serves the swarm.
+  package var isReady = false
+  /// Whether the host validates its blocks.
+  package var isValidator = false
+  /// The number of validators that finality needs.
+  package var validatorQuorum: UInt64 = 0
+  /// How long writes have been waiting for finality.
+  package var finalAgeSeconds: UInt64 = 0
+  /// How long writes have been waiting for a backup; `nil` without scheduled backups.
+  package var backupAgeSeconds: UInt64?
+  /// Whether backups are copied off the host.
+  package var copiesBackups = false
+  /// The host's free memory.
+  package var freeBytes: UInt64 = 0
+  /// The host's troubles with the swarm.
+  package var reasons: [String] = []
+  /// The present usage.
+  package var usage = SwarmUsage()
+  /// Earlier usage, oldest first.
+  package var history: [SwarmUsage] = []
+
+  package init() {}
+}
+
+extension HostReport: WireCodable {
+  package func encode(into writer: inout WireWriter) {
+    for flag in [isReady, isValidator, copiesBackups] { writer.write(UInt8(flag ? 1 : 0)) }
+    for number in [
+      validatorQuorum, finalAgeSeconds, backupAgeSeconds.map { $0 + 1 } ?? 0, freeBytes,
+    ] { writer.writeVariable(number) }
+    writer.writeVariable(UInt64(min(reasons.count, HostReport.reasonsMax)))
+    for reason in reasons.prefix(HostReport.reasonsMax) {
+      writer.writeText(String(reason.unicodeScalars.prefix(512)))
+    }
+    writer.writeVariable(UInt64(history.count))
+    for sample in history + [usage] {
+      for field in SwarmUsage.fields { writer.writeVariable(sample[keyPath: field]) }
+    }
+  }
+
+  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    // Bounded, so that sums, percentages and dates cannot overflow.
+    let limit: UInt64 = 1 << 47
+    isReady = try cursor.readUInt8(span) == 1
+    isValidator = try cursor.readUInt8(span) == 1
+    copiesBackups = try cursor.readUInt8(span) == 1
+    validatorQuorum = try cursor.readVariable(span, limit: limit)
+    finalAgeSeconds = try cursor.readVariable(span, limit: limit)
+    let age = try cursor.readVariable(span, limit: limit)
+    backupAgeSeconds = age == 0 ? nil : age - 1
+    freeBytes = try cursor.readVariable(span)
+    for _ in 0..<(try cursor.readCount(span, limit: HostReport.reasonsMax)) {
+      reasons.append(try cursor.readText(span, limit: 2_048))
+    }
+    for _ in 0...(try cursor.readCount(span, limit: HostReport.historyMax)) {
+      for field in SwarmUsage.fields {
+        usage[keyPath: field] = try cursor.readVariable(span, limit: limit)
+      }
+      history.append(usage)
+    }
+    history.removeLast()
+  }
+}

@@ -1,0 +1,64 @@
+internal import Configuration
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+internal import LoadKit
+internal import Simulator
+
+/// Swarms besides `main` in `drill operations`.
+extension DrillOperator {
+  /// Runs an episode. One that keeps the members runs beside a swarm, which must lose nothing.
+  func runBesideSwarm(_ episode: OperationsPlan.Episode) throws {
+    guard [.rollingRestart, .diskReplacement, .leaderTransfer].contains(episode.procedure) else {
+      return try run(episode)
+    }
+    try withSwarm(on: Array(roster.members.prefix(4))) { _ in try run(episode) }
+  }
+
+  /// Replaces every host of a swarm under load, and kills a host during each replacement.
+  func moveSwarm() throws {
+    let members = roster.members
+    let count = min(members.count - 1, 3)
+    try withSwarm(on: Array(members.prefix(count))) { swarm in
+      for place in 0..<count {
+        let (old, new) = (members[place], members[(place + count) % members.count])
+        try changeHost("PUT", new, of: swarm, killing: place == 0 ? new : nil)
+        try changeHost(
+          "DELETE", old, of: swarm, killing: place == 0 ? nil : members[place + place % 2])
+      }
+    }
+  }
+
+  private func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int?)
+    throws
+  {
+    _ = try ask("a change of hosts") { try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)") }
+    if let victim {
+      try cluster.kill(victim + 1)
+      try cluster.start([victim + 1])
+    }
+    try ask("the end of a change of hosts") { client in
+      guard
+        try client.get(swarm.path)["hosts"]?.array?.allSatisfy({ $0["state"] == "active" }) == true
+      else { throw WorkFailure(try client.text("\(swarm.path)/health")) }
+    }
+  }
+
+  /// Creates a swarm, loads it while `body` runs, reads everything back, and terminates it.
+  private func withSwarm(on hosts: [Int], _ body: (TrialSwarm) throws -> Void) throws {
+    let swarm = try TrialSwarm(
+      "drill", ["hosts": .strings(hosts.map { self[$0].id })], by: client(of: hosts[0]),
+      at: roster.members.map { self[$0].api })
+    let writes = SwarmWrites(swarm)
+    try writes.during { try body(swarm) }
+    try writes.verify()
+    try SwarmWrites(swarm, level: "final").write(through: 0)
+    _ = try client(of: hosts[0]).send("DELETE", "\(swarm.path)?force=true", persistence: .patient)
+    try retry("the swarm's files to be in the trash") {
+      for node in roster.members
+      where !Files.namesIfReadable(in: "\(self[node].dir)/data/swarms").isEmpty {
+        throw WorkFailure("node \(node + 1) still has them")
+      }
+    }
+  }
+}

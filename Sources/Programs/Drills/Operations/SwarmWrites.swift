@@ -1,0 +1,64 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+internal import LoadKit
+
+/// The questions, memories and keys that a swarm has acknowledged.
+struct SwarmWrites: Sendable {
+  let swarm: TrialSwarm
+  let level: String
+  /// The paths at which they are read, and a text that each must show.
+  private let written = Monitor<[(path: String, text: String)]>([])
+
+  init(_ swarm: TrialSwarm, level: String = "quorum") {
+    self.swarm = swarm
+    self.level = level
+  }
+
+  var count: Int { written.read(\.count) }
+
+  /// Writes one of each through a node.
+  func write(through node: Int) throws {
+    let (client, text) = (swarm.client(at: node), APIClient.freshKey())
+    for list in ["questions", "memories"] {
+      let id = try client.post(
+        "/v1/\(list)?consistency=\(level)", ["text": .string(text)]
+      ).id(of: list)
+      written.update { $0.append(("/v1/\(list)/\(id)", text)) }
+    }
+    _ = try client.send("PUT", "/v1/kv/\(text)", ["value": .string(text)], key: text)
+    written.update { $0.append(("/v1/kv/\(text)", text)) }
+  }
+
+  /// Writes through all nodes in turn while `body` runs, and once more afterwards.
+  func during(_ body: () throws -> Void) throws {
+    try write(through: 0)
+    let isOver = Monitor(false)
+    let writer = WorkerThread {
+      for node in 0... {
+        // A write that fails during a fault was not promised.
+        try? write(through: node)
+        if isOver.wait(nanoseconds: 30_000_000, { $0 ? true : nil }) != nil { return }
+      }
+    }
+    let result = Result(catching: body)
+    isOver.update { $0 = true }
+    writer.join()
+    try result.get()
+    try write(through: 1)
+  }
+
+  /// Reads everything back, through the nodes in turn.
+  func verify() throws {
+    let clients = swarm.endpoints.indices.map(swarm.client)
+    for (index, (path, text)) in written.value.enumerated() {
+      do {
+        guard try clients[index % clients.count].text(path).contains(text) else {
+          throw WorkFailure("its content differs")
+        }
+      } catch {
+        throw WorkFailure("\(path) of the swarm \(swarm.name) was acknowledged: \(error)")
+      }
+    }
+  }
+}

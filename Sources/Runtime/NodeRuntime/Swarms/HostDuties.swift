@@ -1,0 +1,235 @@
+internal import Configuration
+internal import CoreKit
+internal import AgentAPI
+internal import BFTCore
+internal import SwarmState
+internal import JSONText
+internal import ServiceKit
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+internal import AgentService
+
+/// The periodic work of a host for one swarm: measuring, host changes and draining. The first
+/// reachable host also runs the autoscaler, reports health to peers, and copies records.
+final class HostDuties {
+  private static let samplePeriod = TimeSpan.seconds(30)
+  private static let syncLeaseSeconds: UInt32 = 120
+
+  private enum Task { case measuring, confirming, assessing, syncing }
+
+  private unowned let tenant: HostedSwarm
+  /// The version whose confirmation this host has proposed.
+  private(set) var confirmedVersion: UInt64?
+  private var running: Set<Task> = []
+  private var change = HostChangeWatch()
+  private var wait: HostChangeWatch.Wait?
+  private var measured: (operations: Int, at: Instant, milliseconds: UInt64)?
+  private var history: [SwarmUsage] = []
+  private var sampleDue = Instant.origin
+  private var countDue = Instant.origin
+  private var assessedAt: Instant
+  private var autoscaler = Autoscaler()
+  private var status: String?
+
+  init(of tenant: HostedSwarm) {
+    self.tenant = tenant
+    assessedAt = tenant.node.moment.instant
+  }
+
+  private var swarm: SwarmHost { tenant.swarm }
+  private var record: SwarmRecord { tenant.record }
+  private var now: Instant { tenant.node.moment.instant }
+
+  func perform(_ service: AgentService) {
+    guard let budget = service.budget else { return }
+    measure(budget)
+    wait = nil
+    if let event = swarm.ask({ [record] in HostChangeWatch.consent(for: record, in: $0) }) {
+      swarm.step(.finality(event))
+    }
+    if tenant.replica?.hasConfirmed == false, !running.contains(.confirming) {
+      if let start = record.drainingMilliseconds {
+        drain(since: start, budget)
+      } else {
+        followHostChange()
+      }
+    }
+    guard record.activeHosts.first(where: tenant.peers.isInReach) == tenant.configuration.node
+    else {
+      (autoscaler, status) = (Autoscaler(), nil)
+      return
+    }
+    assess()
+    sync(service)
+  }
+
+  private func order(_ command: SwarmCommand, ending task: Task? = nil) {
+    tenant.fleet.order(.swarm(record.number, command)) { [self] _ in
+      if let task { running.remove(task) }
+    }
+  }
+
+  // MARK: Usage
+
+  /// Measures once a second while something changes, and otherwise once per sample.
+  private func measure(_ budget: SwarmBudget) {
+    let operations = swarm.ask { $0.tables.counts.operations }
+    let isChanging =
+      operations != measured?.operations || record.drainingMilliseconds != nil
+      || record.settings[.autoscale] == 1
+    guard now >= sampleDue || isChanging && now >= (measured?.at ?? .origin) + .seconds(1),
+      running.insert(.measuring).inserted
+    else { return }
+    let (start, setup) = ((operations, now, tenant.wallMilliseconds), swarm.setup)
+    swarm.compute { _ in
+      setup.fileBytes
+    } completion: { [self] result in
+      if case .success(let bytes) = result { budget.fileBytes = bytes }
+      // Counting takes time on the loop, so it is the rarer the more questions are open.
+      guard now >= min(countDue, sampleDue) else {
+        running.remove(.measuring)
+        measured?.at = now
+        return
+      }
+      budget.countQuestions { [self] in
+        countDue = now + .milliseconds(10 * budget.usage.openQuestions)
+        running.remove(.measuring)
+        measured = start
+        guard now >= sampleDue else { return }
+        sampleDue = now + HostDuties.samplePeriod
+        history = history.suffix(HostReport.historyMax - 1) + [budget.usage]
+      }
+    }
+  }
+
+  func report(withHistory: Bool) -> HostReport {
+    var report = HostReport()
+    guard swarm.isOpen, let budget = tenant.api?.service.budget,
+      let finality = swarm.machine.finality
+    else {
+      report.reasons = [tenant.failure?.reason ?? "it is opening or repairing its files"]
+      return report
+    }
+    tenant.lookForTroubles()
+    report.isReady =
+      tenant.troubles.hindrances.isEmpty && !tenant.troubles.contains { $0.trouble == .catchingUp }
+    (report.isValidator, report.validatorQuorum) = (
+      finality.engine.isValidator, UInt64(finality.engine.validators.quorum)
+    )
+    report.finalAgeSeconds = now.since(finality.waitingSince ?? now).nanoseconds / 1_000_000_000
+    report.backupAgeSeconds = swarm.backupAgeSeconds
+    report.copiesBackups = tenant.configuration.settings.backup?.command != nil
+    report.freeBytes = ProcessUsage.freeBytes
+    // A new swarm has no memories to be behind with.
+    let isNew = swarm.ask { $0.tables.counts.agents == 0 }
+    report.reasons = tenant.troubles.filter { !isNew || $0.trouble != .memoriesBehind }.map(
+      \.reason)
+    if let wait {
+      let remedy =
+        wait == .validators && !record.genesis.followsHosts
+        ? "; run 'swarmoracle validators change --swarm \(record.name)'" : ""
+      report.reasons.append("the host change is waiting: \(wait.rawValue)\(remedy)")
+    }
+    (report.usage, report.history) = (budget.usage, withHistory ? history : [])
+    return report
+  }
+
+  // MARK: Confirmations
+
+  private func followHostChange() {
+    guard record.changingHost != nil else { return }
+    let (record, isCaughtUp, arePlaced) = (
+      record, tenant.catchUp.isCaughtUp, swarm.areMemoriesPlaced
+    )
+    let reachable = record.hosts.map(\.node).filter(tenant.peers.isInReach)
+    wait = swarm.ask {
+      change.wait(
+        for: record, in: $0, isCaughtUp: isCaughtUp, areMemoriesPlaced: arePlaced,
+        isInReach: reachable.contains)
+    }
+    if wait == nil { confirm() }
+  }
+
+  private func drain(since start: UInt64, _ budget: SwarmBudget) {
+    let isQuiet = measured?.milliseconds ?? 0 > start && budget.usage.openQuestions == 0
+    guard isQuiet || tenant.wallMilliseconds >= start + SwarmRecord.questionGraceMilliseconds else {
+      return
+    }
+    guard swarm.backupAgeSeconds != nil else { return confirm() }
+    running.insert(.confirming)
+    // A failure is logged, and the files remain in the trash.
+    swarm.backUp(BackupOrder()) { [self] _ in confirm() }
+  }
+
+  private func confirm() {
+    running.insert(.confirming)
+    confirmedVersion = record.version
+    order(.confirm(tenant.configuration.node, version: record.version), ending: .confirming)
+  }
+
+  // MARK: The first host
+
+  private func assess() {
+    let listeners = record.peerings.filter { $0.send.contains(.notify) }
+    guard record.settings[.autoscale] == 1 || !listeners.isEmpty,
+      now >= assessedAt + .seconds(record.settings[.scaleIntervalSeconds]),
+      running.insert(.assessing).inserted
+    else { return }
+    assessedAt = now
+    tenant.fleet.reports(on: record, withHistory: false) { [self] reports in
+      running.remove(.assessing)
+      let health = SwarmHealth(record, reports, in: tenant.fleet.controlState, members: [])
+      let time = tenant.wallMilliseconds
+      if let scale = autoscaler.step(record, health.sample, at: time) {
+        order(.scale(scale, at: time))
+      }
+      defer { status = health.status }
+      guard health.status != status ?? "healthy" else { return }
+      let body: JSONValue = ["event": "health", "status": .string(health.status)]
+      for peering in listeners {
+        order(.enqueue(MessageTerms(to: peering.other, .notify, body: body.compact), at: time))
+      }
+    }
+  }
+
+  private func sync(_ service: AgentService) {
+    guard !record.peerings.isEmpty, tenant.catchUp.isCaughtUp,
+      !tenant.fleet.controlState.queue.ready(for: record.number, [.sync], limit: 1).isEmpty,
+      running.insert(.syncing).inserted
+    else { return }
+    let claim = SwarmCommand.claim(
+      [.sync], limit: 1, leaseSeconds: HostDuties.syncLeaseSeconds, at: tenant.wallMilliseconds)
+    tenant.fleet.order(.swarm(record.number, claim)) { [self] result in
+      guard let result, result.outcome == .swarmsChanged,
+        let message = tenant.fleet.controlState.queue.claimed(with: result.revision).first
+      else {
+        running.remove(.syncing)
+        return
+      }
+      Deferred.run({ [self] in settle(message, $0) }) { () throws(APIProblem) in
+        try SwarmExchange(service).copyRecords(
+          of: message, as: record.peering(with: message.source)?.agent)
+      }
+    }
+  }
+
+  private func settle(_ message: QueuedMessage, _ outcome: Result<Int, APIProblem>) {
+    var (verdict, text): (QueuedMessage.Verdict, String) =
+      switch outcome {
+      case .success(let count): (.ack, "\(count) records")
+      case .failure(let problem):
+        (
+          (429...504).contains(problem.kind.status) || problem.kind == .recordFull
+            ? .retry : .reject, problem.detail
+        )
+      }
+    while text.utf8.count > QueuedMessage.resultBytesMax { text.removeLast() }
+    order(
+      .settle(
+        message.id, token: message.token, verdict, result: Array(text.utf8),
+        at: tenant.wallMilliseconds), ending: .syncing)
+  }
+}

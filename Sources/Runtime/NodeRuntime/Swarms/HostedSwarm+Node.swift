@@ -1,0 +1,104 @@
+internal import Reactor
+internal import Crypto
+internal import ServiceKit
+internal import AgentService
+internal import ControlService
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+
+/// The node as the swarm sees it: the control plane is confined to the swarm's scope.
+extension HostedSwarm: SwarmNode {
+  var network: any PeerNetwork { peers }
+  var swarmRecord: SwarmRecord? { record }
+  var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
+  var fatal: String? { node.fatal }
+  var ledSince: Instant? { node.ledSince }
+  var wallMilliseconds: UInt64 { node.wallMilliseconds }
+  var version: String { node.version }
+  var members: [MemberStatus] { node.members }
+  var commandRules: UInt16 { node.commandRules }
+  var controlRevision: UInt64 { node.controlRevision }
+  var controlStatus: ControlStatus { node.controlStatus }
+
+  var status: NodeStatus {
+    var status = node.status(of: swarm)
+    status.peers.removeAll { record.host($0.node) == nil }
+    (status.voters, status.votersReachable) = (
+      record.activeHosts.count, record.activeHosts.count(where: peers.isInReach)
+    )
+    (status.isQuorumInReach, status.troubles) = (isQuorumInReach, troubles)
+    return status
+  }
+
+  func ask<Answer>(_ question: (borrowing NodeMachine) -> Answer) -> Answer { node.ask(question) }
+
+  func ask<Answer>(_ swarm: SwarmIndex, _ question: (borrowing SwarmMachine) -> Answer) -> Answer {
+    node.ask(swarm, question)
+  }
+
+  func step(_ event: consuming NodeEvent) { node.step(event) }
+
+  func close(_ swarm: SwarmIndex) -> [SwarmNotice] { node.close(swarm) }
+
+  func writeMetrics(into text: inout MetricsText) {
+    swarm.writeSwarmMetrics(into: &text)
+    swarm.waits.writeMetrics(into: &text)
+  }
+
+  func makeTicket(
+    _: TicketRequest, completion _: @escaping (Result<Ticketing, TicketFault>) -> Void
+  ) { preconditionFailure("a swarm's service has no endpoints of the cluster") }
+
+  func transferLeadership(to _: NodeID?) {
+    preconditionFailure("a swarm's service has no endpoints of the cluster")
+  }
+
+  // MARK: The scope
+
+  private var scope: ControlState { node.ask { [record] in $0.control.state.scope(record.number) } }
+
+  func isSuspended(_ agent: AgentID) -> Bool { scope.isSuspended(agent) }
+
+  func answer(_ query: ControlQuery) -> ControlAnswer { scope.answer(query) }
+
+  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
+    scope.events(after: revision, matching: filter, limit: limit)
+  }
+
+  func wakeControlWatch(at instant: Instant) { node.loop.arm(watchTimer, at: instant.nanoseconds) }
+
+  func request(
+    _ make: (ControlRequestID) -> ControlPlaneEvent, completion: @escaping (ControlReply) -> Void
+  ) {
+    var asked: ControlQuery?
+    node.request { id in
+      switch make(id) {
+      case .submit(_, let operation, let name, let deadline):
+        return .submit(id, scoped(operation), name: name.map(scoped), deadline: deadline)
+      case .read(_, let query, let level, let deadline):
+        // The read is only a barrier; the scope is read once it has passed.
+        asked = query
+        return .read(id, .settings, level, deadline: deadline)
+      // open set: nothing else has a reply
+      default: preconditionFailure("a request that is neither a command nor a read")
+      }
+    } completion: { [self] reply in
+      guard let asked, case .answer(_, let freshness) = reply else { return completion(reply) }
+      completion(.answer(answer(asked), freshness))
+    }
+  }
+
+  private func scoped(_ operation: ControlOperation) -> ControlOperation {
+    if case .swarm(record.number, _) = operation { return operation }
+    precondition(operation.isScopable, "a swarm's service ordered a command of the cluster")
+    return .inSwarm(record.number, operation)
+  }
+
+  /// Keeps equal idempotency keys of different swarms apart.
+  private func scoped(_ name: Identifier<ControlIdempotency>) -> Identifier<ControlIdempotency> {
+    Identifier(truncating: Blake2b.hash(swarm.setup.id.identifier.bytes + name.bytes, .idempotency))
+  }
+}

@@ -1,0 +1,41 @@
+internal import AgentService
+internal import Configuration
+internal import ControlCore
+internal import CoreKit
+internal import Glibc
+internal import Primitives
+
+/// The pacing of bulk writes in favor of a heavier swarm.
+///
+/// Hosts need no messages to share one rate: each pauses after the bulk data that it replicates,
+/// and they take turns by the cluster's clock, so that no two start at once.
+extension HostedSwarm {
+  /// A generous estimate of the time for which a byte occupies this machine.
+  private static let nanosecondsPerByte = 8_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
+  private static let pauseMax = TimeSpan.seconds(2)
+  /// The longest time for which one swarm's bulk write holds back those of the others.
+  private static let spacingMax = TimeSpan.milliseconds(100)
+  private static let turnMilliseconds: UInt64 = 23
+
+  func startBulk(bytes: Int) -> Bool {
+    let (hosts, length) = (record.activeHosts, HostedSwarm.turnMilliseconds)
+    let (turn, elapsed) = wallMilliseconds.quotientAndRemainder(dividingBy: length)
+    // The second half of a turn lets its write reach the next host.
+    guard node.moment.instant >= max(bulkDue, fleet.bulkDue), elapsed < length / 2,
+      hosts[Int(turn) % hosts.count] == configuration.node
+    else { return false }
+    noteWritten(bytes: bytes)
+    return true
+  }
+
+  func noteWritten(bytes: Int) {
+    guard bytes > WriteThrottle.bulkBytes,
+      case let ratio = fleet.busyWeight / record.settings.weight, ratio > 1
+    else { return }
+    let (now, cost) = (node.moment.instant, bytes * HostedSwarm.nanosecondsPerByte)
+    bulkDue = max(
+      bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost * ratio)), HostedSwarm.pauseMax))
+    fleet.bulkDue = max(
+      fleet.bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost)), HostedSwarm.spacingMax))
+  }
+}

@@ -1,0 +1,70 @@
+internal import Reactor
+internal import Wire
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+internal import QUICTransport
+
+/// The node's own requests about swarms, with their responses.
+final class PeerCalls {
+  /// Requests to one peer at a time; the transport keeps further streams for replication.
+  static let callsMax = 256
+
+  private unowned let links: PeerLinks
+  private var pending:
+    [RequestID: (member: NodeID, frame: ([UInt8]) -> Void, end: (Bool) -> Void)] = [:]
+  private var counts: [NodeID: Int] = [:]
+
+  init(_ links: PeerLinks) { self.links = links }
+
+  /// Sends a request about a swarm or message; `nil` if it cannot be sent. `end` hears whether the
+  /// response was complete.
+  func begin(
+    _ kind: RequestKind, _ number: UInt64, _ body: [UInt8], to member: NodeID,
+    frame: @escaping ([UInt8]) -> Void, end: @escaping (Bool) -> Void
+  ) -> RequestID? {
+    var writer = WireWriter(capacity: body.count + 16)
+    writer.write(kind.rawValue)
+    writer.writeVariable(number)
+    writer.writeRaw(body)
+    // Forwarded requests leave room for reports and content.
+    guard counts[member, default: 0] < PeerCalls.callsMax - (kind == .forward ? 64 : 0),
+      let id = links.request(writer.bytes, ofMember: member)
+    else { return nil }
+    pending[id] = (member, frame, end)
+    counts[member, default: 0] += 1
+    return id
+  }
+
+  /// The same for a whole response; `completion` is called later, with `nil` for none in time.
+  func call(
+    _ kind: RequestKind, _ number: UInt64, _ body: [UInt8], to member: NodeID,
+    within timeout: TimeSpan, completion: @escaping ([UInt8]?) -> Void
+  ) {
+    var (bytes, timer): ([UInt8], TimerToken?) = ([], nil)
+    let id = begin(kind, number, body, to: member) {
+      bytes += $0
+    } end: { [loop = links.loop] isComplete in
+      timer.map(loop.cancel)
+      completion(isComplete ? bytes : nil)
+    }
+    timer = links.loop.schedule(at: links.loop.now() + (id == nil ? 0 : timeout.nanoseconds)) {
+      [weak self] in
+      timer = nil
+      if let id { self?.cancel(id) } else { completion(nil) }
+    }
+  }
+
+  func cancel(_ id: RequestID) {
+    links.cancel(id)
+    end(id, isComplete: false)
+  }
+
+  func receive(_ frame: [UInt8], _ id: RequestID) { pending[id]?.frame(frame) }
+
+  func end(_ id: RequestID, isComplete: Bool) {
+    guard let call = pending.removeValue(forKey: id) else { return }
+    counts[call.member, default: 1] -= 1
+    call.end(isComplete)
+  }
+}

@@ -1,0 +1,231 @@
+internal import SwarmRuntime
+internal import AgentService
+internal import Reactor
+internal import ServiceKit
+internal import AgentAPI
+internal import ControlCore
+internal import HTTPServer
+internal import Primitives
+internal import QUICTransport
+internal import Records
+internal import Wire
+
+/// Carries a client's request to a host of its swarm, which authenticates and answers it.
+///
+/// A response is a head and pieces of the body, each in a frame that begins with a `Part`. Nothing
+/// of it touches the disk of the forwarding node.
+final class RequestForwarder {
+  /// The largest request that fits a frame; larger ones get 421.
+  static let bytesMax = (1 << 20) + (64 << 10)
+  /// Well below the transport's timeout for a silent request.
+  private static let keepAlive = TimeSpan.seconds(2)
+  private static let clientPeriod = TimeSpan.milliseconds(50)
+
+  fileprivate enum Part: UInt8 {
+    case keepAlive, declined, head, streamHead, body
+  }
+
+  private unowned let fleet: SwarmFleet
+  /// The requests of other nodes that are being served.
+  private(set) var serving: [RequestID: ForwardedResponse] = [:]
+  private lazy var timer = fleet.node.loop.makeTimer { [unowned self] in sendKeepAlives() }
+  /// The forwarded requests, each with a test of whether its client has left.
+  private var waiting: [RequestID: () -> Bool] = [:]
+  private lazy var clientTimer = fleet.node.loop.makeTimer { [unowned self] in checkClients() }
+
+  init(_ fleet: SwarmFleet) { self.fleet = fleet }
+
+  // MARK: At the client's node
+
+  func send(
+    _ request: HTTPRequest, to swarm: SwarmRecord, _ answers: Responder,
+    refuse: @escaping (APIProblem) -> Void
+  ) {
+    let bytes =
+      HTTPHead(
+        request.isHead ? "HEAD" : request.method.rawValue, request.target, request.headers.all
+      ).encoded + request.body
+    guard bytes.count <= RequestForwarder.bytesMax else {
+      return refuse(fleet.misdirection(for: swarm))
+    }
+    func attempt(_ hosts: ArraySlice<NodeID>) {
+      guard let host = hosts.first else {
+        return refuse(
+          APIProblem(
+            .notReady, "no host of \(swarm.name) can take the request; retry", pauseSeconds: 1))
+      }
+      send(bytes, swarm.number, to: host, answers) { mayHaveRun in
+        if !mayHaveRun || request.method == .get && !answers.hasLeft() {
+          return attempt(hosts.dropFirst())
+        }
+        refuse(
+          APIProblem(
+            .outcomeUnknown, "the swarm's host did not respond; retry with the same Idempotency-Key"
+          ))
+      }
+    }
+    attempt(fleet.reachableHosts(of: swarm)[...])
+  }
+
+  private func send(
+    _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ answers: Responder,
+    failed: @escaping (_ mayHaveRun: Bool) -> Void
+  ) {
+    var (response, sink, isDeclined): (HTTPResponse?, (any EventSink)?, Bool) = (nil, nil, false)
+    var id: RequestID?
+    id = fleet.calls.begin(.forward, number, bytes, to: host) { frame in
+      let (part, content) = (frame.first.flatMap(Part.init), Array(frame.dropFirst()))
+      switch part {
+      case .declined: isDeclined = true
+      case .keepAlive, nil: break
+      case .body: if let sink { sink.write(content) } else { response?.body += content }
+      case .head, .streamHead:
+        // Without a valid head there is no response.
+        guard response == nil, let head = try? HTTPHead(decoding: content),
+          let status = Int(head.first), (200...599).contains(status)
+        else { return }
+        response = HTTPResponse(
+          status: status, contentType: head.second.isEmpty ? nil : head.second, headers: head.fields
+        )
+        if part == .streamHead { sink = answers.stream(head.second, head.fields) }
+      }
+    } end: { [self] isComplete in
+      if let id { waiting[id] = nil }
+      if let sink { return isComplete ? sink.close() : sink.abandon() }
+      if let response, isComplete { answers.respond(response) } else { failed(!isDeclined) }
+    }
+    guard let id else { return failed(false) }
+    if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
+    waiting[id] = { sink.map { !$0.isOpen } ?? answers.hasLeft() }
+  }
+
+  /// Cancels the requests of clients that have left, so that they claim no message or lock.
+  private func checkClients() {
+    for (id, hasLeft) in waiting where hasLeft() { fleet.calls.cancel(id) }
+    if !waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
+  }
+
+  // MARK: At the host
+
+  func serve(_ bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
+    var cursor = WireCursor()
+    let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
+    guard let method = head.first == "HEAD" ? .get : HTTPMethod(rawValue: head.first),
+      let request = HTTPRequest(
+        method, head.second, headers: head.fields, body: Array(bytes[cursor.offset...]),
+        isHead: head.first == "HEAD")
+    else { throw .invalid("a malformed HTTP request") }
+    guard let api, !api.service.isStopping else {
+      return fleet.node.links.answer(id, [Part.declined.rawValue])
+    }
+    let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in serving[id] = nil }
+    if serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+    serving[id] = response
+    api.handle(
+      request,
+      Responder(
+        park: { true }, respond: response.respond, stream: response.stream,
+        hasLeft: { !response.isOpen }))
+  }
+
+  private func arm(_ timer: TimerToken, after delay: TimeSpan) {
+    fleet.node.loop.arm(timer, at: fleet.node.loop.now() + delay.nanoseconds)
+  }
+
+  private func sendKeepAlives() {
+    for response in serving.values { response.send(.keepAlive, []) }
+    if !serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+  }
+}
+
+/// The response to a forwarded request, on its way back.
+final class ForwardedResponse: EventSink {
+  private static let pieceBytes = 256 << 10
+
+  private(set) var isOpen = true
+  let pendingBytes = 0
+  var onClosed: ((HTTPStream.End) -> Void)?
+  var onDrained: (() -> Void)?
+  private let id: RequestID
+  private unowned let links: PeerLinks
+  private let onEnd: () -> Void
+
+  fileprivate init(_ id: RequestID, _ links: PeerLinks, onEnd: @escaping () -> Void) {
+    self.id = id
+    self.links = links
+    self.onEnd = onEnd
+  }
+
+  private static func pieces(_ bytes: [UInt8]) -> [[UInt8]] {
+    stride(from: 0, to: bytes.count, by: pieceBytes).map { Array(bytes[$0...].prefix(pieceBytes)) }
+  }
+
+  fileprivate func respond(_ response: HTTPResponse) {
+    let head = HTTPHead("\(response.status)", response.contentType ?? "", response.headers)
+    finish(
+      [[RequestForwarder.Part.head.rawValue] + head.encoded]
+        + ForwardedResponse.pieces(response.body).map { [RequestForwarder.Part.body.rawValue] + $0 }
+    )
+  }
+
+  fileprivate func stream(_ contentType: String, _ fields: [HTTPField]) -> any EventSink {
+    send(.streamHead, HTTPHead("200", contentType, fields).encoded)
+    return self
+  }
+
+  fileprivate func send(_ part: RequestForwarder.Part, _ bytes: [UInt8]) {
+    guard isOpen else { return }
+    let result = links.transport.respond(to: id, frame: [part.rawValue] + bytes, last: false)
+    if result == .notConnected || result == .full && part != .keepAlive { abandon() }
+  }
+
+  func write(_ bytes: [UInt8]) -> Bool {
+    for piece in ForwardedResponse.pieces(bytes) { send(.body, piece) }
+    return isOpen
+  }
+
+  func close() { finish([]) }
+
+  func abandon() { finish(nil) }
+
+  private func finish(_ frames: [[UInt8]]?) {
+    guard isOpen else { return }
+    isOpen = false
+    links.beginAnswer(id)
+    _ = frames.map { links.finishAnswer(id, $0) } ?? links.cancelAnswer(id)
+    onEnd()
+    links.loop.schedule(at: links.loop.now()) { [self] in
+      onClosed?(frames == nil ? .clientLeft : .finished)
+      (onClosed, onDrained) = (nil, nil)
+    }
+  }
+}
+
+/// A method and a target, or a status and a media type, with header fields.
+private struct HTTPHead: WireCodable {
+  let first: String
+  let second: String
+  var fields: [HTTPField] = []
+
+  init(_ first: String, _ second: String, _ fields: [HTTPField]) {
+    (self.first, self.second, self.fields) = (first, second, fields)
+  }
+
+  func encode(into writer: inout WireWriter) {
+    writer.writeVariable(UInt64(fields.count))
+    for text in [first, second] + fields.flatMap({ [$0.name, $0.value] }) { writer.writeText(text) }
+  }
+
+  init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    var texts: [String] = []
+    for _ in 0..<2 + 2 * (try cursor.readCount(span, limit: 1_024)) {
+      texts.append(try cursor.readText(span, limit: 1 << 17))
+    }
+    guard texts.allSatisfy({ $0.utf8.allSatisfy { $0 >= 0x20 || $0 == 0x09 } }) else {
+      throw .invalid("a control character in an HTTP head")
+    }
+    self.init(
+      texts[0], texts[1],
+      stride(from: 2, to: texts.count, by: 2).map { HTTPField(texts[$0], texts[$0 + 1]) })
+  }
+}

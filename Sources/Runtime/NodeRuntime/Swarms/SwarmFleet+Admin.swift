@@ -1,0 +1,117 @@
+internal import ControlService
+internal import Configuration
+internal import CoreKit
+internal import Platform
+internal import ServiceKit
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+
+/// What only the operator of this machine may do with the files of swarms.
+extension SwarmFleet {
+  /// The operations that a restore has under way at once.
+  private static let batchCount = 64
+
+  /// Deletes a swarm's files from the trash, and completes with the number of directories.
+  func purge(_ name: String, completion: @escaping (Result<Int, any Error>) -> Void) {
+    let isHosted = swarm(named: name) != nil
+    node.main.wait(for: .request, until: node.moment.instant + .seconds(10)) { [self] in
+      busy.contains { $0.dropLast(13) == name } ? nil : ()
+    } completion: { [self] _ in
+      offload(
+        { [files] in
+          let count = try files.emptyTrash { swarm, _ in swarm == name }
+          guard count > 0 || !isHosted else {
+            throw StartError("this node hosts \(name); terminate the swarm first")
+          }
+          return count
+        }, completion: completion)
+    }
+  }
+
+  /// Creates the swarm that was prepared in a directory. It opens only when its scope is complete,
+  /// so that no suspended agent gets in meanwhile. Completes with the number of operations.
+  func restore(
+    from directory: String, allowsCopy: Bool, completion: @escaping (Result<Int, any Error>) -> Void
+  ) {
+    offload {
+      try SwarmRestore(preparedIn: directory)
+    } completion: { [self] result in
+      do {
+        let restore = try result.get()
+        guard node.commandRules >= SwarmGenesis.firstRules else {
+          throw StartError("swarms are available only after all nodes are upgraded")
+        }
+        if !allowsCopy, let twin = controlState.swarms.first(where: restore.sharesTokens) {
+          throw StartError(
+            "the swarm \(twin.name) has the same tokens, which would be valid in both; "
+              + "terminate it, or pass --allow-copy with another name")
+        }
+        let name = restore.plan.genesis.directoryName
+        busy.insert(name)
+        create(restore) { [self] result in
+          busy.remove(name)
+          follow(always: true)
+          guard case .success = result else { return completion(result) }
+          node.main.wait(for: .request, until: node.moment.instant + .seconds(300)) { [self] in
+            swarm(named: restore.plan.genesis.name)?.servingAPI
+          } completion: {
+            completion(
+              $0 == nil
+                ? .failure(StartError("the swarm is not open yet; see swarm health")) : result)
+          }
+        }
+      } catch {
+        completion(.failure(error))
+      }
+    }
+  }
+
+  private func create(
+    _ restore: SwarmRestore, completion: @escaping (Result<Int, any Error>) -> Void
+  ) {
+    let unfinished = StartError(
+      "the restore was interrupted; run 'swarmoracle swarm terminate \(restore.plan.genesis.name) "
+        + "--force' if the swarm exists, and restore again")
+    order(.createSwarm(restore.plan)) { [self] result in
+      if case .refused(.swarm(let refusal))? = result?.outcome {
+        let problem = APIProblem(refusal)
+        return completion(
+          .failure(StartError("\(problem.kind.title.lowercased()): \(problem.detail)")))
+      }
+      guard let result, !result.isRefused else { return completion(.failure(unfinished)) }
+      order(restore.operations[...], in: result.revision) { [self] isComplete in
+        guard isComplete else { return completion(.failure(unfinished)) }
+        offload(
+          { [place = node.configuration.hosting(restore.plan.genesis)] in
+            try Files.makeDirectory(place.swarmsDirectory)
+            try SwarmFiles.mark(restore.data, place.genesis, since: result.revision)
+            try Files.move(restore.data, to: place.swarmDirectory)
+            return restore.operations.count
+          }, completion: completion)
+      }
+    }
+  }
+
+  private func order(
+    _ operations: ArraySlice<ControlOperation>, in number: SwarmNumber,
+    completion: @escaping (Bool) -> Void
+  ) {
+    let batch = operations.prefix(SwarmFleet.batchCount)
+    guard !batch.isEmpty else { return completion(true) }
+    var (missing, isComplete) = (batch.count, true)
+    for operation in batch {
+      order(.inSwarm(number, operation)) { [self] result in
+        (missing, isComplete) = (missing - 1, isComplete && result?.isRefused == false)
+        guard missing == 0 else { return }
+        if isComplete {
+          order(operations.dropFirst(batch.count), in: number, completion: completion)
+        } else {
+          completion(false)
+        }
+      }
+    }
+  }
+}

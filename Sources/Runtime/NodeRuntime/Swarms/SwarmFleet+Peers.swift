@@ -1,0 +1,180 @@
+internal import ControlService
+internal import Configuration
+internal import HTTPServer
+internal import ServiceKit
+internal import CoreKit
+internal import Wire
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+internal import AgentAPI
+internal import AgentService
+internal import QUICTransport
+
+/// What nodes ask each other about swarms.
+extension SwarmFleet: SwarmDirectory {
+  var controlState: ControlState { node.ask { $0.control.state } }
+  var hostMemoryBytes: UInt64 { ProcessUsage.memoryLimitBytes }
+
+  func genesis(of swarm: SwarmRecord) -> [UInt8] {
+    node.configuration.hosting(swarm.genesis).genesis.json
+  }
+
+  /// The connected hosts, those that are alive first. Each node starts at another one and keeps to
+  /// it, so that its clients read their own `local` writes.
+  func reachableHosts(of swarm: SwarmRecord) -> [NodeID] {
+    let own = node.configuration.node
+    let hosts = swarm.activeHosts.filter(node.links.isConnected).sorted {
+      $0.key.words.0 ^ own.key.words.0 < $1.key.words.0 ^ own.key.words.0
+    }
+    return hosts.filter(node.links.isInReach) + hosts.filter { !node.links.isInReach($0) }
+  }
+
+  func reports(
+    on swarm: SwarmRecord, withHistory: Bool, completion: @escaping ([NodeID: HostReport]) -> Void
+  ) {
+    var (found, missing) = ([NodeID: HostReport](), swarm.hosts.count)
+    for host in swarm.hosts.map(\.node) {
+      // The call to this node itself ends at once, without a response.
+      calls.call(.usage, swarm.number, [withHistory ? 1 : 0], to: host, within: .seconds(1)) {
+        [self] bytes in
+        // A report that cannot be decoded counts as none.
+        found[host] = bytes.flatMap { try? HostReport(decoding: $0) }
+        if host == node.configuration.node {
+          found[host] = report(on: swarm.number, withHistory: withHistory)
+        }
+        missing -= 1
+        if missing == 0 { completion(found) }
+      }
+    }
+  }
+
+  private func report(on number: SwarmNumber, withHistory: Bool) -> HostReport {
+    if let swarm = swarm(number) { return swarm.duties.report(withHistory: withHistory) }
+    var report = HostReport()
+    report.reasons = ["it has not opened the swarm yet"]
+    return report
+  }
+
+  func content(
+    of message: QueuedMessage, after key: String, completion: @escaping ([UInt8]?) -> Void
+  ) {
+    func ask(_ hosts: ArraySlice<NodeID>) {
+      guard let host = hosts.first else { return completion(nil) }
+      calls.call(.content, message.id, Array(key.utf8), to: host, within: .seconds(6)) {
+        if let bytes = $0 { completion(bytes) } else { ask(hosts.dropFirst()) }
+      }
+    }
+    readContent(of: message.id, after: key, for: node.configuration.node) { [self] bytes in
+      if let bytes { return completion(bytes) }
+      ask((controlState.swarm(message.source).map(reachableHosts) ?? [])[...])
+    }
+  }
+
+  /// Reads an open message's content for a host of its target, once this node has the message.
+  private func readContent(
+    of id: UInt64, after key: String, for member: NodeID, completion: @escaping ([UInt8]?) -> Void
+  ) {
+    node.request {
+      .read($0, .settings, .after(revision: id), deadline: node.moment.instant + .seconds(1))
+    } completion: { [self] _ in
+      let state = controlState
+      guard let message = state.queue[id], message.isOpen, state.permits(message),
+        state.swarm(message.terms.target)?.host(member) != nil,
+        let service = swarm(message.source)?.servingAPI?.service
+      else { return completion(nil) }
+      // Whatever went wrong, another host is asked.
+      Deferred.run({ completion(try? $0.get()) }) { () throws(APIProblem) in
+        try SwarmExchange(service).content(of: message, after: key)
+      }
+    }
+  }
+
+  /// Splits a frame, behind its first byte, into a number and the rest.
+  private static func split(_ frame: [UInt8]) throws(WireError) -> (UInt64, [UInt8]) {
+    var cursor = WireCursor()
+    _ = try cursor.readUInt8(frame.span.bytes)
+    return (try cursor.readVariable(frame.span.bytes), Array(frame[cursor.offset...]))
+  }
+
+  /// Passes an envelope to its swarm; that of a swarm which does not run here is dropped.
+  func receive(_ envelope: [UInt8], on channel: Channel, from peer: PeerIndex) {
+    do throws(WireError) {
+      let (number, frame) = try SwarmFleet.split(envelope)
+      try swarm(number)?.peers.receive(frame, on: channel, from: peer)
+    } catch {
+      node.links.refuseMessage(from: peer, "\(error)")
+    }
+  }
+
+  /// Serves a member's request of the kinds `scoped`, `forward`, `content` and `usage`.
+  func serve(_ kind: RequestKind, _ frame: [UInt8], _ id: RequestID, of member: NodeID)
+    throws(WireError)
+  {
+    let ((number, body), links) = (try SwarmFleet.split(frame), node.links)
+    if kind == .usage {
+      return links.answer(id, report(on: number, withHistory: body == [1]).encoded)
+    }
+    if kind == .forward { return try forwarder.serve(body, id, at: swarm(number)?.servingAPI) }
+    if kind == .content {
+      links.beginAnswer(id)
+      return readContent(of: number, after: String(decoding: body, as: UTF8.self), for: member) {
+        _ = $0.map { links.finishAnswer(id, [$0]) } ?? links.cancelAnswer(id)
+      }
+    }
+    guard let inner = body.first.flatMap(RequestKind.init(rawValue:)) else {
+      throw .invalid("a request of an unknown kind")
+    }
+    guard let swarm = swarm(number), swarm.record.host(member) != nil else {
+      return links.cancel(id)
+    }
+    try swarm.swarm.serve(inner, Array(body.dropFirst()), id, of: member)
+  }
+}
+
+extension SwarmFleet: SwarmRoutes {
+  func api(of name: String) throws(APIProblem) -> AgentAPI? {
+    guard let swarm = swarm(named: name) else { return nil }
+    guard !exceedsShare(swarm) else {
+      throw .overloaded(1, "the swarm has used its share of this node's connections")
+    }
+    return swarm.servingAPI
+  }
+
+  func locate(_ name: String, completion: @escaping (Result<SwarmRecord, APIProblem>) -> Void) {
+    if let swarm = controlState.swarm(named: name) {
+      return node.main.later { completion(.success(swarm)) }
+    }
+    node.request {
+      .read($0, .settings, .linearizable, deadline: node.moment.instant + .seconds(2))
+    } completion: { [self] reply in
+      if let swarm = controlState.swarm(named: name) { return completion(.success(swarm)) }
+      if case .answer = reply { return completion(.failure(APIProblem(SwarmRefusal.unknownSwarm))) }
+      completion(
+        .failure(
+          APIProblem(
+            .noLeader, "this node does not know the swarm, and cannot ask a Raft leader",
+            pauseSeconds: 1)))
+    }
+  }
+
+  func forward(
+    _ request: HTTPRequest, to swarm: SwarmRecord, _ answers: Responder,
+    refuse: @escaping (APIProblem) -> Void
+  ) {
+    forwarder.send(request, to: swarm, answers, refuse: refuse)
+  }
+
+  func misdirection(for swarm: SwarmRecord) -> APIProblem {
+    guard !swarm.activeHosts.contains(node.configuration.node) else {
+      return APIProblem(
+        .notReady, "the swarm is being opened or repaired at this node", pauseSeconds: 1)
+    }
+    let hosts = node.members.filter { swarm.activeHosts.contains($0.node) }.map(\.apiAddress)
+    return APIProblem(
+      .wrongNode, "this request cannot be forwarded; send it to \(hosts.joined(separator: " or "))"
+    ).with("hosts", hosts)
+  }
+}

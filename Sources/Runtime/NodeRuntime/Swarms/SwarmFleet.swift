@@ -1,0 +1,258 @@
+internal import ServiceKit
+internal import CoreKit
+internal import Configuration
+internal import Telemetry
+internal import Reactor
+internal import Platform
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+internal import AgentAPI
+internal import AgentService
+
+/// Keeps the swarms that run at this node in line with the control state.
+final class SwarmFleet {
+  /// The time for which a retired swarm's objects outlive it, which is longer than any request.
+  private static let retirement = TimeSpan.seconds(120)
+  private static let busySpan = TimeSpan.milliseconds(300)
+  private static let mainWeight = 16
+
+  unowned let node: NodeHost
+  let files: SwarmFiles
+  /// Makes a swarm's API over the node's listeners.
+  var makeAPI: (AgentService) -> AgentAPI = { AgentAPI($0) }
+  /// The API connections in use, and their limit.
+  var connections: () -> (used: Int, max: Int) = { (0, 1) }
+  private(set) var hosted: [HostedSwarm] = []
+  private var retired: [(swarm: HostedSwarm, until: Instant)] = []
+  private(set) lazy var calls = PeerCalls(node.links)
+  private(set) lazy var forwarder = RequestForwarder(self)
+  private var stored: [String: UInt64]
+  /// Directories that a thread is working on.
+  var busy: Set<String> = []
+  private var threads: [Int: WorkerThread] = [:]
+  private var threadCount = 0
+  private var followed: (revision: UInt64, isCurrent: Bool)?
+  private var isStopping = false
+  private var trashDue = Instant.origin
+  /// The last change to the lanes of each swarm, by index.
+  private var writtenAt: [SwarmIndex: Instant] = [:]
+  /// The time before which no paced bulk write of any swarm starts.
+  var bulkDue = Instant.origin
+  private lazy var timer = node.loop.makeTimer { [unowned self] in tick() }
+
+  init(of node: NodeHost) {
+    self.node = node
+    files = SwarmFiles(configuration: node.configuration)
+    stored = files.stored
+  }
+
+  func swarm(_ number: SwarmNumber) -> HostedSwarm? { hosted.first { $0.record.number == number } }
+
+  func swarm(named name: String) -> HostedSwarm? { hosted.first { $0.record.name == name } }
+
+  func noteWritten(bytes: Int, in index: SwarmIndex) {
+    writtenAt[index] = node.moment.instant
+    hosted.first { $0.index == index }?.noteWritten(bytes: bytes)
+  }
+
+  /// The greatest weight among the swarms that are being written to, through any node.
+  var busyWeight: Int {
+    let isBusy = { [self] in
+      writtenAt[$0].map { $0 + SwarmFleet.busySpan > node.moment.instant } ?? false
+    }
+    return isBusy(.main)
+      ? SwarmFleet.mainWeight
+      : hosted.filter { isBusy($0.index) }.map(\.record.settings.weight).max() ?? 0
+  }
+
+  /// How late a swarm's timers may fire: those of an idle one wait for the node's next wakeup.
+  func timerSlack(of swarm: SwarmHost, at now: Instant) -> TimeSpan {
+    let isIdle = swarm.waits.due == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
+    return isIdle ? .milliseconds(200) : .zero
+  }
+
+  /// The swarms for which it is not safe yet to take down another host.
+  var swarmsBehind: [String] {
+    let unsafeStates: [Trouble] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
+    return hosted.filter {
+      !$0.swarm.isOpen || !$0.catchUp.isCaughtUp
+        || $0.troubles.contains { unsafeStates.contains($0.trouble) }
+    }.map(\.record.name)
+  }
+
+  /// Whether the node is short of connections, and a swarm has more than its share by weight.
+  func exceedsShare(_ swarm: HostedSwarm) -> Bool {
+    let (used, limit) = connections()
+    guard 4 * used > 3 * limit else { return false }
+    let total = hosted.reduce(SwarmFleet.mainWeight) { $0 + $1.record.settings.weight }
+    return swarm.api?.connectionCount ?? 0 > limit * swarm.record.settings.weight / total
+  }
+
+  /// Orders a command; the result is `nil` if its outcome is unknown.
+  func order(_ operation: ControlOperation, completion: @escaping (ControlResult?) -> Void) {
+    node.request {
+      .submit($0, operation, name: nil, deadline: node.moment.instant + .seconds(10))
+    } completion: {
+      if case .result(let result) = $0 { completion(result) } else { completion(nil) }
+    }
+  }
+
+  /// Runs blocking work on a thread, and `completion` on the loop.
+  func offload<Value>(
+    _ work: @escaping @Sendable () throws -> Value,
+    completion: @escaping (Result<Value, any Error>) -> Void
+  ) where Value: Sendable {
+    threadCount += 1
+    let (key, handle, waits) = (threadCount, node.loop.handle, LoopBound(node.waits))
+    let late = Result<Value, any Error>.failure(StartError("the work has not ended"))
+    let wait = node.waits.begin(
+      .request, until: node.moment.instant + .seconds(30 * 86_400), late: late
+    ) { [self] in
+      threads[key] = nil
+      completion($0)
+    }
+    threads[key] = WorkerThread {
+      let result = Result(catching: work)
+      _ = handle.post { _ in waits.value?.end(wait, with: result) }
+    }
+  }
+
+  // MARK: Following the control state
+
+  /// Opens and retires swarms if the control state has changed, or if `always`.
+  func follow(always: Bool = false) {
+    let seen = node.ask {
+      (revision: $0.control.state.swarmsChanged, isCurrent: $0.control.hasBeenCurrent)
+    }
+    guard !isStopping, always || followed.map({ $0 != seen }) ?? true else { return }
+    followed = seen
+    let (state, own) = (controlState, node.configuration.node)
+    let wanted = state.swarms.filter { $0.host(own) != nil }
+    for swarm in hosted {
+      if let record = state.swarm(swarm.record.number), record.host(own) != nil {
+        swarm.follow(record)
+      } else {
+        retire(swarm)
+      }
+    }
+    for record in wanted where swarm(record.number) == nil {
+      let name = record.genesis.directoryName
+      // A node that replays its log passes through swarms that are long gone.
+      if !busy.contains(name), stored[name].map({ $0 <= state.revision }) ?? seen.isCurrent {
+        open(record)
+      }
+    }
+    for (name, since) in stored
+    where since <= state.revision && seen.isCurrent && !busy.contains(name) {
+      if !hosted.contains(where: { $0.directoryName == name }) { discard(name) }
+    }
+    tickSoon()
+  }
+
+  private func open(_ record: SwarmRecord) {
+    let taken = Set(node.swarms.map(\.index))
+    guard
+      let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: { !taken.contains($0) })
+    else { return }
+    do {
+      let swarm = try HostedSwarm(record, as: index, in: self)
+      stored[swarm.directoryName] = swarm.replica?.since
+      hosted.append(swarm)
+      node.swarms.append(swarm.swarm)
+      swarm.open()
+    } catch {
+      preconditionFailure("an empty core cannot be made: \(error)")
+    }
+  }
+
+  private func retire(_ swarm: HostedSwarm) {
+    hosted.removeAll { $0 === swarm }
+    retired.append((swarm, node.moment.instant + SwarmFleet.retirement))
+    work(on: swarm.directoryName, "a swarm is closed at this node", swarm.retire())
+  }
+
+  private func discard(_ name: String) {
+    stored[name] = nil
+    let isTerminated = !controlState.swarms.contains { $0.genesis.directoryName == name }
+    work(on: name, "a swarm's files are in the trash") { [files, now = node.wallMilliseconds] in
+      try files.discard(name, isTerminated: isTerminated, at: now)
+    }
+  }
+
+  private func work(
+    on name: String, _ message: StaticString, _ body: @escaping @Sendable () throws -> Void
+  ) {
+    busy.insert(name)
+    offload(body) { [self] result in
+      switch result {
+      case .success: node.logger.log(.info, message, ["directory": name])
+      case .failure(let error):
+        node.logger.log(.error, "cannot remove a swarm", ["directory": name, "reason": "\(error)"])
+      }
+      busy.remove(name)
+      follow(always: true)
+    }
+  }
+
+  // MARK: Time
+
+  func tickSoon() { if !isStopping { node.loop.arm(timer, at: node.loop.now() + 1) } }
+
+  private func tick() {
+    let now = node.moment.instant
+    for swarm in hosted { swarm.tick() }
+    while let (swarm, until) = retired.first, until <= now, !swarm.isInUse {
+      // An empty core was made for it before.
+      try? swarm.vacate()
+      swarm.swarm.leaveLoop()
+      node.loop.cancel(swarm.watchTimer)
+      node.swarms.removeAll { $0 === swarm.swarm }
+      retired.removeFirst()
+    }
+    if now >= trashDue { emptyTrash() }
+    let isSettling = hosted.contains {
+      $0.record.changingHost != nil || $0.troubles.contains { $0.trouble == .catchingUp }
+    }
+    let next =
+      hosted.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
+    node.loop.arm(timer, at: next.nanoseconds)
+  }
+
+  private func emptyTrash() {
+    trashDue = node.moment.instant + .seconds(3_600)
+    let (now, kept) = (
+      node.wallMilliseconds, UInt64(node.configuration.settings.trashDays) * 86_400_000
+    )
+    offload { [files] in
+      try files.emptyTrash { _, time in now - min(now, time) >= kept }
+    } completion: { [logger = node.logger] in
+      if case .failure(let error) = $0 {
+        logger.log(.warning, "cannot empty the trash", ["reason": "\(error)"])
+      }
+    }
+  }
+
+  /// Ends streams and webhooks, because the node is about to stop.
+  func quiesce() {
+    isStopping = true
+    node.loop.disarm(timer)
+    for swarm in hosted {
+      swarm.webhooks?.leave()
+      swarm.api?.endStreams()
+    }
+  }
+
+  /// Closes the swarms, and blocks until their threads have ended. One's failure is not the node's.
+  func stop() {
+    for swarm in hosted {
+      swarm.webhooks?.stop()
+      do { try swarm.swarm.stop() } catch {
+        swarm.logger.log(.error, "a swarm did not close", ["reason": "\(error)"])
+      }
+    }
+    for thread in threads.values { thread.join() }
+  }
+}

@@ -1,0 +1,189 @@
+internal import Crypto
+internal import Wire
+internal import CoreKit
+internal import ControlCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import SwarmRuntime
+internal import QUICTransport
+
+/// The node's connections as one swarm other than `main` uses them: only to its hosts, and with
+/// every frame in an envelope of the byte 0 and the swarm's number.
+final class SwarmNetwork: PeerNetwork {
+  /// The first byte of an envelope, and within one on the control channel, of a greeting.
+  static let tag: UInt8 = 0
+  private static let handshakeTimeout = TimeSpan.seconds(3)
+  private static let earlyFramesMax = 16
+
+  private struct Session {
+    var link: SwarmLink
+    let begun: Instant
+    /// BFT frames that have overtaken the peer's greeting.
+    var early: [[UInt8]] = []
+  }
+
+  private unowned let tenant: HostedSwarm
+  private let number: [UInt8]
+  private var sessions: [PeerIndex: Session] = [:]
+  /// The number of peers whose indexes the swarm's core knows.
+  private var introduced = 0
+  private var openedAt = Instant.origin
+  private var answering: Set<RequestID> = []
+
+  init(of tenant: HostedSwarm) {
+    self.tenant = tenant
+    var writer = WireWriter()
+    writer.writeVariable(tenant.record.number)
+    number = writer.bytes
+  }
+
+  private var links: PeerLinks { tenant.node.links }
+  private var swarm: SwarmHost { tenant.swarm }
+
+  // MARK: Sessions
+
+  /// Begins and ends sessions, so that there is one with each connected host while the swarm is
+  /// open.
+  func update() {
+    let (wanted, now) = (swarm.isOpen ? connectedPeers.map(\.index) : [], links.moment.instant)
+    for (peer, session) in sessions where !wanted.contains(peer) {
+      sessions[peer] = nil
+      if session.link.isUp { swarm.step(.disconnected(peer)) }
+      greet(peer, SwarmLink(nonce: 0))
+    }
+    for peer in wanted {
+      if let session = sessions[peer],
+        session.link.isUp || now < session.begun + SwarmNetwork.handshakeTimeout
+      {
+        continue
+      }
+      let link = SwarmLink(nonce: Entropy.digest().words.0 | 1)
+      sessions[peer] = Session(link: link, begun: now)
+      greet(peer, link)
+    }
+  }
+
+  /// Forgets the sessions of a core that has been replaced.
+  func reset() { (sessions, introduced, openedAt) = ([:], 0, links.moment.instant) }
+
+  func peerChanged(_ peer: PeerIndex, isConnected: Bool) {
+    if sessions.removeValue(forKey: peer)?.link.isUp == true { swarm.step(.disconnected(peer)) }
+    guard isHost(peer) else { return }
+    swarm.peerChanged(peer, isConnected: isConnected)
+    update()
+  }
+
+  func isUp(_ peer: PeerIndex) -> Bool { sessions[peer]?.link.isUp ?? false }
+
+  private func isHost(_ peer: PeerIndex) -> Bool {
+    tenant.record.host(links.peers[Int(peer.value)].node) != nil
+  }
+
+  private func greet(_ peer: PeerIndex, _ link: SwarmLink) {
+    links.send(wrap([SwarmNetwork.tag] + link.greeting.encoded), on: .control, to: peer)
+  }
+
+  private func wrap(_ frame: [UInt8]) -> [UInt8] { [SwarmNetwork.tag] + number + frame }
+
+  /// Processes the content of an envelope.
+  func receive(_ frame: [UInt8], on channel: Channel, from peer: PeerIndex) throws(WireError) {
+    if channel == .control, frame.first == SwarmNetwork.tag {
+      return take(try SwarmLink.Greeting(decoding: Array(frame.dropFirst())), from: peer)
+    }
+    guard isUp(peer) else {
+      if channel == .consensus, sessions[peer]?.early.count ?? 0 < SwarmNetwork.earlyFramesMax {
+        sessions[peer]?.early.append(frame)
+      }
+      return
+    }
+    switch channel {
+    // A slow swarm pulls later what it drops, so that it never pauses the shared stream.
+    case .bundles: if !arePaused { swarm.receiveBundle(frame, from: peer) }
+    case .control: swarm.receiveMessage(frame, from: peer)
+    case .consensus: swarm.receiveFinality(Array(frame.dropFirst()), from: peer)
+    }
+  }
+
+  private func take(_ greeting: SwarmLink.Greeting, from peer: PeerIndex) {
+    guard let step = sessions[peer]?.link.receive(greeting), let session = sessions[peer] else {
+      return
+    }
+    if step.hasEnded { swarm.step(.disconnected(peer)) }
+    if step.mustReply { greet(peer, session.link) }
+    guard step.hasBegun else { return }
+    // A core learns the peers in the order of their indexes.
+    for place in introduced..<max(introduced, Int(peer.value)) {
+      swarm.step(.connected(PeerIndex(UInt16(place)), links.peers[place].node))
+      swarm.step(.disconnected(PeerIndex(UInt16(place))))
+    }
+    introduced = max(introduced, Int(peer.value) + 1)
+    swarm.step(.connected(peer, links.peers[Int(peer.value)].node))
+    sessions[peer]?.early = []
+    for frame in session.early { swarm.receiveFinality(Array(frame.dropFirst()), from: peer) }
+  }
+
+  // MARK: PeerNetwork
+
+  var connectedPeers: [(index: PeerIndex, node: NodeID)] {
+    links.connectedPeers.filter { isHost($0.index) }
+  }
+  var changedAt: Instant {
+    max(
+      links.changedAt, openedAt, sessions.values.filter(\.link.isUp).map(\.begun).max() ?? .origin)
+  }
+  var arePaused: Bool { swarm.isBacklogged }
+
+  func isInReach(_ member: NodeID) -> Bool {
+    links.isInReach(member) && (links.index(of: member).map(isUp) ?? true)
+  }
+
+  func send(_ frame: [UInt8], on channel: Channel, to peer: PeerIndex) -> Bool {
+    !isUp(peer) || links.send(wrap(frame), on: channel, to: peer)
+  }
+
+  func push(_ bundle: [UInt8], to peer: PeerIndex) -> Bool {
+    !isUp(peer) || links.push(wrap(bundle), to: peer)
+  }
+
+  func agree(_ frame: [UInt8], with peer: PeerIndex) -> Bool {
+    !isUp(peer) || links.agree(wrap(frame), with: peer)
+  }
+
+  func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID? {
+    isHost(peer) ? links.request([RequestKind.scoped.rawValue] + number + frame, of: peer) : nil
+  }
+
+  func request(_ frame: [UInt8], ofMember member: NodeID) -> RequestID? {
+    links.index(of: member).flatMap { request(frame, of: $0) }
+  }
+
+  func cancel(_ id: RequestID) { links.cancel(id) }
+  func refuseRequest(_ id: RequestID, _ reason: String) { links.refuseRequest(id, reason) }
+  func answer(_ id: RequestID, _ frame: [UInt8]) { links.answer(id, frame) }
+
+  func beginAnswer(_ id: RequestID) {
+    links.beginAnswer(id)
+    answering.insert(id)
+  }
+
+  func finishAnswer(_ id: RequestID, _ frames: [[UInt8]]) -> Bool {
+    answering.remove(id)
+    return links.finishAnswer(id, frames)
+  }
+
+  func cancelAnswer(_ id: RequestID) -> Bool {
+    answering.remove(id)
+    return links.cancelAnswer(id)
+  }
+
+  /// Cancels the responses that the closed swarm will not complete.
+  func cancelAnswers() { for id in answering { _ = cancelAnswer(id) } }
+
+  func refuseMessage(_ message: StaticString, from peer: PeerIndex, _ reason: String, isProof: Bool)
+  { links.refuseMessage(message, from: peer, reason, isProof: isProof) }
+
+  func drop(_ peer: PeerIndex, _ message: StaticString, _ reason: String) {
+    links.drop(peer, message, reason)
+  }
+}
