@@ -5,6 +5,7 @@ internal import Synchronization
 /// A thread of the operating system that runs one closure .
 package final class WorkerThread: Sendable {
   /// The nice value of the threads that are started in its scope, and of those that they start.
+  /// Above 0 they also write gently.
   @TaskLocal package static var niceness: Int32 = 0
 
   private let thread: Mutex<pthread_t?>
@@ -64,7 +65,7 @@ private func runThread(_ context: UnsafeMutableRawPointer?) -> UnsafeMutableRawP
   if start.isBackground, getpriority(.init(PRIO_PROCESS.rawValue), 0) < backgroundNice {
     _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, backgroundNice)
   }
-  if start.isBackground { WorkerThread.writeGently() }
-  start.body()
+  if start.isBackground || start.niceness > 0 { WorkerThread.writeGently() }
+  WorkerThread.$niceness.withValue(start.niceness, operation: start.body)
   return nil
 }

@@ -74,7 +74,7 @@ struct SwarmsBench: ClusterBenchmark {
   /// Returns the CPU and RAM of all nodes while they are idle.
   private func usage(_ cluster: LocalCluster) throws -> (percent: Double, bytes: Int) {
     // A swarm scrubs its files once, ten seconds after it has opened.
-    SystemClock.pause(milliseconds: min(2 * seconds, 15) * 1_000)
+    SystemClock.pause(milliseconds: 15_000)
     return try (
       IdleBench.percentOfCore(cluster.processIDs, seconds: seconds).reduce(0, +),
       ProcessUsage.residentBytes(of: cluster.processIDs)

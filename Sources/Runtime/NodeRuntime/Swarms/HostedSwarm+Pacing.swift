@@ -10,8 +10,8 @@ internal import Primitives
 /// Hosts need no messages to share one rate: each pauses after the bulk data that it replicates,
 /// and they take turns by the cluster's clock, so that no two start at once.
 extension HostedSwarm {
-  /// A generous estimate of the time for which a byte occupies this machine.
-  private static let nanosecondsPerByte = 8_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
+  /// Several times what a byte takes of this machine, so that few small writes meet a bulk one.
+  private static let nanosecondsPerByte = 20_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
   private static let pauseMax = TimeSpan.seconds(2)
   /// The longest time for which one swarm's bulk write holds back those of the others.
   private static let spacingMax = TimeSpan.milliseconds(100)
