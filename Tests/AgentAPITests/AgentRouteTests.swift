@@ -37,7 +37,8 @@ struct AgentRouteTests {
     #expect(long.status == 200)
     #expect(long.text == http.get("/v1/agents/\(agent.id)").text)
     #expect(http.get("/v1/swarms/other/agents/\(agent.id)").status == 404)
-    #expect(http.get("/v1/swarms/main").status == 404)
+    // The prefix alone is a management route, which needs a token.
+    #expect(http.get("/v1/swarms/main").status == 401)
   }
 
   @Test func `the capability resolve takes the operator's token`() {

@@ -90,7 +90,7 @@ struct ByzantinePeerTests {
     #expect(try swarm.get("/v1/status")["lanesRoot"] == before)
     #expect(node.line(containing: "rejected a bundle", outsider.transport.key.description) != nil)
     // A frame beyond the transport's limit does not even become a bundle.
-    try outsider.sendBad(Array(repeating: 7, count: (1 << 20) + 2), on: .bundles)
+    try outsider.sendBad(Array(repeating: 7, count: (1 << 20) + (64 << 10) + 17), on: .bundles)
     #expect(try swarm.metric("swarmoracle_quic_frames_malformed_total") == 1)
     #expect(node.isRunning)
   }

@@ -152,7 +152,8 @@ import Testing
     ("", "not valid JSON"), ("[]", "not a JSON object"), ("{}", "command must be a string"),
     (
       #"{"command":"explode"}"#,
-      "expected backup, consent, faults, heal, resume-voting, scrub, status or transfer"
+      "expected backup, consent, faults, heal, purge, restore, resume-voting,"
+        + " scrub, status or transfer"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),

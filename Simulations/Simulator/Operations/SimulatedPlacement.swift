@@ -133,7 +133,7 @@ final class SimulatedPlacement {
     // A host that leaves in order loses nothing, not even its `local` writes.
     world.ledger.promises = promises
     since[index] = nil
-    if !isTerminating { world.probes[.hostLeft] += 1 }
+    if !isTerminating { main.probes[.hostLeft] += 1 }
   }
 
   // MARK: Checks

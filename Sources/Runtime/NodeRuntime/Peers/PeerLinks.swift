@@ -365,7 +365,7 @@ extension PeerLinks: QUICTransportDelegate {
     from id: PeerConnectionID
   ) {
     guard let peer = peer(of: id) else { return refuseGuest(id) }
-    if frame.first == SwarmNetwork.tag { return node.fleet.receive(frame, on: channel, from: peer) }
+    if SwarmNetwork.isEnvelope(frame) { return node.fleet.receive(frame, on: channel, from: peer) }
     switch channel {
     case .bundles: swarm.receiveBundle(frame, from: peer)
     case .control: swarm.receiveMessage(frame, from: peer)

@@ -84,6 +84,11 @@ final class SwarmNetwork: PeerNetwork {
     links.send(wrap([SwarmNetwork.tag] + link.greeting.encoded), on: .control, to: peer)
   }
 
+  /// Whether a frame is for a swarm other than `main`, whose number is never 0.
+  static func isEnvelope(_ frame: [UInt8]) -> Bool {
+    frame.count > 1 && frame[0] == tag && frame[1] != 0
+  }
+
   private func wrap(_ frame: [UInt8]) -> [UInt8] { [SwarmNetwork.tag] + number + frame }
 
   /// Processes the content of an envelope.
