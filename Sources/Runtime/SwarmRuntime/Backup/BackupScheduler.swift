@@ -73,7 +73,9 @@ final class BackupScheduler {
     status.everySeconds = settings.everySeconds
     book = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
     let timer = swarm.loop.makeTimer { [weak self] in self?.look() }
-    swarm.loop.arm(timer, at: swarm.loop.now())
+    // A restored chain cannot be backed up before its first snapshot is certified.
+    let delay = swarm.setup.base == nil ? .zero : BackupScheduler.finalityTimeout
+    swarm.loop.arm(timer, at: swarm.loop.now() + delay.nanoseconds)
     self.timer = timer
   }
 

@@ -125,7 +125,7 @@ class Tries:
     def failed(self, now: float, trouble: Exception) -> float | None:
         """Turns to the next node; gives the seconds to wait before, or `None` when time is up."""
         if isinstance(trouble, SwarmOracleError) and trouble.kind == "wrong-node":
-            self._nodes.follow(trouble.raw.get("hosts", []), self._nodes.urls[self.node])
+            self._nodes.follow((trouble.raw or {}).get("hosts", []), self._nodes.urls[self.node])
             added = len(self._nodes.urls) - len(self._ready)
             self._ready += [now] * added
             self._failures += [0] * added
