@@ -36,4 +36,5 @@ step 'the adapters do what the stores of their frameworks do' "$python" Tests/Cl
 step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"
-step 'isolated swarms' env PYTHONPATH=Tests/Interop "$python" Tests/Clients/swarms.py "$program"
+step 'isolated swarms' env -u SWARMORACLE_API PYTHONPATH=Tests/Interop \
+  "$python" Tests/Clients/swarms.py "$program"

@@ -128,8 +128,6 @@ class Isolation(Case):
             is_management = template.startswith("/v1/swarms")
             if token == tokens["main"][2] and (is_management or template == "/metrics"):
                 return None
-            if name == "main" and template.endswith("/health"):
-                return None
             path = re.sub(r"{\w+}", "1", template.replace("{swarm}", name))
             path = path if is_management else path.removeprefix("/v1")
             status = Caller(name, token).send(verb, path, bodies.get(path)).status_code

@@ -49,7 +49,7 @@ struct RouteTable: Sendable {
     let isUnversioned = [
       "ready", "metrics", "mcp", "graphql", "openapi.json", "openapi-3.1.json", ".well-known",
     ].contains(segments[3])
-    return isUnversioned || segments[2...] == ["main", "health"] ? Array(segments[3...]) : segments
+    return isUnversioned ? Array(segments[3...]) : segments
   }
 
   private func isRoute(_ index: Int, of segments: [String]) -> Bool {
