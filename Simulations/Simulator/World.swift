@@ -92,7 +92,7 @@ final class World {
   unowned let main: World?
   /// The worlds of other swarms in the same processes; each draws by chance for itself.
   var guests: [World] = []
-  /// What moves this swarm between hosts; `nil` when all nodes host it.
+  /// The driver of this swarm's host changes; `nil` when all nodes host it.
   var placement: SimulatedPlacement?
 
   var now = Instant.origin

@@ -153,7 +153,7 @@ final class SimulatedPlacement {
     }
   }
 
-  /// What keeps the run from ending. Once the hosts have converged, it terminates the swarm.
+  /// Returns the obstacle to ending the run. Once the hosts converge, it terminates the swarm.
   func findObstacle() -> (node: Int?, text: String)? {
     if isTerminating {
       return world.members.first.map { ($0.index, "it still has the terminated swarm") }

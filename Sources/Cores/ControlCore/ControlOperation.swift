@@ -38,7 +38,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case reads = 9
   /// Whether keys and leases are shared, or belong to the agent that created them.
   case ownership = 10
-  /// How many swarms there may be besides `main`.
+  /// The maximum number of swarms besides `main`.
   case swarmsMax = 16
 
   /// The settings that each swarm has for itself.

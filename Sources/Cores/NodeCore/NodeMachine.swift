@@ -35,7 +35,7 @@ package struct NodeMachine: ProtocolCore {
   var cluster = ClusterView()
   /// The numbers of the hosted swarms that the control state places, by `SwarmIndex`.
   var numbers = SortedMap<Int, SwarmNumber>()
-  /// What they were last told of the control state.
+  /// The control state revision last propagated to them.
   var swarmsTold = (revision: UInt64(0), isCurrent: false)
   /// When other members were last told how much this node has to do, and what it had done by then.
   var workTold: (at: Instant, work: Work)?

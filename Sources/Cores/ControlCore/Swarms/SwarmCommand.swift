@@ -82,7 +82,7 @@ extension ControlOperation {
     }
   }
 
-  /// The form by which a retry is recognized: without what each node chooses anew, and without the
+  /// The form by which a retry is recognized: without node-generated values, and without the
   /// agent, which a first attempt from before protocol version 7 lacks.
   var retryForm: ControlOperation {
     if case .swarm(let number, let command) = self { return .swarm(number, command.timeless) }

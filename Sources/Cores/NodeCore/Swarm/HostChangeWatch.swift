@@ -9,7 +9,7 @@ package import ControlCore
 /// which is all that it holds, and confirms once a majority of the future hosts has that on disk.
 /// From then on its acknowledgements carry the new version and count toward no earlier quorum.
 package struct HostChangeWatch: Sendable {
-  /// What a host waits for before it confirms.
+  /// An unmet precondition of a host's confirmation.
   package enum Wait: String, Sendable {
     case catchingUp = "it is catching up"
     case replication = "its writes are not on a majority of the future hosts yet"

@@ -75,9 +75,9 @@ package struct HostReport: Hashable, Sendable {
   package var isValidator = false
   /// The number of validators that finality needs.
   package var validatorQuorum: UInt64 = 0
-  /// How long writes have been waiting for finality.
+  /// The finality lag.
   package var finalAgeSeconds: UInt64 = 0
-  /// How long writes have been waiting for a backup; `nil` without scheduled backups.
+  /// The backup lag; `nil` without scheduled backups.
   package var backupAgeSeconds: UInt64?
   /// Whether backups are copied off the host.
   package var copiesBackups = false

@@ -39,9 +39,9 @@ package final class WriteThrottle {
     let ((own, busy), kind) = (weights(), bytes > WriteThrottle.bulkBytes ? 1 : 0)
     guard busy > own || !queues[kind].isEmpty else { return try write() }
     let hold = Hold(bytes: bytes)
-    let patience = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)
+    let waitMax = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)
     return .later { [self] done in
-      let wait = clock.requestWaits.begin(.request, until: clock.now + patience, late: false) {
+      let wait = clock.requestWaits.begin(.request, until: clock.now + waitMax, late: false) {
         hasTurn in
         hold.isAbandoned = !hasTurn
         guard hasTurn else {

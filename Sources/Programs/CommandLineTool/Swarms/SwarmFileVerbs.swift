@@ -10,7 +10,7 @@ internal import ProgramKit
 enum SwarmFileVerbs {
   static let all = [purge, restore]
 
-  private static let patienceMilliseconds = 600_000
+  private static let timeoutMilliseconds = 600_000
   private static let directory = Option.value(
     "dir", letter: "d", "DIR", "directory of a running node")
 
@@ -23,7 +23,7 @@ enum SwarmFileVerbs {
   ) { arguments, console in
     let reply = try NodeOrders.send(
       NodeOrders.line(["command": "purge"]), toNodeIn: Files.absolute(arguments.required("dir")),
-      swarm: arguments.swarmName(), patience: patienceMilliseconds)
+      swarm: arguments.swarmName(), patience: timeoutMilliseconds)
     console.write(
       arguments, reply, "directories deleted from the trash: \(reply["purged"]?.integer ?? 0)\n")
     return ExitStatus.success
@@ -72,7 +72,7 @@ enum SwarmFileVerbs {
       "allowCopy": .bool(arguments.has("allow-copy")),
     ]
     _ = try NodeOrders.send(
-      NodeOrders.line(order), toNodeIn: node.directory, patience: patienceMilliseconds)
+      NodeOrders.line(order), toNodeIn: node.directory, patience: timeoutMilliseconds)
     console.line("restored \(name) on \(node.settings.name); memories: \(report.memories)")
     return ExitStatus.success
   }

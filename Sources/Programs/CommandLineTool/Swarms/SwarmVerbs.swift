@@ -133,12 +133,12 @@ enum SwarmVerbs {
     _ method: String, _ suffix: String, of path: String, _ client: APIClient,
     _ arguments: ArgumentList, _ console: Console, isDone: (JSONValue?) -> Bool
   ) throws -> JSONValue? {
-    let patience = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 360_000
+    let waitMax = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 360_000
     var swarm: JSONValue? = try client.send(method, path + suffix, key: APIClient.freshKey())
     var (backoff, told, due) = (
-      Backoff(milliseconds: patience), Set<String>(), SystemClock.milliseconds + 5_000
+      Backoff(milliseconds: waitMax), Set<String>(), SystemClock.milliseconds + 5_000
     )
-    while patience > 0, !isDone(swarm) {
+    while waitMax > 0, !isDone(swarm) {
       guard backoff.pause() else {
         throw WorkFailure("the change is still under way; see swarm health")
       }
