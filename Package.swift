@@ -54,6 +54,7 @@ func tests(
 let shims: [Target] = [
   .systemLibrary(name: "CSodium", path: "Sources/Shims/CSodium", pkgConfig: "libsodium"),
   .systemLibrary(name: "CSQLite", path: "Sources/Shims/CSQLite", pkgConfig: "sqlite3"),
+  .systemLibrary(name: "CCipher", path: "Sources/Shims/CCipher"),
   .systemLibrary(name: "CWslay", path: "Sources/Shims/CWslay"),
   .systemLibrary(name: "CZstandard", path: "Sources/Shims/CZstandard", pkgConfig: "libzstd"),
   .target(
@@ -151,7 +152,7 @@ let adapters: [Target] = [
     ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "Journal"]),
   module(
     "MemoryStorage", in: "Adapters",
-    ["Platform", "Primitives", "Crypto", "Records", "Database"]),
+    ["Platform", "Primitives", "Crypto", "Records", "Database", "Journal"]),
   module(
     "AdminSocket", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
   module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
@@ -163,11 +164,16 @@ let adapters: [Target] = [
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
   module(
-    "Database", in: "Adapters", ["CPlatform", "CSQLite", "Platform", "Records", "Primitives"]),
-  module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire"]),
+    "Database", in: "Adapters",
+    ["CPlatform", "CSQLite", "Platform", "Records", "Primitives", "Encryption"]),
+  module("Encryption", in: "Adapters", ["CCipher", "Crypto", "Platform", "Primitives", "Wire"]),
+  module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire", "Encryption"]),
   module(
     "LedgerStorage", in: "Adapters",
-    ["Crypto", "Database", "Merkle", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
+    [
+      "Crypto", "Database", "Merkle", "Platform", "Primitives", "Records", "Telemetry", "Wire",
+      "Journal",
+    ]),
   module(
     "VoteStorage", in: "Adapters",
     ["Crypto", "Journal", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
@@ -176,7 +182,7 @@ let adapters: [Target] = [
 let interfaces: [Target] = [
   module(
     "Configuration", in: "Interfaces",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "Platform"]),
+    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "Platform", "Encryption"]),
   module(
     "ProofFiles", in: "Interfaces",
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText"]),
@@ -248,7 +254,7 @@ let runtime: [Target] = [
       "Configuration", "AgentService", "AgentAPI", "ControlCore", "MembershipCore", "RaftCore",
       "CoordinatorCore", "Platform", "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore",
       "SnapshotCore", "HTTPClient", "WebhookCore", "ServiceNotices", "ControlService", "Operations",
-      "ServiceKit", "SwarmRuntime", "LaneStorage", "SwarmState",
+      "ServiceKit", "SwarmRuntime", "LaneStorage", "SwarmState", "Encryption", "Journal",
     ]),
   module(
     "SwarmRuntime", in: "Runtime",
@@ -258,7 +264,7 @@ let runtime: [Target] = [
       "HTTPClient", "JSONText", "LaneStorage", "LedgerStorage", "MembershipCore", "Memories",
       "MemoryCore", "MemoryService", "MemoryStorage", "Merkle", "NodeCore", "Operations",
       "Platform", "Primitives", "QUICTransport", "Reactor", "Records", "ServiceKit", "SnapshotCore",
-      "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire",
+      "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire", "Journal",
     ]),
 ]
 
@@ -287,7 +293,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations",
+      "Operations", "Encryption",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -310,7 +316,7 @@ let programs: [Target] = [
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
       "Platform", "ControlCore", "LaneStorage", "Configuration", "Simulator", "Histories",
-      "ScenarioKit", "HTTPClient", "Database",
+      "ScenarioKit", "HTTPClient", "Database", "Encryption",
     ]),
   module(
     "Demo", in: "Programs",
@@ -334,7 +340,7 @@ let programs: [Target] = [
       "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
       "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
       "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
-      "Journal", "ServiceKit", "PanelCore",
+      "Journal", "ServiceKit", "PanelCore", "Encryption",
     ]),
   .executableTarget(
     name: "swarmoracle",
@@ -416,7 +422,7 @@ let testTargets: [Target] = [
     "JSONText", "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer",
     "QUICTransport", "Reactor", "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles",
     "SnapshotCore", "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database",
-    "Platform", "ServiceKit", "SwarmRuntime"], exclude: ["Golden"]),
+    "Platform", "ServiceKit", "SwarmRuntime", "Encryption"], exclude: ["Golden"]),
   .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
     name: "ServerTestKit", path: "Tests/ServerTestKit", swiftSettings: settings + unoptimized),
@@ -445,6 +451,8 @@ let testTargets: [Target] = [
     "StorageTestKit", "Telemetry", "VoteStorage", "Wire"]),
   tests("LedgerStorageTests", ["Crypto", "Database", "LedgerStorage", "Merkle", "Platform",
     "Primitives", "Records", "StorageTestKit", "Telemetry", "Wire"]),
+  tests("EncryptionTests", ["ControlStorage", "Crypto", "Database", "Encryption", "Journal",
+    "Platform", "Primitives", "Records", "StorageTestKit"], isOptimized: true),
   tests("PlatformTests", ["Platform", "StorageTestKit"]),
   .target(
     name: "StorageTestKit", dependencies: ["Platform"], path: "Tests/StorageTestKit",

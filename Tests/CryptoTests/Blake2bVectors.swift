@@ -310,6 +310,11 @@ enum Blake2bVectors {
       "b93fd0e30b8308010f33ffd4572974e75fd4810cfa32e5ed41c5e8b7994f16ee",
       "a02d139fedcec405a0c29421368e041f63c6fca2c146d7f1935c8357f9e46066"
     ),
+    (
+      .masterKey,
+      "328908b965d326c2efd64c891e3869d4a091d59d374ae07ded222bf9ed9bff84",
+      "a70735cedd23551110352d007a19e804c3a3b43c4b1e894d6f32c1336fbe4a7e"
+    ),
   ]
 
   /// The bytes 0, 1, ... (modulo 256) of some count under the tag for audits: around the 128 bytes

@@ -80,5 +80,7 @@ try:
     python("docs/clients.md", "Canberra", count=1)
     run("swarmoracle", "cluster", "down")
     in_order("docs/swarms.md", "Is the build ready?")
+    run("sh", "-c", "swarmoracle cluster down && rm -r swarm")
+    in_order("docs/encryption.md", "data keys rotated: 2")
 finally:
     run("swarmoracle", "cluster", "down")

@@ -31,7 +31,7 @@ struct FrameChainTests {
     let temporary = try TemporaryDirectory()
     defer { withExtendedLifetime(temporary) {} }
     let directory = Directory(temporary.path)
-    let (file, blocks) = (try directory.open("log", .durable), BlockWriter())
+    let (file, blocks) = (try JournalFile("log", in: directory, .durable), BlockWriter())
     var chain = FrameChain<Item>(at: 0, salt: salt)
     for value in values { try chain.append(EncodedPayload(Item(value)), to: file, using: blocks) }
     try blocks.zero(file, from: chain.end, to: chain.end + block)

@@ -153,7 +153,7 @@ import Testing
     (
       #"{"command":"explode"}"#,
       "expected backup, consent, faults, heal, purge, restore, resume-voting,"
-        + " scrub, status or transfer"
+        + " rotate-keys, scrub, status or transfer"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),

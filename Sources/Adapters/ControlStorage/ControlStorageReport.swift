@@ -30,6 +30,11 @@ package struct ControlStorageReport: Hashable, Sendable {
 }
 
 extension ControlStorage {
+  /// The blocks before the frames of one of its journal files; `nil` for any other file.
+  package static func headerBlocks(of name: String) -> Int? {
+    name == HardStateSlot.file ? HardStateSlot.count : SegmentHeader.number(of: name).map { _ in 1 }
+  }
+
   /// Checks a directory without changing it: a copy, or that of a node that does not run.
   package static func inspect(
     _ directory: String

@@ -29,14 +29,15 @@ struct DirectoryScan: Sendable {
       }
       return
     }
-    readSlots(try directory.read(HardStateSlot.file))
+    readSlots(try JournalFile.read(HardStateSlot.file, in: directory))
     guard let slot = slots?.newest else { return }
     if let index = snapshots.last {
-      readSnapshot(index, try directory.read(SnapshotFile.file(index)), slot.life)
+      let file = try StoredFile(reading: "\(directory.path)/\(SnapshotFile.file(index))")
+      readSnapshot(index, try file.read(at: 0, count: file.byteCount()) ?? [], slot.life)
     }
     var log = LogScan(life: slot.life, voidFrames: snapshot?.voidFrames ?? 0)
     for number in segments {
-      log.add(number, try directory.read(SegmentHeader.file(number)))
+      log.add(number, try JournalFile.read(SegmentHeader.file(number), in: directory))
     }
     self.log = log
     if let damage = log.damage {

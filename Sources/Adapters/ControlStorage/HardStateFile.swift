@@ -5,7 +5,7 @@ internal import Platform
 /// leaves the one before. As soon as there is time the other slot is made to say the same: a slot
 /// that goes bad later looks like a torn one, and the one before it would have forgotten a vote.
 struct HardStateFile: Sendable {
-  private let file: DiskFile
+  private let file: JournalFile
   private let blocks: BlockWriter
   private var place: Int
   private(set) var slot: HardStateSlot
@@ -20,7 +20,7 @@ struct HardStateFile: Sendable {
     slot = found.newest
     place = found.place
     isMirrored = found.isMirrored
-    file = try directory.open(HardStateSlot.file, .durable)
+    file = try JournalFile(HardStateSlot.file, in: directory, .durable)
     try file.sync()
   }
 
@@ -29,7 +29,7 @@ struct HardStateFile: Sendable {
     _ directory: Directory, _ blocks: BlockWriter, life: UInt64
   ) throws(IOError) {
     let passing = HardStateSlot.file + FileName.unfinished
-    let file = try directory.open(passing, .direct)
+    let file = try JournalFile(passing, in: directory, .direct)
     for place in 0..<HardStateSlot.count {
       let slot = HardStateSlot(counter: UInt64(place) + 1, life: life)
       try blocks.write(slot.encoded, to: file, at: place * HardStateSlot.byteCount)

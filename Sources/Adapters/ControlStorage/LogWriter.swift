@@ -27,7 +27,7 @@ struct LogWriter: Sendable {
   private let blocks: BlockWriter
   /// The last one is written to.
   private var segments: [Segment] = []
-  private var file: DiskFile
+  private var file: JournalFile
   private var chain: FrameChain<LogRecord>
   private var next = Next.none
   /// The last entry; that of the snapshot when there is none after it.
@@ -50,7 +50,7 @@ struct LogWriter: Sendable {
       let header = SegmentHeader(number: 1, life: life)
       var preparation = try SegmentPreparation(directory, header, byteCount: segmentBytes)
       while try !preparation.advance(blocks) {}
-      file = try directory.open(SegmentHeader.file(1), .durable)
+      file = try JournalFile(SegmentHeader.file(1), in: directory, .durable)
       chain.move(to: SegmentHeader.byteCount, salt: header.salt)
       segments = [Segment(number: 1, byteCount: segmentBytes, lastIndex: 0)]
       return
@@ -60,7 +60,7 @@ struct LogWriter: Sendable {
       sizes.append(try LogWriter.recover(segment, directory, to: segmentBytes, blocks))
     }
     let newest = scan.segments[active]
-    file = try directory.open(newest.file, .durable)
+    file = try JournalFile(newest.file, in: directory, .durable)
     chain.move(to: newest.end, salt: newest.header.salt)
     segments = scan.segments[..<active].map {
       Segment(number: $0.header.number, byteCount: $0.byteCount, lastIndex: $0.lastIndex)
@@ -98,10 +98,10 @@ struct LogWriter: Sendable {
       let last = first.index + UInt64(part.count) - 1
       let payload = EncodedPayload(
         LogRecord(hardCounter: hardCounter, commit: min(commit, last), entries: part))
-      if chain.end + payload.frameBytes > capacity { try roll() }
+      if chain.end + payload.frameBytes(in: file) > capacity { try roll() }
       precondition(
-        chain.end + payload.frameBytes <= capacity,
-        "a frame of \(payload.frameBytes) bytes in \(capacity)")
+        chain.end + payload.frameBytes(in: file) <= capacity,
+        "a frame of \(payload.frameBytes(in: file)) bytes in \(capacity)")
       try chain.append(payload, to: file, using: blocks)
       lastIndex = last
       segments[segments.count - 1].lastIndex = max(segments[segments.count - 1].lastIndex, last)
@@ -168,7 +168,7 @@ struct LogWriter: Sendable {
   private mutating func roll() throws(IOError) {
     while true {
       if case .ready(let header, let byteCount) = next {
-        file = try directory.open(SegmentHeader.file(header.number), .durable)
+        file = try JournalFile(SegmentHeader.file(header.number), in: directory, .durable)
         chain.move(to: SegmentHeader.byteCount, salt: header.salt)
         segments.append(Segment(number: header.number, byteCount: byteCount, lastIndex: 0))
         next = .none
@@ -208,7 +208,7 @@ struct LogWriter: Sendable {
     _ segment: LogScan.Segment, _ directory: Directory, to segmentBytes: Int,
     _ blocks: BlockWriter
   ) throws(IOError) -> Int {
-    let file = try directory.open(segment.file, .direct)
+    let file = try JournalFile(segment.file, in: directory, .direct)
     let size = max(DiskBlock.roundUp(segment.byteCount), segmentBytes)
     if segment.isTorn || segment.byteCount < size {
       try blocks.zero(file, from: segment.end, to: size)

@@ -12,7 +12,7 @@ struct SegmentPreparation: Sendable {
 
   let header: SegmentHeader
   let byteCount: Int
-  private let file: DiskFile
+  private let file: JournalFile
   private let directory: Directory
   private var offset = 0
 
@@ -25,7 +25,7 @@ struct SegmentPreparation: Sendable {
     self.directory = directory
     let passing = SegmentPreparation.file(header.number)
     try directory.remove(passing)
-    file = try directory.open(passing, .direct)
+    file = try JournalFile(passing, in: directory, .direct)
     try file.reserve(byteCount)
   }
 

@@ -53,10 +53,10 @@ struct SnapshotFile: Sendable {
     _ passing: String, in directory: Directory
   ) throws(IOError) -> Int {
     try directory.remove(passing)
-    let file = try directory.open(passing, .cached)
+    let file = try StoredFile(directory.open(passing, .cached))
     var (offset, synced) = (0, 0)
     for part in [opening] + snapshot.chunks {
-      try file.write(part, at: offset)
+      try file.append(part, at: offset)
       offset += part.count
       if offset - synced >= SnapshotFile.syncBytes {
         try file.sync()

@@ -1,12 +1,10 @@
-internal import Platform
-
 /// The committed pages of a write-ahead log, read without SQLite, which ignores the log of a
 /// database that it cannot open (sqlite.org/fileformat2.html, section 4).
 final class LogPages {
   private static let headerBytes = 32
   private static let frameHeaderBytes = 24
 
-  private let file: DiskFile
+  private let file: PageSource
   private let pageBytes: Int
   /// Where the newest committed version of each page begins.
   private var offsets: [Int: Int] = [:]
@@ -16,7 +14,7 @@ final class LogPages {
   /// Reads a log up to its first invalid frame; `nil` when it cannot be opened.
   init?(_ path: String, pageBytes: Int) {
     // Most databases have no log.
-    guard let file = try? DiskFile(reading: path) else { return nil }
+    guard let file = try? PageSource(path) else { return nil }
     self.file = file
     self.pageBytes = pageBytes
     guard let header = file.read(at: 0, count: LogPages.headerBytes) else { return }

@@ -10,15 +10,15 @@ package final class PageScan {
   private static let pageBytes = 4_096
   private static let (tableLeaf, indexLeaf, indexInterior): (UInt8, UInt8, UInt8) = (13, 10, 2)
   /// The most bytes of an index entry that has no overflow pages.
-  private static let indexLocalMax = (pageBytes - 12) * 64 / 255 - 23
+  private var indexLocalMax: Int { (file.usableBytes - 12) * 64 / 255 - 23 }
   /// The most bytes of a row that stand on its page, and what stands there of a longer one.
-  private static let localMax = pageBytes - 35
-  private static let localMin = (pageBytes - 12) * 32 / 255 - 23
+  private var localMax: Int { file.usableBytes - 35 }
+  private var localMin: Int { (file.usableBytes - 12) * 32 / 255 - 23 }
   /// Rows of more bytes are none of ours.
   private static let rowBytesMax = 1 << 20
   private static let columnCount = 10
 
-  private let file: DiskFile
+  private let file: PageSource
   private let pageCount: Int
   private let log: LogPages?
 
@@ -33,7 +33,7 @@ package final class PageScan {
   /// log take the place of the file's.
   package init(_ path: String, readsLog: Bool = false) throws(IOError) {
     log = readsLog ? LogPages(path + "-wal", pageBytes: PageScan.pageBytes) : nil
-    file = try DiskFile(reading: path)
+    file = try PageSource(path)
     let bytes = Files.byteCount(of: path)
     pageCount = log?.pageCount ?? Int(clamping: bytes / UInt64(PageScan.pageBytes))
   }
@@ -45,7 +45,7 @@ package final class PageScan {
   ) throws(SQLiteError) {
     var cells: [Cell] = []
     for page in stride(from: 2, through: pageCount, by: 1) {
-      if let content = read(page) { cells += PageScan.cells(of: content, page, inIndexes) }
+      if let content = read(page) { cells += self.cells(of: content, page, inIndexes) }
     }
     cells.sort { ($0.row, $0.page, $0.offset) < ($1.row, $1.page, $1.offset) }
     for cell in cells {
@@ -61,19 +61,22 @@ package final class PageScan {
   }
 
   /// The cells of a page that is a leaf of a table, or any page of an index.
-  private static func cells(of page: [UInt8], _ number: Int, _ inIndexes: Bool) -> [Cell] {
-    let isInterior = page[0] == indexInterior
-    guard inIndexes ? isInterior || page[0] == indexLeaf : page[0] == tableLeaf else { return [] }
+  private func cells(of page: [UInt8], _ number: Int, _ inIndexes: Bool) -> [Cell] {
+    let isInterior = page[0] == Self.indexInterior
+    guard inIndexes ? isInterior || page[0] == Self.indexLeaf : page[0] == Self.tableLeaf else {
+      return []
+    }
     // An interior page has the number of a child in its header and before each cell.
     let childBytes = isInterior ? 4 : 0
     let start = 8 + childBytes
     let count = Int(page[3]) << 8 | Int(page[4])
-    guard count > 0, start + count * 2 <= pageBytes else { return [] }
+    guard count > 0, start + count * 2 <= Self.pageBytes else { return [] }
     return (0..<count).compactMap { index in
       var offset = Int(page[start + index * 2]) << 8 | Int(page[start + 1 + index * 2])
       offset += childBytes
-      guard let byteCount = varint(page, &offset), let row = inIndexes ? 0 : varint(page, &offset),
-        (1...UInt64(inIndexes ? indexLocalMax : rowBytesMax)).contains(byteCount)
+      guard let byteCount = Self.varint(page, &offset),
+        let row = inIndexes ? 0 : Self.varint(page, &offset),
+        (1...UInt64(inIndexes ? indexLocalMax : Self.rowBytesMax)).contains(byteCount)
       else { return nil }
       return Cell(
         row: Int64(bitPattern: row), page: number, offset: offset, byteCount: Int(byteCount))
@@ -83,7 +86,7 @@ package final class PageScan {
   /// A row's bytes, those on other pages included.
   private func payload(of cell: Cell) -> [UInt8]? {
     guard let page = read(cell.page) else { return nil }
-    let local = PageScan.localBytes(of: cell.byteCount)
+    let local = localBytes(of: cell.byteCount)
     let end = cell.offset + local
     guard end <= PageScan.pageBytes else { return nil }
     var bytes = Array(page[cell.offset..<end])
@@ -93,15 +96,15 @@ package final class PageScan {
     // Each page brings bytes, so a chain that bites its tail ends with the row's length.
     while bytes.count < cell.byteCount {
       guard let more = read(next) else { return nil }
-      bytes += more[4...].prefix(cell.byteCount - bytes.count)
+      bytes += more[4..<file.usableBytes].prefix(cell.byteCount - bytes.count)
       next = PageScan.number(more, 0)
     }
     return bytes
   }
 
-  private static func localBytes(of count: Int) -> Int {
+  private func localBytes(of count: Int) -> Int {
     guard count > localMax else { return count }
-    let wanted = localMin + (count - localMin) % (pageBytes - 4)
+    let wanted = localMin + (count - localMin) % (file.usableBytes - 4)
     return wanted <= localMax ? wanted : localMin
   }
 

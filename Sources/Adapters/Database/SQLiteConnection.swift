@@ -1,3 +1,4 @@
+internal import Encryption
 internal import CPlatform
 internal import CSQLite
 
@@ -31,11 +32,15 @@ package final class SQLiteConnection {
   package internal(set) var isNew = false
 
   /// Opens a file and sets what every connection has in common.
-  init(opening path: String, isReadOnly: Bool, cacheBytes: Int) throws(SQLiteError) {
+  init(opening path: String, isReadOnly: Bool, isEncrypted: Bool, cacheBytes: Int)
+    throws(SQLiteError)
+  {
     SQLiteConnection.setup
     let flags = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
     var opened: OpaquePointer?
-    let status = unsafe sqlite3_open_v2(path, &opened, flags | SQLITE_OPEN_NOMUTEX, nil)
+    let status = unsafe sqlite3_open_v2(
+      path, &opened, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_URI,
+      isEncrypted ? EncryptingVFS.name : nil)
     guard let handle = opened else {
       throw SQLiteError(code: status, message: "out of memory", context: path)
     }
@@ -48,6 +53,7 @@ package final class SQLiteConnection {
     _ = unsafe sqlite3_busy_timeout(handle, 10_000)
     try check(unsafe csqlite_disable_checkpoint_on_close(handle), in: "NO_CKPT_ON_CLOSE")
     try check(unsafe csqlite_set_defensive(handle), in: "DEFENSIVE")
+    if isEncrypted { try prepareForEncryption() }
     try execute("PRAGMA trusted_schema=OFF")
     try execute("PRAGMA cell_size_check=ON")
     try execute("PRAGMA mmap_size=0")
@@ -61,6 +67,14 @@ package final class SQLiteConnection {
     _ = unsafe sqlite3_close_v2(handle)
     walPageCount.deallocate()
     frames?.deallocate()
+  }
+
+  /// Leaves room for a trailer in the pages of a new file, and keeps temporary data off the disk.
+  func prepareForEncryption() throws(SQLiteError) {
+    var count = Int32(UnitLayout.trailerBytes)
+    try check(
+      unsafe sqlite3_file_control(handle, "main", SQLITE_FCNTL_RESERVE_BYTES, &count), in: path)
+    try execute("PRAGMA temp_store=MEMORY")
   }
 
   func enableWriteAheadLog() throws(SQLiteError) {
@@ -207,7 +221,8 @@ package final class SQLiteConnection {
     let code = unsafe sqlite3_extended_errcode(database)
     let message = unsafe sqlite3_errmsg(database).map { String(cString: $0) } ?? "unknown"
     return SQLiteError(
-      code: code & 0xff == status & 0xff ? code : status, message: message, context: context,
+      code: code & 0xff == status & 0xff ? code : status,
+      message: code == .notAuthentic ? "a page fails authentication" : message, context: context,
       path: unsafe sqlite3_db_filename(database, "main").map { String(cString: $0) } ?? "")
   }
 }

@@ -44,7 +44,7 @@ package struct SQLiteError: Error, Hashable, Sendable {
 
   /// Whether the disk refuses to give back what was written.
   private var isReadFailure: Bool {
-    code == SQLITE_IOERR | 1 << 8 || code == SQLITE_IOERR | 33 << 8
+    code == .readFailed || code == .notAuthentic || code == SQLITE_IOERR | 33 << 8
   }
 
   /// Whether the file is not what this program wrote: damaged pages, or tables missing or changed.

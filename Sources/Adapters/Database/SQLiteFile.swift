@@ -4,7 +4,7 @@
 /// whatever applies to all files is set in `open`, and it has the one implementation each of
 /// migration (`Migration`), checkpointing (`Checkpointer`), scrubbing (`Scrubber`, `TableScan`),
 /// quarantine (`SetAside`) and salvage (`PageScan`). The stores add schemas, queries and recovery
-/// rules. It keeps no state of the process, other than SQLite's own configuration.
+/// rules. Files in an encrypted directory go through `EncryptingVFS`.
 package struct SQLiteFile: Sendable {
   /// The point at which a commit reaches the disk. The raw value is that of `PRAGMA synchronous`.
   package enum Durability: String, Sendable {
@@ -58,6 +58,7 @@ package struct SQLiteFile: Sendable {
   ) throws(SQLiteError) -> SQLiteConnection {
     let connection = try SQLiteConnection(
       opening: role == .memory ? ":memory:" : path, isReadOnly: role == .reader,
+      isEncrypted: role == .memory ? false : isEncrypted,
       cacheBytes: cacheBytes)
     switch role {
     case .reader: try connection.execute("PRAGMA query_only=ON")

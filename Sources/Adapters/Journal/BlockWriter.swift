@@ -1,3 +1,4 @@
+internal import Encryption
 internal import Glibc
 package import Platform
 
@@ -29,20 +30,27 @@ package final class BlockWriter: @unchecked Sendable {
   }
 
   /// Writes whole blocks, no more than the largest frame.
-  package func write(_ blocks: [UInt8], to file: DiskFile, at offset: Int) throws(IOError) {
+  package func write(_ blocks: [UInt8], to file: JournalFile, at offset: Int) throws(IOError) {
+    if let encrypted = file.encrypted {
+      return try encrypted.write(
+        blocks, stride: DiskBlock.byteCount, at: offset / DiskBlock.byteCount)
+    }
     buffer.fill(blocks)
-    try file.write(buffer, count: blocks.count, at: offset)
+    try file.file.write(buffer, count: blocks.count, at: offset)
   }
 
   /// Writes whole blocks to a file in `durable` mode, which counts as a sync.
-  package func commit(_ blocks: [UInt8], to file: DiskFile, at offset: Int) throws(IOError) {
+  package func commit(_ blocks: [UInt8], to file: JournalFile, at offset: Int) throws(IOError) {
     try measure { () throws(IOError) in try write(blocks, to: file, at: offset) }
   }
 
   /// Overwrites a range of whole blocks with zeros.
-  package func zero(_ file: DiskFile, from start: Int, to end: Int) throws(IOError) {
+  package func zero(_ file: JournalFile, from start: Int, to end: Int) throws(IOError) {
     for offset in stride(from: start, to: end, by: zeros.byteCount) {
-      try file.write(zeros, count: min(zeros.byteCount, end - offset), at: offset)
+      let write = { [zeros] () throws(IOError) in
+        try file.file.write(zeros, count: min(zeros.byteCount, end - offset), at: offset)
+      }
+      if let encrypted = file.encrypted { try encrypted.exclusively(write) } else { try write() }
     }
   }
 

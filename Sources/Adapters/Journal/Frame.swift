@@ -23,6 +23,8 @@ package enum FrameLimits {
   package static var headerBytes: Int { 48 }
   /// Bytes of the largest frame.
   package static var bytesMax: Int { 1_048_576 }
+  /// Bytes that it takes in an encrypted file.
+  package static var storedBytesMax: Int { FrameSpacing.byteCount(usedBytes: bytesMax) }
 }
 
 /// A payload that is ready to be appended, so that its writer can first make room for it.
@@ -39,7 +41,14 @@ package struct EncodedPayload<Payload: FramePayload> {
   }
 
   /// Bytes of its frame, with the padding.
-  package var frameBytes: Int { DiskBlock.roundUp(FrameLimits.headerBytes + bytes.count) }
+  var frameBytes: Int { DiskBlock.roundUp(usedBytes) }
+
+  var usedBytes: Int { FrameLimits.headerBytes + bytes.count }
+
+  /// Bytes that its frame takes in a file.
+  package func frameBytes(in file: JournalFile) -> Int {
+    file.encrypted == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes)
+  }
 }
 
 /// A valid frame that was found in a file.
@@ -50,7 +59,7 @@ package struct Frame<Payload: FramePayload> {
   package let payload: Payload
   let previous: Checksum
   let checksum: Checksum
-  let byteCount: Int
+  var byteCount: Int
 }
 
 /// A finding that a crash does not explain: durable data is gone or changed.

@@ -39,22 +39,25 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
 
   /// Writes the next frame to a file in `durable` mode that has room for it.
   package mutating func append(
-    _ payload: EncodedPayload<Payload>, to file: DiskFile, using blocks: BlockWriter
+    _ payload: EncodedPayload<Payload>, to file: JournalFile, using blocks: BlockWriter
   ) throws(IOError) {
     var header = WireWriter(capacity: FrameLimits.headerBytes)
     lastChecksum.encode(into: &header)
     header.write(lastFrame + 1)
-    header.write(UInt32(FrameLimits.headerBytes + payload.bytes.count))
+    header.write(UInt32(payload.usedBytes))
     header.write(UInt32(payload.itemCount))
     var body = header.bytes
     body.reserveCapacity(payload.frameBytes)
     body += payload.bytes
     let frame = Checksum.prepend(
       to: consume body, byteCount: payload.frameBytes, Payload.tag, salt: salt)
-    try blocks.commit(frame.bytes, to: file, at: end)
+    let stored =
+      file.encrypted == nil
+      ? frame.bytes : FrameSpacing.spread(frame.bytes, usedBytes: payload.usedBytes)
+    try blocks.commit(stored, to: file, at: end)
     lastFrame += 1
     lastChecksum = frame.checksum
-    end += frame.bytes.count
+    end += stored.count
   }
 
   // MARK: Recovery
@@ -89,6 +92,11 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
 
   private func frame(in file: [UInt8], at offset: Int) -> Frame<Payload>? {
     guard offset < file.count else { return nil }
+    if let (bytes, byteCount) = FrameSpacing.gather(file, at: offset) {
+      var found = frame(in: bytes, at: 0)
+      found?.byteCount = byteCount
+      return found
+    }
     let span = file.span.bytes
     var cursor = WireCursor(offset: offset)
     do throws(WireError) {

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Crypto
 internal import Database
 package import Platform
@@ -157,7 +158,7 @@ package struct RepairLog: Sendable {
     let text = lines.map { $0 + "\n" }.joined()
     let digest = Blake2b.hash(Array(text.utf8), .storedValues).hexadecimal
     do throws(IOError) {
-      try Files.replacePrivate("\(directory)/\(name)", with: Array("\(digest)\n\(text)".utf8))
+      try StoredFile.replace("\(directory)/\(name)", with: Array("\(digest)\n\(text)".utf8))
     } catch {
       throw Failure(description: "\(directory)/\(name): \(error)")
     }
@@ -166,7 +167,8 @@ package struct RepairLog: Sendable {
   private func read(_ name: String) throws(Failure) -> [String]? {
     let path = "\(directory)/\(name)"
     guard Files.exists(path) else { return nil }
-    guard let bytes = Files.contents(of: path), bytes.last == UInt8(ascii: "\n"),
+    // The remedy is the same for every cause.
+    guard let bytes = try? StoredFile.read(path), bytes.last == UInt8(ascii: "\n"),
       let end = bytes.firstIndex(of: UInt8(ascii: "\n"))
     else { throw unreadable(name) }
     let rest = Array(bytes[(end + 1)...])

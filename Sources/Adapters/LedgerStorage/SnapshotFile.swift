@@ -1,3 +1,4 @@
+internal import Journal
 package import Platform
 internal import Synchronization
 
@@ -13,7 +14,7 @@ internal import Synchronization
 package final class SnapshotFile: Sendable {
   private static let headerBytes = 8
 
-  private let file: DiskFile
+  private let file: StoredFile
   private let state = Mutex(Places())
 
   /// Where parts stand, and where the next one goes.
@@ -24,13 +25,13 @@ package final class SnapshotFile: Sendable {
 
   /// Opens a file, which is made when it is absent, or made anew.
   package init(path: String, isNew: Bool) throws(IOError) {
-    file = try DiskFile(path: path, isNew: isNew)
+    file = try StoredFile(path: path, isNew: isNew)
     try scan()
   }
 
   /// Opens a file that is only read, also by who may not write it.
   package init(reading path: String) throws(IOError) {
-    file = try DiskFile(reading: path)
+    file = try StoredFile(reading: path)
     try scan()
   }
 
@@ -45,7 +46,7 @@ package final class SnapshotFile: Sendable {
     var record = SnapshotFile.encoded(UInt32(index)) + SnapshotFile.encoded(UInt32(bytes.count))
     record += bytes
     try state.withLock { (places) throws(IOError) in
-      try file.write(record, at: places.end)
+      try file.append(record, at: places.end)
       places.parts[index] = (places.end + SnapshotFile.headerBytes, bytes.count)
       places.end += record.count
     }

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Glibc
 package import Merkle
 package import Platform
@@ -31,9 +32,9 @@ package final class TreeFile: TrieLeaves {
 
   /// The height after which the rows were these.
   package let height: UInt64
-  private let file: DiskFile
+  private let file: StoredFile
 
-  private init(_ file: DiskFile, height: UInt64) {
+  private init(_ file: StoredFile, height: UInt64) {
     self.file = file
     self.height = height
   }
@@ -74,10 +75,10 @@ package final class TreeFile: TrieLeaves {
   package static func tree(in directory: String) throws(TrieFault) -> SparseMerkleTrie? {
     let path = path(in: directory)
     guard Files.exists(path) else { return nil }
-    let file: DiskFile
+    let file: StoredFile
     let size: Int
     do throws(IOError) {
-      file = try DiskFile(reading: path)
+      file = try StoredFile(reading: path)
       size = try file.byteCount()
     } catch {
       throw TrieFault("\(error)")
@@ -140,13 +141,13 @@ package final class TreeFile: TrieLeaves {
     _ tree: SparseMerkleTrie, _ height: UInt64, in directory: String,
     mayGoOn: (_ place: Int) throws -> Void
   ) throws -> SparseMerkleTrie {
-    let file = try DiskFile(path: unfinishedPath(in: directory), isNew: true)
+    let file = try StoredFile(path: unfinishedPath(in: directory), isNew: true)
     var sections: [TrieSection] = []
     var block = WireWriter(capacity: blockBytes + 2 * TrieSection.leavesMax * leafBytes)
     var place = 0
     func flush() throws {
       try mayGoOn(place)
-      try file.write(block.bytes, at: place)
+      try file.append(block.bytes, at: place)
       if place % syncedBytes + block.bytes.count >= syncedBytes { try file.sync() }
       place += block.bytes.count
       block.removeAll()

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Database
 internal import Platform
 internal import Records
@@ -35,12 +36,15 @@ package struct MemoryRepair: Sendable {
 
   /// Records durably that a database has to be repaired before it is opened again.
   package func mark(_ file: MemoryFile, finding: String) throws {
-    try Files.replacePrivate(markerPath(file), with: Array(finding.utf8))
+    try StoredFile.replace(markerPath(file), with: Array(finding.utf8))
   }
 
   /// The finding that a marker records, if there is one.
   package func markedFinding(_ file: MemoryFile) -> String? {
-    Files.contents(of: markerPath(file)).map { String(decoding: $0, as: UTF8.self) }
+    guard Files.exists(markerPath(file)) else { return nil }
+    do { return String(decoding: try StoredFile.read(markerPath(file)), as: UTF8.self) } catch {
+      return "\(error)"
+    }
   }
 
   /// The finding that a database is absent or empty although the other one is not.

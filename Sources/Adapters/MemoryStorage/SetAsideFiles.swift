@@ -53,6 +53,8 @@ struct SetAsideFiles {
   }
 
   private static func names(in file: File) -> Set<UInt64>? {
+    // A page that fails authentication cannot be searched, yet the key still decrypts most of it.
+    guard (try? SQLiteFile(path: file.path).isEncrypted) == false else { return nil }
     var names: Set<UInt64> = []
     for path in [file.path, file.path + "-wal"] where Files.exists(path) {
       // The caller treats a file that cannot be read as one that contains everything.

@@ -50,10 +50,15 @@ package struct Directory: Sendable {
       interception: interception)
   }
 
+  /// Opens an existing file for cached reads and writes.
+  package func openExisting(_ name: String) throws(IOError) -> DiskFile {
+    try DiskFile("\(path)/\(name)", name: name, flags: O_RDWR, interception: interception)
+  }
+
   /// Renames a file durably, replacing any file of the new name.
   package func rename(_ name: String, to newName: String) throws(IOError) {
     try interception?.check(.rename(from: name, to: newName), "rename", name)
-    guard unsafe Glibc.rename("\(path)/\(name)", "\(path)/\(newName)") == 0 else {
+    guard Files.rename("\(path)/\(name)", "\(path)/\(newName)") == 0 else {
       throw IOError("rename", name, code: errno)
     }
     try sync()

@@ -71,6 +71,9 @@ package final class DiskFile: Sendable {
   /// The file as a stream, from its current position on.
   package var stream: ByteStream { ByteStream(descriptor, name: name, owner: self) }
 
+  /// A path that leads to the file while it is open, wherever it is moved.
+  package var stablePath: String { "/proc/self/fd/\(descriptor)" }
+
   /// The file's metadata.
   package func status() throws(IOError) -> FileStatus {
     var status = stat()
@@ -93,23 +96,54 @@ package final class DiskFile: Sendable {
   /// Releases the lock. Closing alone does not while a child between fork and exec shares the file.
   package func unlock() { _ = flock(descriptor, LOCK_UN) }
 
-  /// Empties the file.
-  package func truncate() throws(IOError) {
-    guard ftruncate(descriptor, 0) == 0 else { throw IOError("truncate", name, code: errno) }
+  /// A state of an open file description lock.
+  package enum ByteLock {
+    case shared, exclusive, unlocked
+  }
+
+  /// Sets the lock on one byte; false if another holds it and this call is not `waiting`. Unlike a
+  /// POSIX lock, it survives when the process closes another descriptor of the file.
+  @discardableResult package func lock(byte: Int, _ kind: ByteLock, waiting: Bool = false)
+    throws(IOError) -> Bool
+  {
+    var range = flock()
+    range.l_type = Int16(kind == .shared ? F_RDLCK : kind == .exclusive ? F_WRLCK : F_UNLCK)
+    (range.l_start, range.l_len) = (byte, 1)
+    // F_OFD_SETLKW and F_OFD_SETLK, which Glibc does not export.
+    while unsafe fcntl(descriptor, waiting ? 38 : 37, &range) != 0 {
+      if errno == EAGAIN || errno == EACCES { return false }
+      guard errno == EINTR else { throw IOError("lock", name, code: errno) }
+    }
+    return true
+  }
+
+  /// Cuts the file to a size.
+  package func truncate(to byteCount: Int = 0) throws(IOError) {
+    guard ftruncate(descriptor, byteCount) == 0 else {
+      throw IOError("truncate", name, code: errno)
+    }
   }
 
   /// Reads `count` bytes, or fewer if the file ends before.
   package func read(at offset: Int, upTo count: Int) throws(IOError) -> [UInt8] {
-    var code: Int32 = 0
-    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      while filled < count, code == 0, let start = buffer.baseAddress {
-        let result = unsafe pread(descriptor, start + filled, count - filled, offset + filled)
-        if result == 0 { return }
-        if result > 0 { filled += result } else if errno != EINTR { code = errno }
-      }
+    try [UInt8](unsafeUninitializedCapacity: count) { (buffer, filled) throws(IOError) in
+      guard let start = buffer.baseAddress else { return }
+      filled = try unsafe read(at: offset, upTo: count, into: start)
     }
-    guard code == 0 else { throw IOError("read", name, code: code) }
-    return bytes
+  }
+
+  /// The same into the caller's memory; returns the number of bytes.
+  package func read(at offset: Int, upTo count: Int, into start: UnsafeMutableRawPointer)
+    throws(IOError) -> Int
+  {
+    var filled = 0
+    while filled < count {
+      let result = unsafe pread(descriptor, start + filled, count - filled, offset + filled)
+      if result == 0 { break }
+      guard result > 0 || errno == EINTR else { throw IOError("read", name, code: errno) }
+      filled += max(result, 0)
+    }
+    return filled
   }
 
   /// Reads exactly `count` bytes; `nil` if they are missing or unreadable.

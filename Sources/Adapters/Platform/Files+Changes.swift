@@ -1,3 +1,4 @@
+internal import Synchronization
 internal import Glibc
 
 /// Only the operations that say so are durable when they return.
@@ -40,6 +41,22 @@ extension Files {
   /// Renames a file if it exists, replacing any file of the new name.
   package static func moveIfPresent(_ path: String, to target: String) throws(IOError) {
     guard rename(path, target) == 0 || errno == ENOENT else { throw failure("rename", path) }
+  }
+
+  private static let renamesBegun = Atomic(0)
+  private static let renamesEnded = Atomic(0)
+
+  static func rename(_ path: String, _ target: String) -> Int32 {
+    renamesBegun.add(1, ordering: .sequentiallyConsistent)
+    defer { renamesEnded.add(1, ordering: .sequentiallyConsistent) }
+    return unsafe Glibc.rename(path, target)
+  }
+
+  /// Runs `body`; `nil` if this process renamed anything meanwhile, so that a listing may lack it.
+  package static func unlessRenaming<Value>(_ body: () throws -> Value) rethrows -> Value? {
+    let ended = renamesEnded.load(ordering: .sequentiallyConsistent)
+    let value = try body()
+    return renamesBegun.load(ordering: .sequentiallyConsistent) == ended ? value : nil
   }
 
   /// Durably removes a file.

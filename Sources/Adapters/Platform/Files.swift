@@ -17,6 +17,12 @@ package enum Files {
     (try? status(of: path))?.isDirectory ?? false
   }
 
+  /// Whether `path` is a symbolic link.
+  package static func isLink(_ path: String) -> Bool {
+    var status = stat()
+    return unsafe lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+  }
+
   /// The size of a file; zero when that cannot be found out.
   package static func byteCount(of path: String) -> UInt64 {
     UInt64((try? status(of: path))?.byteCount ?? 0)
@@ -73,6 +79,11 @@ package enum Files {
     return slash == trimmed.startIndex ? "/" : String(trimmed[..<slash])
   }
 
+  /// The last component of a path.
+  package static func name(of path: String) -> String {
+    path.split(separator: "/").last.map(String.init) ?? path
+  }
+
   /// The running program's file, or the kernel's link to it once it was replaced or removed.
   package static var executable: String {
     let link = "/proc/self/exe"
@@ -98,6 +109,8 @@ package struct FileStatus: Sendable {
   package var owner: (user: UInt32, group: UInt32) { (raw.st_uid, raw.st_gid) }
   /// The file's number in its file system.
   package var inode: UInt { raw.st_ino }
+  /// The device and the inode, which identify the file for as long as it is open.
+  package var identity: [UInt] { [raw.st_dev, raw.st_ino] }
   /// Whether it is neither a directory nor a pipe, socket or device.
   package var isRegular: Bool { raw.st_mode & S_IFMT == S_IFREG }
   var isDirectory: Bool { raw.st_mode & S_IFMT == S_IFDIR }

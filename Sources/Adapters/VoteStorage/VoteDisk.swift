@@ -22,7 +22,7 @@ struct VoteDisk: GroupLog {
 
   private let owner: VoteOwner
   private let options: VoteJournalOptions
-  private let files: [DiskFile]
+  private let files: [JournalFile]
   private var sizes: [Int]
   private let blocks = BlockWriter()
   private var marker: SigningMarker
@@ -39,8 +39,8 @@ struct VoteDisk: GroupLog {
     self.owner = owner
     self.options = options
     self.marker = marker
-    var files: [DiskFile] = []
-    for name in VoteFiles.names { files.append(try directory.open(name, .durable)) }
+    var files: [JournalFile] = []
+    for name in VoteFiles.names { files.append(try JournalFile(name, in: directory, .durable)) }
     self.files = files
     sizes = found.bytes.map { $0.count / DiskBlock.byteCount * DiskBlock.byteCount }
     current = found.current?.place ?? 0
@@ -69,7 +69,7 @@ struct VoteDisk: GroupLog {
       try blocks.commit(header.encoded, to: files[current], at: 0)
     } else {
       // A torn write is no longer than the largest frame.
-      let stop = min(chain.end + FrameLimits.bytesMax, sizes[current])
+      let stop = min(chain.end + FrameLimits.storedBytesMax, sizes[current])
       if !BlockWriter.isZero(found.bytes[current].prefix(stop).dropFirst(chain.end)) {
         try blocks.zero(files[current], from: chain.end, to: stop)
       }
@@ -125,7 +125,7 @@ struct VoteDisk: GroupLog {
   /// Writes a frame at the end of the current file.
   private mutating func append(_ records: VoteRecords) throws(IOError) {
     let payload = EncodedPayload(records)
-    let missing = chain.end + payload.frameBytes - sizes[current]
+    let missing = chain.end + payload.frameBytes(in: files[current]) - sizes[current]
     if missing > 0 {
       let steps = (missing + options.fileBytes - 1) / options.fileBytes
       try grow(current, to: sizes[current] + steps * options.fileBytes)

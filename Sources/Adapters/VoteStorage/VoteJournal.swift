@@ -104,6 +104,11 @@ extension VoteJournal {
     }
   }
 
+  /// The blocks before the frames of one of its files; `nil` for any other file.
+  package static func headerBlocks(of name: String) -> Int? {
+    VoteFiles.names.contains(name) ? VoteScan.framesStart / DiskBlock.byteCount : nil
+  }
+
   /// The damage to a journal that nobody has open; `nil` when it is whole or was never begun.
   package static func finding(in path: String) throws(IOError) -> String? {
     let bytes = try VoteFiles.read(Directory(path))

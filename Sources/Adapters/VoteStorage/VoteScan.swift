@@ -47,7 +47,7 @@ struct VoteFiles: Sendable {
   static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
     let present = try directory.names()
     return try names.map { (name) throws(IOError) in
-      present.contains(name) ? try directory.read(name) : []
+      present.contains(name) ? try JournalFile.read(name, in: directory) : []
     }
   }
 

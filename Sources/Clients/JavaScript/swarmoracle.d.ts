@@ -2755,6 +2755,8 @@ export interface SwarmDetails {
   hosts: Array<SwarmHost>;
   /** Shown only once. Absent if the request supplied one. */
   adminToken?: string;
+  /** A default of the preset that creation could not apply. */
+  warning?: string;
   /** The pool size that the autoscaler asks for. */
   desiredAgents: number;
   /** The time of the autoscaler's last step; null before the first. */
@@ -2769,6 +2771,7 @@ export interface SwarmDetails {
   autoscale: boolean;
   scaleIntervalSeconds: number;
   scaleCooldownSeconds: number;
+  encrypted: boolean;
 }
 
 export interface SwarmHost {
@@ -3373,13 +3376,13 @@ export interface ConsultationsResource {
 
 export interface SwarmsResource {
   /** Creates a swarm, and returns once it accepts writes. */
-  create(name: string, options?: CallOptions & { environment?: "production" | "staging" | "testing" | "development" | "research"; isolation?: "strict" | "moderate" | "loose"; hosts?: Array<string>; replicas?: number; validatorChanges?: "auto" | "manual"; open?: boolean; controlBytes?: number; priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; adminToken?: string; idempotencyKey?: string }): Promise<SwarmDetails>;
+  create(name: string, options?: CallOptions & { environment?: "production" | "staging" | "testing" | "development" | "research"; isolation?: "strict" | "moderate" | "loose"; hosts?: Array<string>; replicas?: number; validatorChanges?: "auto" | "manual"; open?: boolean; controlBytes?: number; priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; adminToken?: string; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Lists the swarms other than main. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<SwarmList>;
   /** Returns a swarm's settings and hosts. */
   get(swarm: string, options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<SwarmDetails>;
   /** Changes a swarm's limits, priority, backup interval or autoscaling. */
-  scale(swarm: string, options?: CallOptions & { priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; idempotencyKey?: string }): Promise<SwarmDetails>;
+  scale(swarm: string, options?: CallOptions & { priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Drains a swarm and then removes it. Its hosts move its files to the trash. */
   terminate(swarm: string, options?: CallOptions & { force?: boolean; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Begins to add a host to a swarm. */

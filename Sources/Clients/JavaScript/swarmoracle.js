@@ -1079,10 +1079,10 @@ const operations = {
     contribute: { method: "PUT", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"], query: ["consistency"], body: ["content", "toolCalls", "value", "reasoning", "critique", "against", "scores", "pass", "inputTokens", "outputTokens"], key: true },
   },
   swarms: {
-    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "adminToken"], key: true, secret: "adminToken" },
+    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
     list: { method: "GET", path: "/v1/swarms", query: ["consistency"] },
     get: { method: "GET", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["consistency"] },
-    scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds"], key: true },
+    scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted"], key: true },
     terminate: { method: "DELETE", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["force"], key: true },
     addHost: { method: "PUT", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], key: true },
     removeHost: { method: "DELETE", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], query: ["force"], key: true },

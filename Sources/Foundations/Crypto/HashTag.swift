@@ -127,6 +127,8 @@ package enum HashTag: String, CaseIterable, Sendable {
   case memoryBody = "so.memory.v1"
   /// The key under which a node keeps those of its spaces, and that of a space for texts.
   case memoryKey = "so.memory.key.v1"
+  /// The public ID of a master key.
+  case masterKey = "so.master.v1"
 
   /// The sixteen bytes, the name padded with zeros, as two words in memory order.
   var words: (UInt64, UInt64) { HashTag.table[place] }

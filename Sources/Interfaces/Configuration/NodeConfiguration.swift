@@ -1,3 +1,4 @@
+package import Encryption
 internal import Platform
 package import Primitives
 package import Records
@@ -28,6 +29,8 @@ package struct NodeConfiguration: Sendable {
   package let cluster: ClusterID
   /// The node's key.
   package let nodeKey: NodeKey
+  /// The master key; `nil` if the node is not encrypted.
+  package let masterKey: MasterKey?
   /// The hash of the operator's token.
   package let operatorTokenDigest: Digest
   /// The ticket with which the node joins; `nil` for a founding voter and once it was admitted.
@@ -69,6 +72,7 @@ package struct NodeConfiguration: Sendable {
     let ticketFile =
       isAdmitted ? nil : settings.ticketFile.map { Files.resolve($0, in: directory) }
     try SecretFile.check([keyFile, tokenFile] + [ticketFile].compactMap(\.self))
+    masterKey = try NodeEncryption(directory, settings).unlock()
     nodeKey = try NodeKey(contentsOf: keyFile)
     operatorTokenDigest = try OperatorToken.digest(contentsOf: tokenFile)
     ticket = try ticketFile.map { try Ticket(text: try SecretFile.read($0)) }
@@ -122,16 +126,18 @@ extension NodeConfiguration {
   /// `operatorToken` its file, or that of its hash, exists already too.
   package static func write(
     _ settings: NodeSettings, genesis: Genesis, operatorToken: OperatorToken?,
-    ticket: Ticket? = nil,
+    ticket: Ticket? = nil, under master: MasterKey? = nil,
     in directory: String
   ) throws {
     var settings = settings
     try Files.create(Files.resolve(settings.genesisFile, in: directory), genesis.json)
-    try operatorToken?.create(at: Files.resolve(settings.operatorTokenFile, in: directory))
+    try operatorToken?.create(
+      at: Files.resolve(settings.operatorTokenFile, in: directory), under: master)
     if let ticket {
       settings.ticketFile = ticketFileName
       try Files.create(
-        Files.resolve(ticketFileName, in: directory), Array("\(ticket.text)\n".utf8), mode: 0o600)
+        Files.resolve(ticketFileName, in: directory),
+        SecretFile.contents(ticket.text, under: master), mode: 0o600)
     }
     try Files.replace(Files.resolve(NodeSettings.fileName, in: directory), with: settings.json)
   }

@@ -1,3 +1,4 @@
+package import Encryption
 internal import Platform
 package import Crypto
 package import Primitives
@@ -16,9 +17,9 @@ package struct NodeKey: Sendable {
 
   /// Makes a fresh key and writes its seed to a file that must not exist yet, readable by its
   /// owner alone.
-  package static func create(at path: String) throws -> NodeKey {
+  package static func create(at path: String, under master: MasterKey? = nil) throws -> NodeKey {
     let seed = Entropy.digest()
-    try Files.create(path, Array("\(seed.hexadecimal)\n".utf8), mode: 0o600)
+    try Files.create(path, SecretFile.contents(seed.hexadecimal, under: master), mode: 0o600)
     return NodeKey(signingKey: SigningKey(seed: seed))
   }
 
@@ -89,8 +90,8 @@ package struct OperatorToken: Sendable {
   }
 
   /// Writes the token to a file that must not exist yet.
-  package func create(at path: String) throws {
-    try Files.create(path, Array("\(text)\n".utf8), mode: 0o600)
+  package func create(at path: String, under master: MasterKey? = nil) throws {
+    try Files.create(path, SecretFile.contents(text, under: master), mode: 0o600)
   }
 
   private init(text: String) {

@@ -93,6 +93,10 @@ package struct NodeSettings: Hashable, Sendable {
   package var operatorTokenFile = OperatorToken.fileName
   /// The file of the ticket with which the node joins; absent for a founding voter.
   package var ticketFile: String?
+  /// The file of the master key, with which the node encrypts what it stores.
+  package var masterKeyFile: String?
+  /// The age at which data keys are rotated; 0 for never.
+  package var keyRotationDays = 90
   /// The directory of the databases.
   package var dataDirectory = "data"
 
@@ -155,12 +159,19 @@ package struct NodeSettings: Hashable, Sendable {
     backup = try fields.optionalObject("backup").map(BackupSettings.init)
     embeddings = try fields.optionalObject("embeddings").map(EmbeddingSettings.init)
     if let object = try fields.optionalObject("limits") { limits = try NodeLimits(object) }
+    try readFiles(&fields)
+    try fields.expectNoMore()
+  }
+
+  private mutating func readFiles(_ fields: inout JSONFields) throws {
+    masterKeyFile = try NodeSettings.file("masterKeyFile", &fields)
+    keyRotationDays =
+      try fields.optionalInteger("keyRotationDays", in: 0...3_650) ?? keyRotationDays
     genesisFile = try NodeSettings.file("genesisFile", &fields) ?? genesisFile
     keyFile = try NodeSettings.file("keyFile", &fields) ?? keyFile
     operatorTokenFile = try NodeSettings.file("operatorTokenFile", &fields) ?? operatorTokenFile
     ticketFile = try NodeSettings.file("ticketFile", &fields)
     dataDirectory = try NodeSettings.file("dataDirectory", &fields) ?? dataDirectory
-    try fields.expectNoMore()
   }
 
   /// A name of a region or zone; empty when it is not given.
@@ -270,7 +281,7 @@ extension NodeSettings {
       transport.append(
         JSONMember(key: "packetBytes", value: .integer(Int64(transportPacketBytes))))
     }
-    var members = [
+    let members = [
       JSONMember(key: "version", value: .integer(Int64(NodeSettings.version))),
       JSONMember(key: "name", value: .string(name)),
       JSONMember(key: "transport", value: .object(transport)),
@@ -285,6 +296,11 @@ extension NodeSettings {
       JSONMember(key: "absenceSeconds", value: .integer(Int64(absenceSeconds))),
       JSONMember(key: "bootstrap", value: .string(bootstrap.rawValue)),
     ]
+    return JSONLayout.bytes(.object(members + furtherMembers))
+  }
+
+  private var furtherMembers: [JSONMember] {
+    var members: [JSONMember] = []
     // Left out when false: earlier programs reject fields that they do not know.
     if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
     if trashDays != 7 { members.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
@@ -299,7 +315,13 @@ extension NodeSettings {
     ]
     if let ticketFile { members.append(JSONMember(key: "ticketFile", value: .string(ticketFile))) }
     members.append(JSONMember(key: "dataDirectory", value: .string(dataDirectory)))
-    return JSONLayout.bytes(.object(members))
+    if let masterKeyFile {
+      members.append(JSONMember(key: "masterKeyFile", value: .string(masterKeyFile)))
+    }
+    if keyRotationDays != 90 {
+      members.append(JSONMember(key: "keyRotationDays", value: .number(keyRotationDays)))
+    }
+    return members
   }
 }
 

@@ -1,3 +1,5 @@
+internal import Primitives
+internal import Encryption
 internal import Platform
 internal import Glibc
 
@@ -5,6 +7,8 @@ internal import Glibc
 package enum SecretFile {
   /// Bytes of the longest secret that is read.
   static let bytesMax = 65_536
+  private static let wrappedPrefix = "encrypted:"
+  private static let purpose = "secret file"
 
   /// Who owns a file, and who may do what with it.
   package struct Access: Hashable, Sendable {
@@ -31,11 +35,35 @@ package enum SecretFile {
   }
 
   /// Reads a secret without the blanks and line ends around it, refusing a file that others may
-  /// touch.
+  /// touch. One of an encrypted node is decrypted with that node's master key.
   package static func read(_ path: String) throws -> String {
     try check([path])
-    let bytes = try Files.readText(path, limit: bytesMax)
-    return String(String(decoding: bytes, as: UTF8.self).trimmed)
+    do { return try unwrap(path).text } catch KeyError.needsMasterKey {
+      // Away from its node's directory, the file is refused below.
+      try (try? NodeEncryption(Files.parent(of: path)))?.unlock()
+      return try unwrap(path).text
+    }
+  }
+
+  /// The content of a file for a secret, which is wrapped if there is a master key.
+  static func contents(_ text: String, under master: MasterKey?) -> [UInt8] {
+    let line = master.map {
+      wrappedPrefix + Hexadecimal.text($0.wrap(Array(text.utf8), purpose: purpose))
+    }
+    return Array("\(line ?? text)\n".utf8)
+  }
+
+  static func isWrapped(_ path: String) -> Bool {
+    Files.contents(of: path)?.starts(with: wrappedPrefix.utf8) ?? false
+  }
+
+  /// Reads a secret, and the loaded master key that wraps it, if any does.
+  static func unwrap(_ path: String) throws -> (text: String, master: MasterKey?) {
+    let text = String(decoding: try Files.readText(path, limit: bytesMax), as: UTF8.self).trimmed
+    guard text.hasPrefix(wrappedPrefix) else { return (String(text), nil) }
+    let wrapped = Hexadecimal.bytes(String(text.dropFirst(wrappedPrefix.count))) ?? []
+    let secret = try MasterKey.unwrap(wrapped[...], purpose: purpose, source: path)
+    return (String(decoding: secret.bytes, as: UTF8.self), secret.master)
   }
 
   /// Refuses files that others may touch, with one command that repairs all of them: a copy may

@@ -6,9 +6,10 @@ package enum BenchVerbs {
   /// module then builds without waiting for the runtime.
   package static func all(_ launcher: NodeLauncher, bootstrap: Subcommand) -> [Subcommand] {
     [
-      IngestBench.subcommand(launcher, adding: [.output]),
-      FinalityBench.subcommand(launcher, adding: [.output]), bootstrap,
-      KVBench.subcommand(launcher), DetectionBench.subcommand(launcher),
+      IngestBench.subcommand(launcher, adding: [.output, BenchContext.encrypt]),
+      FinalityBench.subcommand(launcher, adding: [.output, BenchContext.encrypt]), bootstrap,
+      KVBench.subcommand(launcher, adding: [BenchContext.encrypt]),
+      DetectionBench.subcommand(launcher),
       IdleBench.subcommand(launcher), SocketBench.subcommand(launcher),
       GossipBench.subcommand(launcher), AgentsBench.subcommand(launcher),
       PanelBench.subcommand(launcher), SwarmsBench.subcommand(launcher),

@@ -21,7 +21,7 @@ extension Tool {
       [ExplainVerb.verb, MCPVerb.verb],
       MemoryVerbs.all, KeyVerbs.all, [LockVerb.verb], MemberVerbs.all, NodeVerbs.all(runNode),
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
-      [BackupCreateVerb.verb], BackupVerbs.all,
+      [BackupCreateVerb.verb], BackupVerbs.all, EncryptionVerbs.all,
       [DoctorVerb.verb, VerifyVerb.verb, VerifyProofVerb.verb, RecoverVerb.verb],
       [SizeVerb.verb, CheckPerfVerb.verb], LedgerVerbs.all, [DescribeVerb.verb, versionVerb],
       development.joined().map { $0.listed(under: .development) },

@@ -1,3 +1,4 @@
+internal import Platform
 package import Configuration
 internal import Glibc
 internal import HTTPClient

@@ -1,3 +1,4 @@
+internal import Encryption
 internal import Platform
 internal import Configuration
 internal import Glibc
@@ -90,6 +91,9 @@ struct DrillGround {
       let path = Files.resolve(NodeSettings.fileName, in: node.dir)
       var settings = try NodeSettings(contentsOf: path)
       change(&settings)
+      if let file = settings.masterKeyFile {
+        _ = try MasterKey.loadOrGenerate(Files.resolve(file, in: node.dir))
+      }
       try Files.replace(path, with: settings.json)
     }
     do {

@@ -26,7 +26,7 @@ struct FlipPlace {
   init(_ file: DatabaseFile, in directory: String) throws {
     let path = "\(directory)/\(file.name)"
     let root = try FlipPlace.prepare(path, FlipPlace.table(of: file))
-    let pages = PageFile(file: try DiskFile(reading: path))
+    let pages = PageFile(file: try PageSource(path))
     var page = root
     for _ in 0..<32 {
       let content = try pages.read(page)
@@ -72,7 +72,7 @@ private struct PageFile {
   static let tableInterior: UInt8 = 5
   static let tableLeaf: UInt8 = 13
 
-  let file: DiskFile
+  let file: PageSource
 
   func read(_ page: Int) throws -> [UInt8] {
     let start = (page - 1) * PageFile.pageBytes

@@ -20,6 +20,8 @@ package enum AdminCommand: Equatable, Sendable {
   case purge
   /// Create the swarm that `SwarmRestore` has prepared in a directory.
   case restore(from: String, allowsCopy: Bool)
+  /// Rotate the data keys of one swarm, or all.
+  case rotateKeys(swarm: String?, waits: Bool)
   /// Read both databases through now.
   case scrub
   /// Say how the node is.
@@ -78,6 +80,10 @@ package enum AdminCommand: Equatable, Sendable {
     case "resume-voting":
       try object.expect(["command", "swarm"])
       self = .resumeVoting
+    case "rotate-keys":
+      try object.expect(["command", "swarm", "wait"])
+      self = try .rotateKeys(
+        swarm: object.has("swarm") ? object.text("swarm") : nil, waits: object.flag("wait"))
     case "scrub":
       try object.expect(["command"])
       self = .scrub
@@ -91,7 +97,7 @@ package enum AdminCommand: Equatable, Sendable {
     default:
       throw AdminCommandError(
         "unknown command '\(name)'; expected backup, consent, faults, heal, purge, restore, "
-          + "resume-voting, scrub, status or transfer")
+          + "resume-voting, rotate-keys, scrub, status or transfer")
     }
   }
 

@@ -46,6 +46,15 @@ extension NodeHost {
         fleet.restore(from: directory, allowsCopy: allowsCopy) {
           reply(NodeHost.line("restored", $0))
         }
+      case .rotateKeys(let swarm, let waits):
+        guard let keyRotator else {
+          throw AdminCommandError("this node is not encrypted; see 'swarmoracle keys init --help'")
+        }
+        fleet.offload {
+          try keyRotator.rotate(swarm, waits: waits)
+        } completion: {
+          reply(NodeHost.line("rotated", $0))
+        }
       case .resumeVoting: reply(try resumeVoting(in: swarm(named: name)))
       case .backup(let order): backUp(try swarm(named: name), order, reply: reply)
       case .consent(let added, let removed):
@@ -88,7 +97,7 @@ extension NodeHost {
 
   private func answer(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
-    case .backup, .consent, .purge, .restore, .resumeVoting:
+    case .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
       let all = isAddition ? PeerFault.joined(links.faults, faults) : faults

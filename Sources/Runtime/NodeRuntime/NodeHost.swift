@@ -32,6 +32,8 @@ final class NodeHost {
   let loop: EventLoop
   let logger: Logger
   let controlStorage: ControlStorage
+  /// Set if the node is encrypted.
+  var keyRotator: KeyRotator?
   private(set) var core: NodeMachine
   private var effects = NodeEffects()
   /// What was asked for last, kept for its memory.

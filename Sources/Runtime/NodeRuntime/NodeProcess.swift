@@ -46,6 +46,8 @@ package final class NodeProcess {
     // A running node holds this lock also during a repair, when it has released its swarm's.
     let control = Files.resolve("control", in: configuration.dataDirectory)
     if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
+    let encryption = NodeEncryption(configuration.directory, configuration.settings)
+    try configuration.masterKey.map(encryption.prepare)
     loop = try EventLoop()
     reserve = try NodeStart.makeReserve(configuration, logger)
     node = try NodeProcess.open(configuration, logger, reserve, on: loop)
@@ -73,6 +75,7 @@ package final class NodeProcess {
     admin = node.openAdmin()
     node.onSwarmChange = { [unowned self] in follow($0) }
     node.announceSelf()
+    node.keyRotator = configuration.masterKey.map { _ in KeyRotator(encryption, logger) }
   }
 
   static func places(_ configuration: NodeConfiguration) throws -> ClientPlaces {
@@ -198,6 +201,7 @@ package final class NodeProcess {
     }
     node.service?.leaveLoop()
     sockets.stop()
+    node.keyRotator?.stop()
     node.fleet.stop()
     let closed = Result { try node.main.stop() }
     if let fatal = node.fatal {

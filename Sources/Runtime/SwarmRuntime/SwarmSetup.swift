@@ -1,3 +1,4 @@
+package import ControlCore
 internal import Primitives
 package import NodeCore
 package import CoreKit
@@ -94,5 +95,14 @@ package struct StartError: Error, CustomStringConvertible {
 
   package init(_ description: String) {
     self.description = description
+  }
+}
+
+extension NodeConfiguration {
+  /// Throws if this node would store an encrypted swarm in plaintext.
+  package func checkMasterKey(for settings: SwarmSettings) throws {
+    guard settings.isEncrypted, masterKey == nil else { return }
+    throw StartError(
+      "the swarm is encrypted, and this node has no master key; see 'swarmoracle keys init --help'")
   }
 }

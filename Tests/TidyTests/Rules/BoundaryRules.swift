@@ -13,8 +13,14 @@ enum BoundaryRules {
     let stores = ["ControlStorage", "VoteStorage"]
     let advice = "write frames with `Journal`"
     // The disk probe imitates the journals' writes in a scratch file.
-    var findings = confine(file, to: ["Journal", "Platform", "DiskSpeed.swift"], advice) {
+    var findings = confine(
+      file, to: ["Journal", "Platform", "Encryption", "SharedIndex.swift", "DiskSpeed.swift"],
+      advice
+    ) {
       $0 == "AlignedBuffer"
+    }
+    findings += confine(file, to: ["Encryption", "Database", "Journal"], "use `StoredFile`") {
+      $0 == "EncryptedFile"
     }
     findings += confine(file, to: stores + ["Crypto"], advice) {
       $0 == "controlRecord" || $0 == "voteRecord"

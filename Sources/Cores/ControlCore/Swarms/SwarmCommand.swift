@@ -90,7 +90,9 @@ extension ControlOperation {
     var form = SwarmPlan.blank
     (form.genesis.name, form.isOpen) = (plan.genesis.name, plan.isOpen)
     (form.settings, form.adminDigest) = (plan.settings, plan.adminDigest)
-    (form.settings[.memoryBytes], form.settings[.maxMemoryBytes]) = (0, 0)
+    for option in [SwarmOption.memoryBytes, .maxMemoryBytes, .encrypted] {
+      form.settings[option] = 0
+    }
     return .createSwarm(form)
   }
 }

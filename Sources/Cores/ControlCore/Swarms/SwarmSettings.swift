@@ -12,6 +12,9 @@ package enum SwarmEnvironment: UInt8, CaseIterable, Sendable {
     }
   }
 
+  /// Whether its swarms are encrypted by default, where hosts have master keys.
+  package var prefersEncryption: Bool { self == .production || self == .staging }
+
   /// The recovery time objective in seconds.
   package var recoverySeconds: UInt64 {
     switch self {
@@ -52,7 +55,10 @@ package enum PeeringKind: UInt8, CaseIterable, Sendable {
 /// A numeric setting of a swarm that can be changed. The case is its name in the API.
 package enum SwarmOption: UInt8, CaseIterable, Sendable {
   case priority, maxAgents, memoryBytes, maxMemoryBytes, diskBytes, backupEverySeconds
-  case autoscale, scaleIntervalSeconds, scaleCooldownSeconds
+  case autoscale, scaleIntervalSeconds, scaleCooldownSeconds, encrypted
+
+  /// Whether it is on or off.
+  package var isFlag: Bool { range == 0...1 }
 
   /// The valid values.
   package var range: ClosedRange<UInt64> {
@@ -62,7 +68,7 @@ package enum SwarmOption: UInt8, CaseIterable, Sendable {
     case .memoryBytes, .maxMemoryBytes: 1 << 20...1 << 50
     case .diskBytes: 0...1 << 50
     case .backupEverySeconds: 1...604_800
-    case .autoscale: 0...1
+    case .autoscale, .encrypted: 0...1
     case .scaleIntervalSeconds: 1...3_600
     case .scaleCooldownSeconds: 1...86_400
     }
@@ -114,7 +120,7 @@ package struct SwarmSettings: Hashable, Sendable {
       case .maxAgents: preset.agents
       case .memoryBytes: preset.memory * share
       case .maxMemoryBytes: (preset.memory + 4) * share
-      case .diskBytes, .autoscale: 0
+      case .diskBytes, .autoscale, .encrypted: 0
       case .backupEverySeconds: preset.minutes * 60
       case .scaleIntervalSeconds: 30
       case .scaleCooldownSeconds: 300
@@ -127,6 +133,9 @@ package struct SwarmSettings: Hashable, Sendable {
     get { values[Int(option.rawValue)] }
     set { values[Int(option.rawValue)] = newValue }
   }
+
+  /// Whether hosts need a master key, and backups a recipient.
+  package var isEncrypted: Bool { self[.encrypted] == 1 }
 
   /// The swarm's share of a busy node, from 1 to 16.
   package var weight: Int { 32 >> Int(self[.priority]) }

@@ -64,6 +64,11 @@ package struct SwarmHealth {
     if swarm.settings.isolation == .strict, !reports.contains(where: \.copiesBackups) {
       warnings.append("the swarm is strict, and no host has backup.command in its node.json")
     }
+    for member in members
+    where swarm.settings.isEncrypted && byHost[member.node]?.hasMasterKey == false {
+      warnings.append(
+        "\(member.name) has no master key, and stores the swarm's control records in plaintext")
+    }
     reasons = failures + warnings
     status = failures.isEmpty ? (warnings.isEmpty ? "healthy" : "degraded") : "unhealthy"
   }
@@ -133,20 +138,28 @@ private struct UsageHistory: DescribedObject {
 }
 
 extension ManagementHandler {
-  private func reports(on swarm: SwarmRecord, withHistory: Bool) -> Deferred<[NodeID: HostReport]> {
-    .later { done in directory?.reports(on: swarm, withHistory: withHistory) { done(.success($0)) }
+  func reports(on swarm: SwarmNumber = 0, from nodes: [NodeID], withHistory: Bool = false)
+    -> Deferred<[NodeID: HostReport]>
+  {
+    guard let directory, !nodes.isEmpty else { return .now([:]) }
+    return .later { done in
+      directory.reports(on: swarm, from: nodes, withHistory: withHistory) { done(.success($0)) }
     }
   }
 
   fileprivate func health() throws(APIProblem) -> Deferred<SwarmHealth> {
     let swarm = try named()
-    return try reports(on: swarm, withHistory: false).map {
+    let others = eligibleHosts.filter {
+      swarm.settings.isEncrypted && $0.isReachable && swarm.host($0.node) == nil
+    }
+    return try reports(on: swarm.number, from: swarm.hosts.map(\.node) + others.map(\.node)).map {
       SwarmHealth(swarm, $0, in: state, members: members)
     }
   }
 
   fileprivate func history() throws(APIProblem) -> Deferred<UsageHistory> {
-    try reports(on: named(), withHistory: true).map {
+    let swarm = try named()
+    return try reports(on: swarm.number, from: swarm.hosts.map(\.node), withHistory: true).map {
       UsageHistory(samples: $0.values.map(\.history).max { $0.count < $1.count } ?? [])
     }
   }

@@ -83,6 +83,10 @@ private struct CreationRequest: Request {
   var changes = SwarmChanges()
   var token = TokenRequest()
 
+  var preset: SwarmEnvironment { SwarmEnvironment(caseName: environment) ?? .development }
+  /// Whether the swarm is to be encrypted; `nil` if that depends on the hosts.
+  var encrypted: Bool? { changes[flag: .encrypted] ?? (preset.prefersEncryption ? nil : false) }
+
   static var title: String? { "SwarmCreation" }
   static let fields =
     own + Field.all(SwarmChanges.fields, in: \CreationRequest.changes)
@@ -163,11 +167,16 @@ extension ManagementHandler {
     try control.synchronize().then { () throws(APIProblem) in try body(named()) }
   }
 
-  private func order(_ command: SwarmCommand, showing token: String? = nil) throws(APIProblem)
+  private func order(
+    _ command: SwarmCommand, showing token: String? = nil,
+    needingMasterKeys hosts: @escaping (SwarmRecord) -> [NodeID] = { _ in [] }
+  ) throws(APIProblem)
     -> Deferred<SwarmView>
   {
     try current { swarm throws(APIProblem) in
-      try control.order(.swarm(swarm.number, command)).map { _ in
+      try requireMasterKeys(hosts(swarm)).then { () throws(APIProblem) in
+        try control.order(.swarm(swarm.number, command))
+      }.map { _ in
         let now = state.swarm(swarm.number)
         return SwarmView(
           swarm: now ?? swarm, members: members, state: now == nil ? "terminated" : nil,
@@ -191,7 +200,9 @@ extension ManagementHandler {
   }
 
   fileprivate func scale(_ changes: SwarmChanges) throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.update(changes.list))
+    try order(.update(changes.list)) {
+      changes[flag: .encrypted] == true ? $0.hosts.map(\.node) : []
+    }
   }
 
   fileprivate func terminate(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {
@@ -199,7 +210,10 @@ extension ManagementHandler {
   }
 
   fileprivate func addHost() throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.changeHost(member(context.names[1]), .add))
+    let node = try member(context.names[1])
+    return try order(.changeHost(node, .add)) {
+      $0.settings.isEncrypted && $0.host(node) == nil ? [node] : []
+    }
   }
 
   fileprivate func removeHost(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {
@@ -231,16 +245,29 @@ extension ManagementHandler {
     guard request.name != "main" else {
       throw APIProblem(.swarmExists, "main always exists; choose another name")
     }
+    guard request.hosts == nil || request.replicas == nil else {
+      throw APIProblem(field: "replicas", rule: "conflict", "cannot be combined with hosts")
+    }
+    let named = try request.hosts?.map(member)
+    return try place(
+      on: named.map { Array(Set($0)) }, count: request.replicas, encrypted: request.encrypted
+    ).then { placement throws(APIProblem) in try create(request, on: placement) }
+  }
+
+  private func create(_ request: CreationRequest, on placement: Placement) throws(APIProblem)
+    -> Deferred<SwarmView>
+  {
     var settings = SwarmSettings(
-      SwarmEnvironment(caseName: request.environment) ?? .development,
+      request.preset,
       hostMemoryBytes: directory?.hostMemoryBytes ?? 0)
     settings.isolation =
       request.isolation.flatMap(SwarmIsolation.init(caseName:)) ?? settings.isolation
     settings.controlBytes = request.controlBytes ?? settings.controlBytes
-    settings.apply(request.changes.list)
+    settings.apply(
+      request.changes.list + [SwarmOptionValue(.encrypted, placement.isEncrypted ? 1 : 0)])
     let genesis = SwarmGenesis(
       cluster: backend.identity.cluster, name: request.name, nonce: Entropy.identifier(),
-      rules: backend.rules, validators: try hosts(request),
+      rules: backend.rules, validators: placement.hosts,
       followsHosts: request.validatorChanges.map { $0 == "auto" } ?? (settings.isolation != .strict)
     )
     let token = try request.token.resolve(context)
@@ -249,6 +276,9 @@ extension ManagementHandler {
       guard let swarm = state.swarm(named: request.name) else {
         throw APIProblem(SwarmRefusal.terminating)
       }
+      let warning =
+        request.encrypted != nil || swarm.settings.isEncrypted
+        ? nil : "\(swarm.name) is not encrypted, because too few of its hosts have a master key"
       return .later { done in
         awaitHosts(of: swarm) {
           guard state.swarm(swarm.number) != nil else {
@@ -258,7 +288,7 @@ extension ManagementHandler {
             .success(
               SwarmView(
                 swarm: swarm, members: members, state: $0 ? nil : "starting",
-                adminToken: token.shown)))
+                adminToken: token.shown, warning: warning)))
         }
       }
     }
@@ -275,33 +305,5 @@ extension ManagementHandler {
         awaitHosts(of: swarm, completion: completion)
       }
     }
-  }
-
-  /// Chooses reachable hosts over regions and zones, those with the fewest swarms first.
-  private func hosts(_ request: CreationRequest) throws(APIProblem) -> [NodeID] {
-    if let hosts = request.hosts {
-      guard request.replicas == nil else {
-        throw APIProblem(field: "replicas", rule: "conflict", "cannot be combined with hosts")
-      }
-      return Array(Set(try hosts.map(member)))
-    }
-    let eligible = members.filter { $0.role == "voter" || $0.role == "learner" }
-    var (free, chosen) = (eligible.filter(\.isReachable), [MemberStatus]())
-    let (count, swarms) = (request.replicas ?? min(4, eligible.count), state.swarms)
-    func rank(_ member: MemberStatus) -> (Int, Int, Int) {
-      let near = chosen.filter { $0.view?.region == member.view?.region }
-      return (
-        near.count, near.count { $0.view?.zone == member.view?.zone },
-        swarms.count { $0.host(member.node) != nil }
-      )
-    }
-    while chosen.count < count, let best = free.indices.min(by: { rank(free[$0]) < rank(free[$1]) })
-    { chosen.append(free.remove(at: best)) }
-    guard chosen.count == max(count, 1) else {
-      throw APIProblem(
-        .noHosts,
-        "\(count) hosts are needed, and \(chosen.count) are reachable; set replicas or hosts")
-    }
-    return chosen.map(\.node)
   }
 }

@@ -12,12 +12,24 @@ package protocol SwarmDirectory: AnyObject {
   var hostMemoryBytes: UInt64 { get }
   /// Returns the JSON document against which a swarm's proofs and backups are verified.
   func genesis(of swarm: SwarmRecord) -> [UInt8]
-  /// Asks a swarm's hosts for their reports; those that do not respond within a second are missing.
+  /// Asks nodes about a swarm, or about none for 0. Any that takes over a second is missing.
   func reports(
-    on swarm: SwarmRecord, withHistory: Bool, completion: @escaping ([NodeID: HostReport]) -> Void)
+    on swarm: SwarmNumber, from nodes: [NodeID], withHistory: Bool,
+    completion: @escaping ([NodeID: HostReport]) -> Void)
   /// Fetches what a message refers to from a host of its source; `nil` if none can give it.
   func content(
     of message: QueuedMessage, after key: String, completion: @escaping ([UInt8]?) -> Void)
+}
+
+extension SwarmDirectory {
+  /// Asks a swarm's hosts for their reports.
+  package func reports(
+    on swarm: SwarmRecord, withHistory: Bool, completion: @escaping ([NodeID: HostReport]) -> Void
+  ) {
+    reports(
+      on: swarm.number, from: swarm.hosts.map(\.node), withHistory: withHistory,
+      completion: completion)
+  }
 }
 
 /// The resources that a swarm uses at one host.
@@ -81,6 +93,8 @@ package struct HostReport: Hashable, Sendable {
   package var backupAgeSeconds: UInt64?
   /// Whether backups are copied off the host.
   package var copiesBackups = false
+  /// Whether the node encrypts what it stores.
+  package var hasMasterKey = false
   /// The host's free memory.
   package var freeBytes: UInt64 = 0
   /// The host's troubles with the swarm.
@@ -95,7 +109,9 @@ package struct HostReport: Hashable, Sendable {
 
 extension HostReport: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    for flag in [isReady, isValidator, copiesBackups] { writer.write(UInt8(flag ? 1 : 0)) }
+    for flag in [isReady, isValidator, copiesBackups, hasMasterKey] {
+      writer.write(UInt8(flag ? 1 : 0))
+    }
     for number in [
       validatorQuorum, finalAgeSeconds, backupAgeSeconds.map { $0 + 1 } ?? 0, freeBytes,
     ] { writer.writeVariable(number) }
@@ -115,6 +131,7 @@ extension HostReport: WireCodable {
     isReady = try cursor.readUInt8(span) == 1
     isValidator = try cursor.readUInt8(span) == 1
     copiesBackups = try cursor.readUInt8(span) == 1
+    hasMasterKey = try cursor.readUInt8(span) == 1
     validatorQuorum = try cursor.readVariable(span, limit: limit)
     finalAgeSeconds = try cursor.readVariable(span, limit: limit)
     let age = try cursor.readVariable(span, limit: limit)

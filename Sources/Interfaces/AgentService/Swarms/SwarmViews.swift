@@ -23,15 +23,15 @@ struct SwarmChanges: Request {
     }
   }
 
-  private var autoscale: Bool {
-    get { values[.autoscale] == 1 }
-    set { values[.autoscale] = newValue ? 1 : 0 }
+  subscript(flag option: SwarmOption) -> Bool? {
+    get { values[option].map { $0 == 1 } }
+    set { values[option] = newValue.map { $0 ? 1 : 0 } }
   }
 
   static var title: String? { "SwarmChanges" }
   static let fields: [Field<SwarmChanges>] = SwarmOption.allCases.map { option in
-    option == .autoscale
-      ? Field("autoscale", .flag, \.autoscale, option.note)
+    option.isFlag
+      ? Field("\(option)", .flag, \.[flag: option], option.note)
       : Field("\(option)", .integer(option.range.signed), \.values[option], option.note)
   }
 }
@@ -50,6 +50,7 @@ extension SwarmOption {
     case .diskBytes: "The disk budget per host; 0 for no limit."
     case .backupEverySeconds: "The interval between incremental backups."
     case .autoscale: "Whether the autoscaler adjusts the memory budget and desiredAgents."
+    case .encrypted: "Whether hosts need a master key, and backups a recipient."
     case .scaleIntervalSeconds: "The interval between the autoscaler's samples."
     case .scaleCooldownSeconds: "The minimum time between the autoscaler's steps."
     }
@@ -89,6 +90,7 @@ struct SwarmView: DescribedObject {
   /// A state that the record does not show.
   var state: String?
   var adminToken: String?
+  var warning: String?
 
   var newName: String? { swarm.name }
 
@@ -96,8 +98,8 @@ struct SwarmView: DescribedObject {
   static let properties: [Property<SwarmView>] =
     identity
     + SwarmOption.allCases.map { option in
-      option == .autoscale
-        ? Property("autoscale") { $0.swarm.settings[option] == 1 }
+      option.isFlag
+        ? Property("\(option)") { $0.swarm.settings[option] == 1 }
         : Property("\(option)") { $0.swarm.settings[option] }
     }
 
@@ -117,6 +119,9 @@ struct SwarmView: DescribedObject {
     Property("hosts") { view in view.swarm.hosts.map { HostView($0, among: view.members) } },
     Property(optional: "adminToken", note: "Shown only once. Absent if the request supplied one.") {
       $0.adminToken
+    },
+    Property(optional: "warning", note: "A default of the preset that creation could not apply.") {
+      $0.warning
     },
     Property("desiredAgents", note: "The pool size that the autoscaler asks for.") {
       $0.swarm.scale.agents

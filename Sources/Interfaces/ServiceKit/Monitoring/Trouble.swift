@@ -42,6 +42,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
   case backupIncomplete = "backup-incomplete"
+  case keyRotationFailed = "key-rotation-failed"
   case noAdminSocket = "no-admin-socket"
 
   /// What `/ready` says while a node has the trouble.
@@ -210,6 +211,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .backupIncomplete: Row(
       "this node's backups lack the memories of some spaces",
       "fix the reported cause; the next backup adds what is missing"),
+    .keyRotationFailed: Row(
+      "a data key could not be rotated",
+      "fix the reported cause; the rotation is retried every minute"),
     .noAdminSocket: Row(
       "the admin socket is unavailable", "fix the reported cause, then restart the node"),
   ]

@@ -51,6 +51,8 @@ struct BenchContext: Sendable {
   /// The end of a measurement by a signal.
   fileprivate struct Interrupted: Error { let signal: Int32 }
 
+  static let encrypt = Option.flag("encrypt", "encrypt the nodes at rest")
+
   let arguments: ArgumentList
   var launcher: NodeLauncher
   let console: Console
@@ -68,6 +70,7 @@ struct BenchContext: Sendable {
     return try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
       var cluster = try LocalCluster(
         creating: Files.resolve("cluster", in: directory), count: nodes, logLevel: .warning,
+        masterKeyFile: arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil,
         launcher: launcher)
       let place = cluster.directory
       defer { end(place) { try $0.stop($0.running) } }

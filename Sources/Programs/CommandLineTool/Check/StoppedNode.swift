@@ -1,3 +1,4 @@
+internal import Encryption
 internal import Configuration
 internal import ControlStorage
 internal import Database
@@ -38,13 +39,10 @@ struct StoppedNode {
   /// Finds the data of a node's directory and makes sure that the node does not run.
   init(_ directory: String) throws {
     self.directory = directory
-    let path = Files.resolve(NodeSettings.fileName, in: directory)
-    guard Files.exists(path) else {
-      throw ConfigurationError(
-        source: directory, reason: "not a node directory: \(path) is missing")
-    }
-    let settings = try NodeSettings(contentsOf: path)
-    data = Files.resolve(settings.dataDirectory, in: directory)
+    let node = try NodeEncryption(directory)
+    if node.isEncrypted || Files.exists(node.conversionMarker) { try node.unlock() }
+    try node.checkDataKeys()
+    data = node.data
     databases = Files.resolve("main", in: data)
     guard Files.isDirectory(databases) else {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
@@ -73,6 +71,15 @@ struct StoppedNode {
     var parts = try databaseParts(wantsNewLane: wantsNewLane)
     parts += MemoryFilesCheck(swarm: databases)?.parts ?? []
     if Files.isDirectory(control) { parts.append(try controlPart()) }
+    for (path, keyring) in try StoppedNode.damagedKeyFiles(in: data) {
+      parts.append(
+        Part(
+          path: path, findings: [StoppedNode.keyFinding], repair: "rewrite it from the other copy"
+        ) {
+          try keyring.rewrite()
+          return ["rewritten"]
+        })
+    }
     let votes = Files.resolve("finality/votes", in: data)
     if Files.isDirectory(votes) {
       let finding = try VoteJournal.finding(in: votes)
@@ -102,6 +109,15 @@ struct StoppedNode {
       }
     }
     return try parts + swarms.flatMap { try $0.parts(wantsNewLane: wantsNewLane) }
+  }
+
+  static let keyFinding = "one of its two copies of the data keys is corrupt"
+
+  /// The key files of a swarm and of the Raft log beside it that have one bad copy.
+  static func damagedKeyFiles(in data: String) throws -> [(path: String, keyring: Keyring)] {
+    try [data, "\(data)/control"].filter { try KeyFile.exists(in: $0) }.map {
+      ("\($0)/\(KeyFile.name)", try Keyring.open($0))
+    }.filter { !$0.1.isIntact }
   }
 
   /// Forgets what the node itself has noted about damage: everything was looked at here. What only
@@ -219,7 +235,7 @@ struct StoppedNode {
   }
 
   private func setAside(_ path: String) throws -> [String] {
-    let name = path.split(separator: "/").last.map(String.init) ?? path
+    let name = Files.name(of: path)
     let parent = String(path.dropLast(name.utf8.count + 1))
     let aside = SetAside(directory: parent, files: [name]).path(of: name)
     try Files.moveIfPresent(path, to: aside)

@@ -59,8 +59,11 @@ enum VerifyVerb {
       let ledger = Files.resolve("finality/ledger", in: Files.parent(of: place))
       return LedgerDatabase.findings(ledger).map { "\(ledger): \($0)" }
     }
-    isSound = isSound && ledgerFindings.isEmpty
-    for finding in ledgerFindings where !arguments.wantsJSON {
+    let keyFindings = try places.flatMap {
+      try StoppedNode.damagedKeyFiles(in: Files.parent(of: $0))
+    }.map { "\($0.path): \(StoppedNode.keyFinding)" }
+    isSound = isSound && ledgerFindings.isEmpty && keyFindings.isEmpty
+    for finding in ledgerFindings + keyFindings where !arguments.wantsJSON {
       console.line(console.colored(finding, .red))
     }
     if arguments.wantsJSON {
@@ -69,7 +72,7 @@ enum VerifyVerb {
           "sound": .bool(isSound),
           "directories": .array(entries),
           "memories": .array(memories.map(\.json)),
-          "controlLogs": .array(logs),
+          "controlLogs": .array(logs), "keyFindings": .strings(keyFindings),
           "ledgerFindings": .array(ledgerFindings.map { .string($0) }),
         ] as JSONValue
       console.write(all)

@@ -12,6 +12,7 @@ struct ClusterUp {
   let logLevel: LogLevel
   let isDetached: Bool
   private let createsEnvironments: Bool
+  private let masterKeyFile: String?
   /// What a new cluster begins with.
   private let state: ArchivedState?
   let launcher: NodeLauncher
@@ -34,6 +35,9 @@ struct ClusterUp {
     self.logLevel = logLevel
     isDetached = arguments.has("detach")
     createsEnvironments = arguments.has("environments")
+    masterKeyFile =
+      try arguments.value("master-key").map(Files.absolute)
+      ?? (arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil)
     state = try ArchivedState(arguments)
     self.launcher = launcher
     self.console = console
@@ -45,6 +49,9 @@ struct ClusterUp {
     let (cluster, areReady) = try start()
     if createsEnvironments { try SwarmCreation.createEnvironments(in: cluster, console) }
     show(cluster)
+    if masterKeyFile == LocalCluster.masterKeyFile, Files.exists("\(directory)/master.key") {
+      console.error("the master key is \(directory)/master.key; keep it out of copies of the data")
+    }
     if let warning = Founders.warning(count: cluster.indices.count) { console.error(warning) }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
     console.error("press Ctrl-C to stop the nodes; their data is kept")
@@ -136,7 +143,13 @@ struct ClusterUp {
       ? try LocalCluster(opening: directory, launcher: launcher)
       : try LocalCluster(
         creating: directory, count: count ?? 4, basePort: basePort, logLevel: logLevel,
+        masterKeyFile: masterKeyFile,
         with: state?.beginning(console), launcher: launcher)
+    for node in cluster.file.nodes
+    where try masterKeyFile != nil && !NodeEncryption(node.dir).isEncrypted {
+      throw ConfigurationError(
+        source: node.dir, reason: "this node is not encrypted; convert it with keys init")
+    }
     let size = cluster.indices.upperBound
     guard cluster.running.count < size || lock.wasInterrupted else {
       throw ConfigurationError(

@@ -36,6 +36,8 @@ enum ClusterVerbs {
         .value(
           "log-level", "LEVEL", choices: LogLevel.allCases.map(\.name),
           "log level of a new cluster: debug, info, warning or error"),
+        .flag("encrypt", "encrypt a new cluster's nodes, with the key DIR/master.key"),
+        .value("master-key", "FILE", "encrypt with this key instead; generated if missing"),
       ] + ArchivedState.options, positionalMax: 1,
       examples: [
         Subcommand.Example("cluster up 4", "run four nodes in ./swarm until Ctrl-C"),

@@ -77,6 +77,7 @@ struct StoredLedger: LedgerSource {
 
   /// The directory of the ledger that `directory` means: its own, or that of a node.
   static func place(in directory: String, swarm: String?) throws -> String {
+    try NodeEncryption.unlock(around: directory)
     if Files.exists(Files.resolve(file, in: directory)) { return directory }
     let path = Files.resolve(NodeSettings.fileName, in: directory)
     guard Files.exists(path) else {

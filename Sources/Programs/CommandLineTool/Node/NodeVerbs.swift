@@ -1,3 +1,4 @@
+internal import Encryption
 internal import Configuration
 internal import JSONText
 internal import Platform
@@ -46,6 +47,7 @@ enum NodeVerbs {
         "api-advertise", "ADDRESS", "API address advertised to clients (default: same as --api)"),
       .value("join", "TICKET", "join a cluster with a join token from node ticket"),
       .flag("secure", "always require tokens for registration and reads"),
+      .value("master-key", "FILE", "encrypt the node with this key; generated if missing"),
       .value("credentials", "DIR", "copy a certificate and the operator token's hash from DIR"),
     ],
     examples: [
@@ -69,12 +71,15 @@ enum NodeVerbs {
     let files = try StagedFiles(in: directory, last: NodeSettings.fileName)
     if !files.wentOn {
       try files.make { place in
-        let key = try NodeKey.create(at: Files.resolve(settings.keyFile, in: place))
+        let master = try settings.masterKeyFile.map {
+          try EncryptionVerbs.masterKey($0, for: NodeEncryption(directory, settings), console)
+        }
+        let key = try NodeKey.create(at: Files.resolve(settings.keyFile, in: place), under: master)
         let genesis = try ticket?.genesis ?? founding(settings, key, arguments)
         try credentials.write(in: place)
         try NodeConfiguration.write(
           settings, genesis: genesis, operatorToken: credentials.hasTokenHash ? nil : .make(),
-          ticket: ticket, in: place)
+          ticket: ticket, under: master, in: place)
       }
     }
     let node = try NodeConfiguration(loading: directory)
@@ -99,6 +104,7 @@ enum NodeVerbs {
     settings.transportAdvertise = try address("advertise", arguments) ?? listen
     settings.apiAdvertise = try address("api-advertise", arguments) ?? api
     settings.transportSeeds = try seeds(arguments)
+    settings.masterKeyFile = try arguments.value("master-key").map(Files.absolute)
     if arguments.has("secure") { settings.access = .closed }
     // What the loader will refuse is refused before anything is written.
     return try NodeSettings(json: settings.json, source: "node init")

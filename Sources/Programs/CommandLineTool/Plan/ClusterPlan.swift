@@ -41,6 +41,9 @@ struct ClusterPlan {
       settings.apiAdvertise = place.withPort(apiPort)
       settings.transportSeeds = hosts.map(\.seed)
       settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
+      if isSecure || arguments.has("encrypt") {
+        settings.masterKeyFile = "../master-keys/\(settings.name).key"
+      }
       if isSecure {
         settings.access = .closed
         settings.operatorTokenFile = OperatorToken.hashFileName
@@ -86,8 +89,11 @@ struct ClusterPlan {
     let nodes = try ClusterFile(in: directory).nodes
     let hasHash = Files.exists(Files.resolve(OperatorToken.hashFileName, in: directory))
     return nodes.map(\.api) == places.map(\.api) && nodes.map(\.quic) == places.map(\.quic)
-      && hasHash == isSecure
+      && hasHash == isSecure && Files.exists("\(directory)/master-keys") == isEncrypted
   }
+
+  /// Whether the founders have master keys.
+  var isEncrypted: Bool { founders.settings[0].masterKeyFile != nil }
 
   /// What the operator should know of an open cluster that other hosts can reach.
   var warning: String? {

@@ -24,11 +24,26 @@ struct PlanInstructions {
     let place = ShellText.quoted(directory)
     return """
       \(table.text(console))
-      \(plan.isByName ? byName : bySSH)
+      \(plan.isEncrypted ? masterKeys : "")\(plan.isByName ? byName : bySSH)
 
       Then delete the node keys from this host: rm -r \(place)/node-*
       From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(place)
       \(plan.isSecure ? secure : "")
+      """
+  }
+
+  /// How the master keys reach their hosts, apart from the data.
+  private var masterKeys: String {
+    let lines = zip(plan.hosts, file.nodes).map { host, node in
+      "  tar -C \(ShellText.quoted(directory)) -c master-keys/node-\(node.index).key | "
+        + "ssh root@\(host.name) 'runuser -u swarmoracle -- tar -xkC \(PlanInstructions.service)'\n"
+    }
+    return """
+      Each node needs its master key, as the systemd credential master.key or in the directory
+      master-keys beside its own. Keep a copy. On the disk of the data, it protects only copies
+      of the node directory.
+      \(plan.isByName ? "" : lines.joined())
+
       """
   }
 

@@ -20,7 +20,8 @@ enum PlanVerb {
       Use --secure on any network that others can reach. The API then uses TLS, with
       certificates from a new private CA unless you pass --certificate. From the first
       boot, registration requires the operator token and reads require a token. Nodes
-      store only the hash of the operator token.
+      store only the hash of the operator token, and encrypt their data, each with its own
+      key from the directory master-keys.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "output directory (default: ./\(defaultDirectory))"),
@@ -33,6 +34,7 @@ enum PlanVerb {
       .flag("by-name", "do not resolve names now; hosts get their addresses at startup"),
       .flag("archives", "create node-1.tar and so on instead of directories"),
       .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
+      .flag("encrypt", "encrypt each node at rest; implied by --secure"),
       .value("tls-name", "HOST", "additional name for every certificate; may be repeated"),
       .value("certificate", "FILE", "serve the API over TLS with this certificate on all hosts"),
       .value("private-key", "FILE", "private key of that certificate"),

@@ -130,6 +130,7 @@ enum SwarmCreation {
       }
       throw error
     }
+    if let warning = swarm["warning"]?.string { console.error("warning: \(warning)") }
     guard let file, let pending else { return .object((swarm.object ?? []) + token) }
     try Files.move(pending, to: file)
     console.error("the admin token of \(swarm["name"]?.string ?? "") is in \(file)")

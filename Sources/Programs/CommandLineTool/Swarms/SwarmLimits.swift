@@ -11,6 +11,8 @@ enum SwarmLimits {
     .value("max-memory", "SIZE", "memory budget up to which the autoscaler may go"),
     .value("disk", "SIZE", "disk budget per host; 0 for no limit"),
     .value("backup-every", "TIME", "interval between incremental backups, such as 5m"),
+    .flag("encrypted", "require hosts with a master key, and encrypted backups"),
+    .flag("no-encrypted", "do not, even for production or staging"),
     .value("autoscale", "on|off", choices: ["on", "off"], "whether the autoscaler runs"),
     .value("scale-interval", "TIME", "interval between the autoscaler's samples"),
     .value("scale-cooldown", "TIME", "minimum time between the autoscaler's steps"),
@@ -30,12 +32,16 @@ enum SwarmLimits {
       "scaleIntervalSeconds": seconds("scale-interval"),
       "scaleCooldownSeconds": seconds("scale-cooldown"),
     ]
+    let encryption = ["encrypted", "no-encrypted"].filter(arguments.has)
+    guard encryption.count < 2 else {
+      throw UsageError("--encrypted and --no-encrypted exclude each other")
+    }
+    let flags =
+      encryption.map { ("encrypted", $0 == "encrypted") }
+      + arguments.values("autoscale").suffix(1).map { ("autoscale", $0 == "on") }
     return numbers.compactMap { key, number in
       number.map { JSONMember(key: key, value: .number($0)) }
-    }
-      + arguments.values("autoscale").suffix(1).map {
-        JSONMember(key: "autoscale", value: .bool($0 == "on"))
-      }
+    } + flags.map { JSONMember(key: $0, value: .bool($1)) }
   }
 
   /// Reads a size such as `512M`, `1.5GB` or `2Gi`; all units are powers of 1,024.

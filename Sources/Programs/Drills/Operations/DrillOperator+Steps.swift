@@ -32,7 +32,7 @@ extension DrillOperator {
     }
   }
 
-  private func start(_ node: Int) throws {
+  func start(_ node: Int) throws {
     try cluster.start([node + 1])
     try waitUntilReady(node)
   }
@@ -56,10 +56,11 @@ extension DrillOperator {
       }
       return (try address(.tcp), try address(.udp))
     }()
-    try ground.command([
-      "node", "init", "--dir", directory, "--name", "node-\(node + 1)", "--listen", quic, "--api",
-      api, "--join", ticket["ticket"]?.string ?? "",
-    ])
+    try ground.command(
+      [
+        "node", "init", "--dir", directory, "--name", "node-\(node + 1)", "--listen", quic, "--api",
+        api, "--join", ticket["ticket"]?.string ?? "",
+      ] + (isEncrypted ? ["--master-key", "\(directory).master.key"] : []))
     var file = cluster.file
     file.nodes.append(
       ClusterFile.Node(
@@ -131,7 +132,7 @@ extension DrillOperator {
     for old in cluster.file.nodes { try Files.removeTree(old.dir) }
     _ = try backups.verify()
     let place = Files.resolve("restored-\(restoreCount)", in: ground.directory)
-    try backups.restore(nodes: founders, in: place)
+    try backups.restore(nodes: founders, in: place, isEncrypted: isEncrypted)
     cluster = try LocalCluster(opening: place, launcher: ground.launcher)
     try cluster.start(cluster.indices)
     for founder in 0..<founders { try waitUntilReady(founder) }

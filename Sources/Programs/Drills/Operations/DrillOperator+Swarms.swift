@@ -45,9 +45,10 @@ extension DrillOperator {
   }
 
   /// Creates a swarm, loads it while `body` runs, reads everything back, and terminates it.
-  private func withSwarm(on hosts: [Int], _ body: (TrialSwarm) throws -> Void) throws {
+  func withSwarm(on hosts: [Int], _ body: (TrialSwarm) throws -> Void) throws {
     let swarm = try TrialSwarm(
-      "drill", ["hosts": .strings(hosts.map { self[$0].id })], by: client(of: hosts[0]),
+      "drill", ["hosts": .strings(hosts.map { self[$0].id }), "encrypted": .bool(isEncrypted)],
+      by: client(of: hosts[0]),
       at: roster.members.map { self[$0].api })
     let writes = SwarmWrites(swarm)
     try writes.during { try body(swarm) }

@@ -14,6 +14,7 @@ final class DrillOperator {
   private static let pollMilliseconds = 50
 
   let ground: DrillGround
+  let isEncrypted: Bool
   let clients: OperationsClients
   /// The current cluster; a restore replaces it.
   var cluster: LocalCluster
@@ -24,7 +25,8 @@ final class DrillOperator {
   var restoreCount = 0
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
-  init(_ cluster: LocalCluster, _ ground: DrillGround) throws {
+  init(_ cluster: LocalCluster, _ ground: DrillGround, isEncrypted: Bool) throws {
+    self.isEncrypted = isEncrypted
     self.ground = ground
     self.cluster = cluster
     roster = OperationsPlan.Roster(founders: cluster.file.nodes.count)
@@ -37,6 +39,7 @@ final class DrillOperator {
   /// Carries out the steps of an episode with its fault, and waits until all members are ready.
   func run(_ episode: OperationsPlan.Episode) throws {
     for (index, step) in episode.steps.enumerated() {
+      if isEncrypted, fault == nil { try beginRotations() }
       if let disturbance = episode.disturbance, disturbance.step == index { try begin(disturbance) }
       if let node = step.node, fault?.kind == .crash(node) || fault?.kind == .pause(node) {
         try waitForEndOfFault()

@@ -33,7 +33,9 @@ struct OperationsDrill: Drill {
   /// An episode that was begun.
   private struct Episode {
     let number: Int
-    let plan: OperationsPlan.Episode
+    /// `nil` for a key rotation, which the simulator has no files for.
+    let plan: OperationsPlan.Episode?
+    let memberCount: Int
     /// Reads of acknowledged writes that held by its end.
     let reads: Int
     let milliseconds: Int
@@ -41,19 +43,22 @@ struct OperationsDrill: Drill {
 
   private static let columns: [ReportField<Episode>] = [
     ReportField("episode", "EPISODE") { .number($0.number) },
-    ReportField("procedure", "PROCEDURE", .left) { .text($0.plan.procedure.rawValue) },
+    ReportField("procedure", "PROCEDURE", .left) {
+      .text($0.plan?.procedure.rawValue ?? "key rotation")
+    },
     ReportField("load", "LOAD", .left) {
-      FigureValue(.bool($0.plan.isLoaded), $0.plan.isLoaded ? "yes" : "idle")
+      FigureValue(.bool($0.plan?.isLoaded != false), $0.plan?.isLoaded != false ? "yes" : "idle")
     },
     ReportField("fault", "FAULT", .left) {
-      .text($0.plan.disturbance?.kind.description, none: "none")
+      .text($0.plan == nil ? "crash" : $0.plan?.disturbance?.kind.description, none: "none")
     },
-    ReportField("members", "MEMBERS") { .number($0.plan.roster.members.count) },
+    ReportField("members", "MEMBERS") { .number($0.memberCount) },
     ReportField("reads", "READ BACK") { .number($0.reads) },
     ReportField("milliseconds", "MS") { .number($0.milliseconds) },
   ]
 
   private let plan: OperationsPlan
+  private let isEncrypted: Bool
 
   init(_ options: inout OptionReader) {
     let size = Option.value(
@@ -66,26 +71,33 @@ struct OperationsDrill: Drill {
       episodes: options.integer(
         "episodes", "number of episodes", in: 1...OperationsPlan.episodesMax,
         default: OperationsPlan.usualEpisodeCount))
+    isEncrypted = options.flag("encrypt", "encrypt the nodes, and rotate their keys")
   }
 
   var nodes: Int { plan.founderCount }
 
   /// Often enough that an empty disk is filled by replay in the first episodes, and by a snapshot
   /// in the later ones.
-  func change(_ settings: inout NodeSettings) { settings.limits.snapshotBlocks = 256 }
+  func change(_ settings: inout NodeSettings) {
+    settings.limits.snapshotBlocks = 256
+    if isEncrypted { settings.masterKeyFile = LocalCluster.masterKeyFile }
+  }
 
   func run(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> DrillVerdict {
     // Once: the setting has to survive every restore.
     try DrillBackups(ground).setRecipient(cluster)
-    let site = try DrillOperator(cluster, ground)
+    let site = try DrillOperator(cluster, ground, isEncrypted: isEncrypted)
     var verdict = DrillVerdict()
     var episodes: [Episode] = []
-    for (index, episode) in plan.episodes.enumerated() where verdict.isPassed {
-      ground.console.error("\(index + 1). \(episode)")
+    let procedures = plan.episodes.enumerated().flatMap {
+      isEncrypted && $0.isMultiple(of: 4) ? [$1, nil] : [$1] as [OperationsPlan.Episode?]
+    }
+    for (index, episode) in procedures.enumerated() where verdict.isPassed {
+      ground.console.error("\(index + 1). \(episode.map { "\($0)" } ?? "key rotation")")
       let start = SystemClock.milliseconds
       do {
         verdict.failures = try run(episode, number: index, site)
-        if verdict.isPassed, index + 1 == plan.episodes.count {
+        if verdict.isPassed, index + 1 == procedures.count {
           verdict.failures = try finish(site)
         }
       } catch {
@@ -93,17 +105,21 @@ struct OperationsDrill: Drill {
       }
       episodes.append(
         Episode(
-          number: index + 1, plan: episode, reads: site.clients.writes.value.verified.count,
+          number: index + 1, plan: episode, memberCount: site.roster.members.count,
+          reads: site.clients.writes.value.verified.count,
           milliseconds: SystemClock.milliseconds - start))
     }
-    let (sequence, troubles) = (plan.lines(through: episodes.count), troubles(site))
+    let count = episodes.count { $0.plan != nil }
+    let (sequence, troubles) = (plan.lines(through: count), troubles(site))
     try site.cluster.killAll()
     verdict.add("seed", .number(plan.seed), "seed")
     verdict.add("nodes", .number(nodes), "initial nodes")
     verdict.addTable("episodes", episodes, Self.columns)
     verdict.add("sequence", FigureValue(.strings(sequence)))
     verdict.add("troubles", FigureValue(.strings(troubles)))
-    let command = "\(ThisProgram.name) drill operations \(plan.arguments(through: episodes.count))"
+    let command =
+      "\(ThisProgram.name) drill operations \(plan.arguments(through: count))"
+      + (isEncrypted ? " --encrypt" : "")
     verdict.add("command", .text(command), "reproduce with")
     if !verdict.isPassed { verdict.details = sequence + troubles }
     return verdict
@@ -111,13 +127,15 @@ struct OperationsDrill: Drill {
 
   /// Carries out an episode and its checks; what was promised and not kept.
   private func run(
-    _ episode: OperationsPlan.Episode, number: Int, _ site: DrillOperator
+    _ episode: OperationsPlan.Episode?, number: Int, _ site: DrillOperator
   ) throws -> [String] {
     let clients = site.clients
-    if episode.isLoaded {
-      try clients.underLoad { try site.runBesideSwarm(episode) }
-    } else {
+    if let episode, !episode.isLoaded {
       try site.run(episode)
+    } else {
+      try clients.underLoad {
+        try episode.map(site.runBesideSwarm) ?? site.rotateKeys(round: number)
+      }
     }
     let failures = try interruptible(site.ground) { isCancelled in
       let failures = try clients.writeEverything(round: number, isCancelled: isCancelled)

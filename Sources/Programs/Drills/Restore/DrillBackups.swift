@@ -86,11 +86,14 @@ struct DrillBackups {
   }
 
   /// Makes founders of the archives in `place`, each with an address of its own; starts none.
-  func restore(nodes: Int, in place: String) throws {
+  func restore(nodes: Int, in place: String, isEncrypted: Bool = false) throws {
     let reservation = PortReservation()
     let (api, quic) = (try reservation.reserve(.tcp), try reservation.reserve(.udp))
+    let (hosts, encryption) = (
+      (1...nodes).map { "127.0.0.\($0)" }, isEncrypted ? ["--encrypt"] : []
+    )
     try ground.command(
-      ["cluster", "plan"] + (1...nodes).map { "127.0.0.\($0)" } + [
+      ["cluster", "plan"] + hosts + encryption + [
         "--port", "\(quic)", "--api-port", "\(api)", "--dir", place, "--cluster", "restored",
         "--from", directory, "--secret", secret,
       ])

@@ -22,6 +22,7 @@ package struct Subcommand: Sendable {
     case node = "Nodes and membership"
     /// Copies outside the cluster.
     case backup = "Backups"
+    case encryption = "Encryption at rest"
     /// Checks of nodes, hosts and data.
     case check = "Diagnostics and verification"
     /// The program itself.

@@ -1,3 +1,4 @@
+internal import Encryption
 package import Configuration
 internal import Platform
 internal import Primitives
@@ -84,12 +85,20 @@ package struct Founders: Sendable {
   /// Makes the directories in `place`, and returns what `cluster.json` is to say of them.
   package func write(in place: String, with state: Beginning? = nil) throws -> ClusterFile {
     let directories = settings.indices.map { Files.resolve("node-\($0 + 1)", in: place) }
-    let keys = try zip(directories, settings).map { directory, settings in
+    let masters = try zip(directories, settings).map { directory, settings in
       try Files.makeDirectory(directory, mode: 0o700)
-      return try NodeKey.create(at: Files.resolve(settings.keyFile, in: directory))
+      return try settings.masterKeyFile.map {
+        try MasterKey.loadOrGenerate(Files.resolve($0, in: directory))
+      }
+    }
+    let keys = try settings.indices.map {
+      try NodeKey.create(
+        at: Files.resolve(settings[$0].keyFile, in: directories[$0]), under: masters[$0])
     }
     var genesis = try genesis(keys.map(\.node))
-    if let state { genesis = try begin(genesis, directories, keys, in: place, with: state) }
+    if let state {
+      genesis = try begin(genesis, directories, keys, masters, in: place, with: state)
+    }
     let token = OperatorToken.make()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: place)
     try token.create(at: tokenFile)
@@ -103,7 +112,8 @@ package struct Founders: Sendable {
         try Files.create(Files.resolve(name, in: directory), bytes, mode: 0o600)
       }
       try NodeConfiguration.write(
-        settings, genesis: genesis, operatorToken: isHashed ? nil : token, in: directory)
+        settings, genesis: genesis, operatorToken: isHashed ? nil : token, under: masters[index],
+        in: directory)
       file.nodes.append(
         ClusterFile.Node(
           index: index + 1, id: keys[index].node.key.hexadecimal, pid: 0, startTicks: 0,
@@ -114,15 +124,25 @@ package struct Founders: Sendable {
 
   /// Gives every founder its data; the genesis that names them.
   private func begin(
-    _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], in place: String,
+    _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], _ masters: [MasterKey?],
+    in place: String,
     with state: Beginning
   ) throws -> Genesis {
     let work = Files.resolve("state", in: place)
     try Files.makeDirectory(work, mode: 0o700)
+    for scope in [work, "\(work)/data", "\(work)/data/control"] {
+      try NodeEncryption.prepare(scope, under: masters[0])
+    }
     let begun = try state(plan, work)
     let places = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
     for place in places.dropLast() { try Files.copyTree(begun.data, to: place) }
     if let last = places.last { try Files.move(begun.data, to: last) }
+    for case (let index, let master?) in masters.enumerated() {
+      // The copies share their data keys until here.
+      let node = NodeEncryption(directories[index], settings[index])
+      try node.rewrap(under: master)
+      for scope in node.scopes { try KeyRotation(.open(scope.directory)).run() }
+    }
     try begun.complete(zip(keys, places).map { ($0, $1) })
     try Files.removeTree(work)
     return begun.genesis

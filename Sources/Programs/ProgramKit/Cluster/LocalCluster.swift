@@ -16,6 +16,8 @@ package import Telemetry
 package struct LocalCluster: Sendable {
   /// Where a cluster is when nobody says otherwise.
   package static let defaultDirectory = "swarm"
+  /// The master key of an encrypted cluster, as seen from a node's directory.
+  package static let masterKeyFile = "../master.key"
   /// The file of a node's output inside its directory.
   package static let logName = "node.log"
   /// How long nodes have to end after SIGTERM, in milliseconds.
@@ -53,6 +55,7 @@ package struct LocalCluster: Sendable {
   /// free ports are chosen.
   package init(
     creating directory: String, count: Int, basePort: Int? = nil, logLevel: LogLevel = .info,
+    masterKeyFile: String? = nil,
     with state: Founders.Beginning? = nil, launcher: NodeLauncher
   ) throws {
     precondition((1...ClusterFile.nodesMax).contains(count), "a cluster of \(count) nodes")
@@ -62,7 +65,8 @@ package struct LocalCluster: Sendable {
     if !files.wentOn {
       let nodes = try LocalCluster.addresses(count: count, basePort: basePort)
       try files.make { place in
-        var file = try LocalCluster.write(nodes, logLevel: logLevel, in: place, state)
+        var file = try LocalCluster.write(
+          nodes, logLevel: logLevel, masterKeyFile, in: place, state)
         file.move(to: directory)
         try file.write(in: place)
       }
@@ -72,7 +76,8 @@ package struct LocalCluster: Sendable {
 
   /// Writes everything but `cluster.json`, whose content it returns.
   private static func write(
-    _ nodes: [(quic: NetworkAddress, api: NetworkAddress)], logLevel: LogLevel, in place: String,
+    _ nodes: [(quic: NetworkAddress, api: NetworkAddress)], logLevel: LogLevel,
+    _ masterKeyFile: String?, in place: String,
     _ state: Founders.Beginning?
   ) throws -> ClusterFile {
     let seeds = nodes.map { SeedAddress($0.quic) }
@@ -80,6 +85,7 @@ package struct LocalCluster: Sendable {
       var settings = NodeSettings(
         name: "node-\(index)", transport: addresses.quic, api: addresses.api)
       settings.logLevel = logLevel
+      settings.masterKeyFile = masterKeyFile
       settings.transportSeeds = seeds
       return settings
     }

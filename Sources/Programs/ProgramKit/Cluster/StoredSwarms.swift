@@ -17,6 +17,7 @@ package enum StoredSwarms {
   /// The directories of swarms that `directory` means, in a fixed order: its own, that of a node,
   /// or those of a cluster.
   package static func places(in directory: String) throws -> [String] {
+    try NodeEncryption.unlock(around: directory)
     if Files.exists(Files.resolve(marker, in: directory)) { return [directory] }
     if LocalCluster.exists(in: directory) {
       return try ClusterFile(in: directory).nodes.flatMap { try places(in: $0.dir) }

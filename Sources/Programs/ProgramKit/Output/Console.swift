@@ -1,3 +1,4 @@
+internal import Platform
 internal import Configuration
 internal import Glibc
 package import JSONText
@@ -89,15 +90,5 @@ package struct Console: Sendable {
     case yellow = 33
     /// A heading.
     case bold = 1
-  }
-}
-
-/// The process's environment.
-package enum Environment {
-  /// The value of a variable that is set and not empty.
-  package static func value(_ name: String) -> String? {
-    guard let pointer = getenv(name) else { return nil }
-    let text = String(cString: pointer)
-    return text.isEmpty ? nil : text
   }
 }

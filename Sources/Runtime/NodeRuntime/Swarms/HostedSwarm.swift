@@ -78,10 +78,11 @@ final class HostedSwarm {
   }
 
   func open() {
-    let (directory, genesis, since) = (
-      configuration.swarmDirectory, configuration.genesis, replica?.since ?? 0
-    )
-    swarm.open { try SwarmFiles.mark(directory, genesis, since: since) }
+    swarm.open { [configuration, settings = record.settings, since = replica?.since ?? 0] in
+      try configuration.checkMasterKey(for: settings)
+      try NodeEncryption.prepare(configuration.swarmDirectory, under: configuration.masterKey)
+      try SwarmFiles.mark(configuration.swarmDirectory, configuration.genesis, since: since)
+    }
   }
 
   /// Takes the swarm's latest record.

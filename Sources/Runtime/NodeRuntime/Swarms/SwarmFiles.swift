@@ -1,3 +1,5 @@
+internal import Encryption
+internal import Journal
 internal import Configuration
 internal import Platform
 
@@ -18,7 +20,8 @@ struct SwarmFiles: Sendable {
     var found: [String: UInt64] = [:]
     for name in Files.namesIfReadable(in: configuration.swarmsDirectory) {
       // Opening the swarm writes the mark again.
-      let bytes = try? Files.read("\(configuration.swarmsDirectory)/\(name)/\(SwarmFiles.markName)")
+      let bytes = try? StoredFile.read(
+        "\(configuration.swarmsDirectory)/\(name)/\(SwarmFiles.markName)")
       found[name] = UInt64(String(decoding: (bytes ?? []).dropLast(), as: UTF8.self))
     }
     return found
@@ -26,13 +29,13 @@ struct SwarmFiles: Sendable {
 
   static func mark(_ directory: String, _ genesis: Genesis, since revision: UInt64) throws {
     try Files.makeDirectory(directory)
-    for (name, bytes) in [
-      (markName, Array("\(revision)\n".utf8)), (Genesis.fileName, genesis.json),
-    ] {
-      // Unchanged files stay, so that a swarm opens on a full disk.
-      if (try? Files.read("\(directory)/\(name)")) != bytes {
-        try Files.replace("\(directory)/\(name)", with: bytes)
-      }
+    let (mark, text) = ("\(directory)/\(markName)", Array("\(revision)\n".utf8))
+    // Unchanged files stay, so that a swarm opens on a full disk.
+    if (try? StoredFile.read(mark)) != text { try StoredFile.replace(mark, with: text) }
+    let document = "\(directory)/\(Genesis.fileName)"
+    // Likewise. It is public and never encrypted: verifiers take it as their --genesis.
+    if (try? Files.read(document)) != genesis.json {
+      try Files.replace(document, with: genesis.json)
     }
   }
 
@@ -55,7 +58,10 @@ struct SwarmFiles: Sendable {
       let parts = entry.split(separator: ".")
       return parts.count == 2 && UInt64(parts[1]).map { isDue(parts[0].dropLast(13), $0) } == true
     }
-    for entry in due { try Files.removeTree("\(trash)/\(entry)") }
+    for entry in due {
+      try KeyFile.destroy(in: "\(trash)/\(entry)")
+      try Files.removeTree("\(trash)/\(entry)")
+    }
     return due.count
   }
 }

@@ -33,17 +33,18 @@ extension SwarmFleet: SwarmDirectory {
   }
 
   func reports(
-    on swarm: SwarmRecord, withHistory: Bool, completion: @escaping ([NodeID: HostReport]) -> Void
+    on swarm: SwarmNumber, from nodes: [NodeID], withHistory: Bool,
+    completion: @escaping ([NodeID: HostReport]) -> Void
   ) {
-    var (found, missing) = ([NodeID: HostReport](), swarm.hosts.count)
-    for host in swarm.hosts.map(\.node) {
+    var (found, missing) = ([NodeID: HostReport](), nodes.count)
+    for host in nodes {
       // The call to this node itself ends at once, without a response.
-      calls.call(.usage, swarm.number, [withHistory ? 1 : 0], to: host, within: .seconds(1)) {
+      calls.call(.usage, swarm, [withHistory ? 1 : 0], to: host, within: .seconds(1)) {
         [self] bytes in
         // A report that cannot be decoded counts as none.
         found[host] = bytes.flatMap { try? HostReport(decoding: $0) }
         if host == node.configuration.node {
-          found[host] = report(on: swarm.number, withHistory: withHistory)
+          found[host] = report(on: swarm, withHistory: withHistory)
         }
         missing -= 1
         if missing == 0 { completion(found) }
@@ -52,9 +53,9 @@ extension SwarmFleet: SwarmDirectory {
   }
 
   private func report(on number: SwarmNumber, withHistory: Bool) -> HostReport {
-    if let swarm = swarm(number) { return swarm.duties.report(withHistory: withHistory) }
-    var report = HostReport()
-    report.reasons = ["it has not opened the swarm yet"]
+    var report = swarm(number)?.duties.report(withHistory: withHistory) ?? HostReport()
+    if swarm(number) == nil { report.reasons = ["it has not opened the swarm yet"] }
+    report.hasMasterKey = node.configuration.masterKey != nil
     return report
   }
 

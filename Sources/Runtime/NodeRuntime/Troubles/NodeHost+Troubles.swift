@@ -108,6 +108,7 @@ extension NodeHost {
     if let count = watch.connectionsMax {
       found.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
+    if let reason = keyRotator?.failure { found.append((.keyRotationFailed, reason)) }
     if let reason = watch.adminFault { found.append((.noAdminSocket, reason)) }
     return found
   }

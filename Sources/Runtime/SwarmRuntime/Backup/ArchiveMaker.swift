@@ -1,3 +1,4 @@
+internal import Journal
 package import Archives
 package import Configuration
 internal import ExecutionCore
@@ -171,7 +172,7 @@ package struct ArchiveMaker {
   /// Opens a snapshot of this node's and checks that validators vouch for it.
   private func open(_ directory: String) throws -> (SnapshotManifest, SnapshotFile) {
     do {
-      let bytes = try Files.read(
+      let bytes = try StoredFile.read(
         "\(directory)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
       let manifest = try SnapshotManifest(decoding: bytes)
       let fault = manifest.check(

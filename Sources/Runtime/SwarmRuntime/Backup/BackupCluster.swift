@@ -11,8 +11,9 @@ struct BackupCluster: Sendable {
   let revision: UInt64
   /// The members whose role was set, removed ones included.
   let roles: [ControlMember]
-  /// The swarm's hosts; `nil` for `main`.
-  var hosts: [SwarmReplica]?
+  /// The swarm; `nil` for `main`.
+  var swarm: SwarmRecord?
+  var hosts: [SwarmReplica]? { swarm?.hosts }
   /// Whether the setting is known to be current; otherwise no leader confirmed it.
   var isCurrent = true
   /// Asks another member, blocking; `nil` when it does not respond.

@@ -88,6 +88,9 @@ package struct BackupRun: Sendable {
         of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isGivenUp)
     } else if !cluster.isCurrent, chain?.last.isSealed == true {
       throw ArchiveLack.recipientsUnknown
+    } else if cluster.swarm?.settings.isEncrypted == true {
+      throw ArchiveLack(
+        "an encrypted swarm needs encrypted backups; see 'swarmoracle backup key --help'")
     }
     let wantsFull = order?.isFull ?? false || !continues
     let isComplete = chain?.last.inventory?.incompleteSpaces ?? 0 == 0
@@ -115,7 +118,7 @@ package struct BackupRun: Sendable {
     guard swarm != nil || configuration.genesis.swarm == nil else {
       throw ArchiveLack("this node's Raft log does not have the swarm")
     }
-    cluster.hosts = swarm?.hosts
+    cluster.swarm = swarm
     return try run(in: cluster) { state?.archived(for: swarm?.number).snapshotBytes }
   }
 

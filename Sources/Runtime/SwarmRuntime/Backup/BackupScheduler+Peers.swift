@@ -29,7 +29,7 @@ extension BackupScheduler {
     readSettings(.linearizable) { [self] settings in
       var cluster = node.ask { BackupCluster($0.control.state) }
       cluster.isCurrent = settings != nil
-      cluster.hosts = node.swarmRecord?.hosts
+      cluster.swarm = node.swarmRecord
       guard swarm.rules >= BackupRequest.rules else {
         let finalRules = swarm.machine.finality?.rules.number ?? 0
         if !cluster.isCurrent, finalRules >= BackupRequest.rules {

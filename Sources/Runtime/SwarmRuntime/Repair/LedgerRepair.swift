@@ -1,3 +1,4 @@
+internal import Journal
 internal import Configuration
 internal import LaneStorage
 internal import LedgerStorage
@@ -39,7 +40,7 @@ struct LedgerRepair {
     guard !Files.exists(marker) else { return }
     try books.count(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
     let word = damage.isOfTree ? LedgerRepair.treeWord : ""
-    try Files.create(marker, Array("\(word)\(damage.finding)\n".utf8))
+    try StoredFile.replace(marker, with: Array("\(word)\(damage.finding)\n".utf8))
   }
 
   /// Sets the ledger aside if damage of it is written down; throws when that was so often lately
@@ -53,7 +54,8 @@ struct LedgerRepair {
           + "probably faulty; check them, then run: swarmoracle recover "
           + "\(ShellText.quoted(nodeDirectory)) --apply")
     }
-    let finding = String(decoding: try Files.read(marker), as: UTF8.self)
+    // An unreadable marker stands for damage to the whole ledger.
+    let finding = String(decoding: (try? StoredFile.read(marker)) ?? [], as: UTF8.self)
     if finding.hasPrefix(LedgerRepair.treeWord) {
       try TreeFile.remove(from: directory)
       try Files.remove(marker)

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Configuration
 internal import Database
 internal import LaneStorage
@@ -128,7 +129,8 @@ package enum Rejoin {
   private static func book(_ setup: SwarmSetup) throws -> Book {
     let path = setup.paths.rejoin
     guard Files.exists(path) else { return Book() }
-    let lines = String(decoding: try Files.read(path), as: UTF8.self)
+    // An unreadable file is refused below, with the remedy.
+    let lines = String(decoding: (try? StoredFile.read(path)) ?? [], as: UTF8.self)
       .split(separator: "\n", omittingEmptySubsequences: false)
     var book = Book()
     var words = lines.first?.split(separator: " ") ?? []
@@ -158,7 +160,7 @@ package enum Rejoin {
       }
     let lines =
       ["\(stage) \(book.scope.rawValue)", book.reason] + book.times.map { "\($0)" }
-    try Files.replacePrivate(
+    try StoredFile.replace(
       setup.paths.rejoin, with: Array((lines.joined(separator: "\n") + "\n").utf8))
   }
 }

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Configuration
 internal import ControlStorage
 internal import ExecutionCore
@@ -56,7 +57,7 @@ struct ClusterFounding {
       StateImport.Beginning(
         chain: trust.chain, block: nil, epochs: [LedgerEpoch(first: validators, of: trust.chain)]),
       values: [(SwarmStart.clusterKey, genesis.cluster.digest.bytes)])
-    try Files.replace(paths.ready, with: Array("yes\n".utf8))
+    try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
     try SnapshotInstall.finish(paths)
     if plan.swarm == nil { try beginControlLog(control) }
     return genesis

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Records
 internal import Crypto
 package import Telemetry
@@ -35,9 +36,22 @@ package struct SwarmRestore: Sendable {
     var swarm = SwarmGenesis(
       cluster: node.cluster, name: name, nonce: Entropy.identifier(), validators: [node.node])
     swarm.followsHosts = try archives.genesis().swarm?.followsHosts ?? true
+    if node.masterKey == nil {
+      // Before anything is written in plaintext.
+      try archives.read {
+        guard case .control(let bytes) = $0 else { return }
+        for old in try ControlState(snapshot: bytes, through: .max).swarms {
+          try node.checkMasterKey(for: old.settings)
+        }
+      }
+    }
+    // With keys of their own, the node's rotation leaves these files alone.
+    for scope in [directory, "\(directory)/data"] {
+      try NodeEncryption.prepare(scope, under: node.masterKey)
+    }
     let restored = try ClusterRestore.prepare(
       archives, trust: trust, for: node.hosting(swarm).genesis, in: directory, logger: logger)
-    try Files.create("\(directory)/control", restored.control ?? [])
+    try StoredFile.replace("\(directory)/control", with: restored.control ?? [])
     try Files.create("\(restored.data)/\(Genesis.fileName)", restored.genesis.json)
     return try restored.restoreMemories(
       to: [(node.nodeKey, restored.data)], at: SystemClock.wallMilliseconds)
@@ -47,7 +61,7 @@ package struct SwarmRestore: Sendable {
   package init(preparedIn directory: String) throws {
     data = "\(directory)/data"
     let state = try ControlState(
-      snapshot: Files.read("\(directory)/control", limit: 1 << 28), through: .max)
+      snapshot: StoredFile.read("\(directory)/control", limit: 1 << 28), through: .max)
     guard let old = state.swarms.first,
       let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm
     else { throw ArchiveUnusable("it has no settings of a swarm") }

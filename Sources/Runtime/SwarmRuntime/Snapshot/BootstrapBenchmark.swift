@@ -1,3 +1,4 @@
+internal import Journal
 internal import Platform
 internal import Configuration
 internal import CoreKit
@@ -174,7 +175,7 @@ package struct BootstrapBenchmark {
     _ source: BootstrapSource, to paths: SwarmPaths, _ result: inout Result
   ) throws -> (manifest: SnapshotManifest, parts: SnapshotFile) {
     let served = try SnapshotFile(path: "\(directory)/snapshot/parts", isNew: false)
-    let bytes = try Files.read(
+    let bytes = try StoredFile.read(
       "\(directory)/snapshot/manifest", limit: SnapshotLimits.manifestBytesMax)
     let height = try SnapshotManifest(decoding: bytes).height
     try Files.makeDirectory(paths.incoming)

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Platform
 internal import Configuration
 internal import ExecutionCore
@@ -34,7 +35,7 @@ enum OwnSnapshot {
   private static func copy(
     from own: String, to incoming: String, _ isRight: (SnapshotManifest) -> Bool
   ) throws {
-    let bytes = try Files.read(
+    let bytes = try StoredFile.read(
       "\(own)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
     let manifest = try SnapshotManifest(decoding: bytes)
     guard isRight(manifest) else { throw SnapshotError("its manifest is not certified") }
@@ -48,6 +49,6 @@ enum OwnSnapshot {
       }
       try copy.append(index, part)
     }
-    try Files.replace("\(incoming)/\(SwarmPaths.manifestName)", with: bytes)
+    try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: bytes)
   }
 }

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Platform
 internal import Configuration
 internal import CoreKit
@@ -145,7 +146,7 @@ package final class SnapshotDownload {
     try Files.makeDirectory(paths.incoming)
     guard Files.exists(manifestPath),
       let stored = try? SnapshotManifest(
-        decoding: Files.read(manifestPath, limit: SnapshotLimits.manifestBytesMax)),
+        decoding: StoredFile.read(manifestPath, limit: SnapshotLimits.manifestBytesMax)),
       stored.check(
         chain: chain, genesis: genesis, checkpoint: checkpoint) == nil
     else { return }
@@ -173,7 +174,7 @@ package final class SnapshotDownload {
     let old = kept.compactMap { index in parts?.part(index).map { (index, $0) } }
     let file = try SnapshotFile(path: partsPath, isNew: true)
     for (index, bytes) in old { try file.append(index, bytes) }
-    try Files.replace(manifestPath, with: next.encoded)
+    try StoredFile.replace(manifestPath, with: next.encoded)
     manifest = next
     parts = file
   }

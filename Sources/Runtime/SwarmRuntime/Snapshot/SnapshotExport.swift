@@ -1,3 +1,4 @@
+internal import Journal
 internal import Platform
 internal import LedgerStorage
 internal import Merkle
@@ -145,7 +146,7 @@ enum SnapshotExport {
     else {
       throw LedgerDamage(finding: "the rows of height \(manifest.height) do not match their root")
     }
-    try Files.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
+    try StoredFile.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
     return manifest
   }
 

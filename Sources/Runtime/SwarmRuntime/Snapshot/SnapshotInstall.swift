@@ -1,3 +1,4 @@
+internal import Journal
 internal import Configuration
 internal import ExecutionCore
 internal import LaneStorage
@@ -49,7 +50,7 @@ enum SnapshotInstall {
     try making.finish(executed, beginning(manifest, chain, genesis), values: values)
     // Lanes that begin at this height do not lead on from older snapshots.
     try paths.removeServed { $0 < manifest.height }
-    try Files.replace(paths.ready, with: Array("yes\n".utf8))
+    try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
     return making.state
   }
 
@@ -108,7 +109,7 @@ enum SnapshotInstall {
   private static func serveIncoming(_ paths: SwarmPaths) throws {
     let path = "\(paths.incoming)/\(SwarmPaths.manifestName)"
     guard Files.exists(path) else { return }
-    let bytes = try Files.read(path, limit: SnapshotLimits.manifestBytesMax)
+    let bytes = try StoredFile.read(path, limit: SnapshotLimits.manifestBytesMax)
     let served = paths.served(try SnapshotManifest(decoding: bytes).height)
     try SnapshotFile(path: "\(paths.incoming)/\(SwarmPaths.partsName)", isNew: false).sync()
     try SnapshotExport.remove(served)

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Configuration
 internal import LedgerStorage
 internal import Platform
@@ -86,7 +87,7 @@ extension SnapshotService {
 
   /// Opens a snapshot that was written.
   func read(_ height: UInt64) throws -> Served {
-    let bytes = try Files.read(
+    let bytes = try StoredFile.read(
       "\(paths.served(height))/\(SwarmPaths.manifestName)",
       limit: SnapshotLimits.manifestBytesMax)
     guard try SnapshotManifest(decoding: bytes).height == height else {

@@ -3068,6 +3068,8 @@ class SwarmDetails(Model):
     hosts: list[SwarmHost]
     admin_token: str | None
     """Shown only once. Absent if the request supplied one."""
+    warning: str | None
+    """A default of the preset that creation could not apply."""
     desired_agents: int
     """The pool size that the autoscaler asks for."""
     scaled_at: str | None
@@ -3082,6 +3084,7 @@ class SwarmDetails(Model):
     autoscale: bool
     scale_interval_seconds: int
     scale_cooldown_seconds: int
+    encrypted: bool
 
     _shapes = {"hosts": "SwarmHost"}
 
@@ -6738,6 +6741,7 @@ class SwarmsResource(Resource):
         autoscale: bool | None = None,
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
+        encrypted: bool | None = None,
         admin_token: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -6761,13 +6765,14 @@ class SwarmsResource(Resource):
         autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        encrypted: Whether hosts need a master key, and backups a recipient.
         admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
         """
         return self._client.call(
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,
@@ -6824,6 +6829,7 @@ class SwarmsResource(Resource):
         autoscale: bool | None = None,
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
+        encrypted: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SwarmDetails:
@@ -6839,12 +6845,13 @@ class SwarmsResource(Resource):
         autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        encrypted: Whether hosts need a master key, and backups a recipient.
         """
         return self._client.call(
             SwarmDetails,
             "PATCH",
             f"/v1/swarms/{part(swarm)}",
-            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds}),
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10183,6 +10190,7 @@ class AsyncSwarmsResource(AsyncResource):
         autoscale: bool | None = None,
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
+        encrypted: bool | None = None,
         admin_token: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -10206,13 +10214,14 @@ class AsyncSwarmsResource(AsyncResource):
         autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        encrypted: Whether hosts need a master key, and backups a recipient.
         admin_token: The admin token to use. Generated if omitted; required with an Idempotency-Key.
         """
         return await self._client.call(
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,
@@ -10269,6 +10278,7 @@ class AsyncSwarmsResource(AsyncResource):
         autoscale: bool | None = None,
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
+        encrypted: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SwarmDetails:
@@ -10284,12 +10294,13 @@ class AsyncSwarmsResource(AsyncResource):
         autoscale: Whether the autoscaler adjusts the memory budget and desiredAgents.
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
+        encrypted: Whether hosts need a master key, and backups a recipient.
         """
         return await self._client.call(
             SwarmDetails,
             "PATCH",
             f"/v1/swarms/{part(swarm)}",
-            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds}),
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted}),
             key=named(idempotency_key),
             timeout=timeout,
         )

@@ -1,0 +1,119 @@
+internal import CSQLite
+internal import Glibc
+internal import Platform
+internal import Encryption
+
+/// One connection's database file. A page is a unit, whose trailer takes SQLite's reserved bytes.
+final class EncryptedPages: VirtualFile {
+  private static let pageBytes = DiskBlock.byteCount
+
+  let index: SharedIndex
+  private let file: EncryptedFile
+  private let keyring: Keyring
+  private let isReadOnly: Bool
+  private var held = SharedIndex.Held()
+  private weak var log: EncryptedLog?
+
+  init(_ path: String, isReadOnly: Bool) throws(IOError) {
+    guard let keyring = try Keyring.covering(path) else {
+      throw IOError("open", path, code: ENOKEY)
+    }
+    (self.keyring, self.isReadOnly) = (keyring, isReadOnly)
+    file = try keyring.open(path, isReadOnly: isReadOnly)
+    index = try SharedIndex.join(file.file, asWriter: !isReadOnly)
+    super.init()
+    if !isReadOnly { try discardTornCreation() }
+  }
+
+  deinit {
+    _ = index.set(0..<SharedIndex.slotCount, .unlocked, &held)
+    index.leave()
+  }
+
+  func openLog() throws(IOError) -> EncryptedLog {
+    let opened = try EncryptedLog(file.file.path + "-wal", keyring, isReadOnly: isReadOnly)
+    log = opened
+    return opened
+  }
+
+  override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError)
+    -> Int32
+  {
+    let (page, within) = offset.quotientAndRemainder(dividingBy: EncryptedPages.pageBytes)
+    guard let start = bytes.baseAddress, within + bytes.count <= EncryptedPages.pageBytes else {
+      return SQLITE_IOERR
+    }
+    guard bytes.count == EncryptedPages.pageBytes else {
+      var whole = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
+      let isWhole = try file.read(unit: page, into: &whole) == .content(file.layout.contentBytes)
+      bytes.copyBytes(from: whole[within..<within + bytes.count])
+      // SQLite peeks at the header before it opens the log, which may replace a torn first page.
+      return isWhole ? SQLITE_OK : page == 0 ? .shortRead : .notAuthentic
+    }
+    bytes.initializeMemory(as: UInt8.self, repeating: 0)
+    switch try file.read(unit: page, into: start) {
+    case .content(file.layout.contentBytes): return SQLITE_OK
+    case .absent: return .shortRead
+    // A bulk load does not write a page that it frees, and may read it again.
+    case .hole where log == nil: return SQLITE_OK
+    case .content, .hole, .damaged, .keyMissing: return .notAuthentic
+    }
+  }
+
+  override func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(IOError) -> Int32 {
+    // Byte 20 of the header is the number of reserved bytes.
+    guard bytes.count == EncryptedPages.pageBytes, offset.isMultiple(of: bytes.count),
+      offset > 0 || bytes[20] == UnitLayout.trailerBytes
+    else { return .writeFailed }
+    try file.write(bytes, stride: bytes.count, at: offset / bytes.count)
+    return SQLITE_OK
+  }
+
+  override func truncate(to byteCount: Int) throws(IOError) {
+    try file.exclusively { () throws(IOError) in try file.file.truncate(to: byteCount) }
+  }
+
+  override func sync() throws(IOError) { try file.file.sync() }
+
+  override func byteCount() throws(IOError) -> Int { try file.file.byteCount() }
+
+  /// Sets the lock on the whole file, which matters only until write-ahead logging is on.
+  func setLock(_ level: Int32) -> Int32 {
+    let kind: DiskFile.ByteLock =
+      level == SQLITE_LOCK_NONE ? .unlocked : level == SQLITE_LOCK_SHARED ? .shared : .exclusive
+    return index.set(SharedIndex.fileSlots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
+  }
+
+  func lockIndex(_ slots: Range<Int>, flags: Int32) -> Int32 {
+    let kind: DiskFile.ByteLock =
+      flags & SQLITE_SHM_UNLOCK != 0
+      ? .unlocked : flags & SQLITE_SHM_SHARED != 0 ? .shared : .exclusive
+    if kind == .unlocked, slots.contains(SharedIndex.writerSlot) { log?.endTransaction() }
+    return index.set(slots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
+  }
+
+  /// The first page is written before there is a log, and says only that there will be one.
+  private func discardTornCreation() throws(IOError) {
+    guard (1...EncryptedPages.pageBytes).contains(try byteCount()),
+      !Files.exists(file.file.path + "-wal")
+    else { return }
+    var page = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
+    if try file.read(unit: 0, into: &page) != .content(file.layout.contentBytes) {
+      try truncate(to: 0)
+    }
+  }
+}
+
+extension Keyring {
+  /// The directory of one of its files.
+  func directory(of path: String) -> Directory {
+    Directory(Files.parent(of: path), interception: interception)
+  }
+
+  /// Opens one of its files, which a writer creates if necessary.
+  func open(_ path: String, isReadOnly: Bool) throws(IOError) -> EncryptedFile {
+    try EncryptedFile(
+      isReadOnly
+        ? DiskFile(reading: path) : directory(of: path).open(Files.name(of: path), .cached), self)
+  }
+}

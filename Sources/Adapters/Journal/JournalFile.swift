@@ -1,0 +1,120 @@
+package import Platform
+internal import Encryption
+
+/// A file of frames and header blocks, which `BlockWriter` writes.
+///
+/// In an encrypted directory each block is a unit. Its trailer takes the block's last bytes, which
+/// header blocks do not use and frames skip (`FrameSpacing`).
+package struct JournalFile: Sendable {
+  let file: DiskFile
+  let encrypted: EncryptedFile?
+
+  /// Opens a file for writing, and creates it if it is missing.
+  package init(_ name: String, in directory: Directory, _ mode: DiskFile.Mode) throws(IOError) {
+    file = try directory.open(name, mode)
+    encrypted = try EncryptedFile(ifCovered: file)
+  }
+
+  /// The name in its directory.
+  package var name: String { file.name }
+
+  /// Allocates the first `byteCount` bytes.
+  package func reserve(_ byteCount: Int) throws(IOError) { try file.reserve(byteCount) }
+
+  /// Makes the written blocks durable.
+  package func sync() throws(IOError) { try file.sync() }
+
+  /// Reads a whole file. A block that is not authentic reads as bytes that fail every checksum.
+  package static func read(_ name: String, in directory: Directory) throws(IOError) -> [UInt8] {
+    let path = "\(directory.path)/\(name)"
+    guard let keyring = try Keyring.covering(path) else { return try directory.read(name) }
+    let file = try EncryptedFile(DiskFile(reading: path), keyring)
+    let size = try file.file.byteCount()
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(size)
+    var block = [UInt8](repeating: 0, count: DiskBlock.byteCount)
+    while bytes.count < size {
+      let count = min(block.count, size - bytes.count)
+      switch try file.read(unit: bytes.count / block.count, into: &block) {
+      case .content(file.layout.contentBytes): bytes += block
+      case .hole, .absent: bytes += repeatElement(0, count: count)
+      case .content, .damaged, .keyMissing: bytes += repeatElement(0xff, count: count)
+      }
+    }
+    return bytes
+  }
+
+  /// Atomically encrypts a closed file whose directory has got keys, unless that is done. Its
+  /// frames follow `headerBlocks` blocks, and keep their checksums. `copy` is as for
+  /// `StoredFile.encrypt`.
+  package static func encrypt(_ path: String, headerBlocks: Int, through copy: String)
+    throws(IOError)
+  {
+    try StoredFile.convert(path, through: copy) { (source, target) throws(IOError) in
+      let bytes = try source.read(at: 0, upTo: source.byteCount())
+      var (offset, unit) = (0, 0)
+      while offset < bytes.count {
+        let used = unit < headerBlocks ? nil : FrameSpacing.usedBytes(in: bytes, at: offset)
+        let size = DiskBlock.roundUp(used ?? 1)
+        var blocks = Array(bytes[offset...].prefix(size))
+        blocks += repeatElement(0, count: size - blocks.count)
+        if let used { blocks = FrameSpacing.spread(blocks, usedBytes: used) }
+        if BlockWriter.isZero(blocks[...]) {
+          try target.file.write(blocks, at: unit * DiskBlock.byteCount)
+        } else {
+          try target.write(blocks, stride: DiskBlock.byteCount, at: unit)
+        }
+        (offset, unit) = (offset + size, unit + blocks.count / DiskBlock.byteCount)
+      }
+    }
+  }
+}
+
+/// The layout of a frame in encrypted blocks: it skips their trailers, and says so in the top bit
+/// of its length. The checksum is that of the frame without either.
+enum FrameSpacing {
+  private static let lengthOffset = 40
+  private static let flag: UInt8 = 0x80
+  private static var stride: Int { UnitLayout.blocks.contentBytes }
+
+  static func byteCount(usedBytes: Int) -> Int {
+    (usedBytes + stride - 1) / stride * DiskBlock.byteCount
+  }
+
+  /// The length that the frame at an offset states; `nil` if no frame has that length.
+  static func usedBytes(in file: [UInt8], at offset: Int) -> Int? {
+    guard offset + FrameLimits.headerBytes <= file.count else { return nil }
+    let used =
+      file[(offset + lengthOffset)...].prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+      & ~(Int(flag) << 24)
+    return used > FrameLimits.headerBytes && used <= FrameLimits.bytesMax ? used : nil
+  }
+
+  static func spread(_ frame: [UInt8], usedBytes: Int) -> [UInt8] {
+    var blocks: [UInt8] = []
+    blocks.reserveCapacity(byteCount(usedBytes: usedBytes))
+    for start in Swift.stride(from: 0, to: usedBytes, by: stride) {
+      blocks += frame[start..<min(start + stride, usedBytes)]
+      blocks += repeatElement(0, count: DiskBlock.roundUp(blocks.count) - blocks.count)
+    }
+    blocks[lengthOffset + 3] |= flag
+    return blocks
+  }
+
+  /// Undoes `spread`; `nil` if no whole spread frame is at the offset.
+  static func gather(_ file: [UInt8], at offset: Int) -> (frame: [UInt8], byteCount: Int)? {
+    guard let used = usedBytes(in: file, at: offset), file[offset + lengthOffset + 3] & flag != 0
+    else { return nil }
+    let end = offset + byteCount(usedBytes: used)
+    guard end <= file.count else { return nil }
+    var frame: [UInt8] = []
+    for start in Swift.stride(from: offset, to: end, by: DiskBlock.byteCount) {
+      // A block that is not authentic has no zeros in the place of its trailer.
+      guard file[start + stride] == 0 else { return nil }
+      frame += file[start...].prefix(min(stride, used - frame.count))
+    }
+    frame += repeatElement(0, count: DiskBlock.roundUp(used) - used)
+    frame[lengthOffset + 3] &= ~flag
+    return (frame, end - offset)
+  }
+}

@@ -1,0 +1,227 @@
+package import Encryption
+internal import Platform
+
+/// The master key of a node directory, and the files that it wraps (docs/encryption.md).
+package struct NodeEncryption: Sendable {
+  /// The environment variable that names the master key of a node that is encrypted already.
+  package static let variable = "SWARMORACLE_MASTER_KEY_FILE"
+  /// The label of the Raft log's keys, which is no swarm's name.
+  package static let controlLabel = "(control)"
+
+  /// The node's directory.
+  package let directory: String
+  /// The content of its `node.json`.
+  package let settings: NodeSettings
+
+  package init(_ directory: String, _ settings: NodeSettings) {
+    self.directory = directory
+    self.settings = settings
+  }
+
+  /// Reads the settings of a node directory.
+  package init(_ directory: String) throws {
+    let path = Files.resolve(NodeSettings.fileName, in: directory)
+    guard Files.exists(path) else {
+      throw ConfigurationError(
+        source: directory, reason: "not a node directory: \(path) is missing")
+    }
+    self.init(directory, try NodeSettings(contentsOf: path))
+  }
+
+  /// The data directory, whose keys are those of `main`.
+  package var data: String { Files.resolve(settings.dataDirectory, in: directory) }
+
+  /// The file that exists while `keys init` is unfinished.
+  package var conversionMarker: String { "\(data)/encrypting" }
+
+  /// The existing directories that are in use and have keys of their own, by swarm.
+  package var scopes: [(label: String, directory: String)] {
+    let swarms = Files.namesIfReadable(in: "\(data)/swarms").map {
+      (String($0.dropLast(13)), "\(data)/swarms/\($0)")
+    }
+    return ([(NodeEncryption.controlLabel, "\(data)/control"), (Genesis.swarmName, data)] + swarms)
+      .filter { Files.isDirectory($0.1) }
+  }
+
+  /// The scopes of one swarm, or all.
+  package func directories(of swarm: String?) throws -> [String] {
+    let found = scopes.filter { swarm == nil || $0.label == swarm }.map(\.directory)
+    if let swarm, found.isEmpty {
+      throw ConfigurationError(
+        source: directory, reason: "this node does not host the swarm \(swarm)")
+    }
+    return found
+  }
+
+  /// Whether anything is wrapped under a master key.
+  package var isEncrypted: Bool {
+    Files.exists("\(data)/\(KeyFile.name)") || secrets.contains(where: SecretFile.isWrapped)
+  }
+
+  /// The secret files that belong to this node alone. Any that is elsewhere, or a link, may be
+  /// shared or mounted, and is left as it is.
+  private var secrets: [String] {
+    [settings.keyFile, settings.operatorTokenFile, settings.ticketFile].compactMap(\.self)
+      .map { Files.resolve($0, in: directory) }
+      .filter { path in
+        Files.name(of: path) != OperatorToken.hashFileName
+          && Files.areSame(Files.parent(of: path), directory) && Files.exists(path)
+          && !Files.isLink(path)
+      }
+  }
+
+  // MARK: Unlocking
+
+  /// Loads the master key from the first source that is set; `nil` if none is.
+  package func loadMasterKey() throws -> (key: MasterKey, path: String)? {
+    if let path = Environment.value("CREDENTIALS_DIRECTORY").map({ "\($0)/master.key" }),
+      Files.exists(path)
+    {
+      return (try MasterKey(contentsOf: path, isManaged: true), path)
+    }
+    let configured = settings.masterKeyFile.map { Files.resolve($0, in: directory) }
+    guard configured != nil || isEncrypted else { return nil }
+    let named = Environment.value(NodeEncryption.variable) ?? configured
+    guard let path = named, Files.exists(path) else {
+      throw ConfigurationError(
+        source: directory,
+        reason:
+          "this node is encrypted, and its master key \(named.map { "\($0) " } ?? "")is missing; "
+          + "supply it as masterKeyFile in \(NodeSettings.fileName), in"
+          + " \(NodeEncryption.variable), "
+          + "or as the systemd credential master.key")
+    }
+    return (try MasterKey(contentsOf: path, isManaged: path.hasPrefix("/run/credentials/")), path)
+  }
+
+  /// Loads the master key, if any, and checks that the node's files open with it. Changes nothing.
+  @discardableResult package func unlock() throws -> MasterKey? {
+    guard !Files.exists(conversionMarker) else {
+      throw ConfigurationError(
+        source: directory,
+        reason: "'swarmoracle keys init' has not finished; run it again with the same master key")
+    }
+    guard let (key, path) = try loadMasterKey() else { return nil }
+    try check(key, from: path)
+    return key
+  }
+
+  /// Unlocks the node that a path belongs to, if any.
+  package static func unlock(around path: String) throws {
+    var directory = try Files.absolute(path)
+    while directory != "/" {
+      // Any directory above may have a file of this name that is not a node's.
+      if let node = try? NodeEncryption(directory) {
+        try node.unlock()
+        return try node.checkDataKeys()
+      }
+      directory = Files.parent(of: directory)
+    }
+    if let path = Environment.value(variable) { _ = try MasterKey(contentsOf: path) }
+  }
+
+  /// Throws unless all that is wrapped is wrapped under this key. Other swarms fail on their own.
+  package func check(_ key: MasterKey, from path: String) throws {
+    func expect(_ id: String?, of file: String) throws {
+      if let id, id != key.id { throw KeyError.needsMasterKey(file, id: id) }
+    }
+    do {
+      for file in secrets { try expect(SecretFile.unwrap(file).master?.id, of: file) }
+      for scope in ["\(data)/control", data] where Files.exists("\(scope)/\(KeyFile.name)") {
+        try expect(Keyring.open(scope).masterID, of: "\(scope)/\(KeyFile.name)")
+      }
+    } catch KeyError.needsMasterKey(let file, let id) {
+      throw ConfigurationError(
+        source: path,
+        reason: "wrong master key: its ID is \(key.id), but \(file) needs \(id); "
+          + "supply that key, or repeat an interrupted 'swarmoracle keys rewrap'")
+    } catch KeyError.corrupt(let file) where Files.name(of: file) == KeyFile.name {
+      throw NodeEncryption.lostKeys(in: Files.parent(of: file))
+    }
+    guard !isPlaintext, !Files.exists(conversionMarker) else { return }
+    for scope in ["\(data)/control", data] { try NodeEncryption.requireKeysOrNoData(in: scope) }
+  }
+
+  private var isPlaintext: Bool {
+    !Files.exists("\(data)/\(KeyFile.name)")
+      && Files.contents(of: "\(data)/main/log.db")?.starts(with: "SQLite format".utf8) == true
+  }
+
+  /// Throws if any swarm's keys are unusable: its intact files would look corrupt.
+  package func checkDataKeys() throws {
+    guard Files.exists("\(data)/\(KeyFile.name)") else { return }
+    for scope in scopes { try NodeEncryption.requireKeysOrNoData(in: scope.directory) }
+  }
+
+  private static func requireKeysOrNoData(in scope: String) throws {
+    guard Files.exists("\(scope)/\(KeyFile.name)") else {
+      if ["main", "finality", "hard-state"].contains(where: { Files.exists("\(scope)/\($0)") }) {
+        throw lostKeys(in: scope)
+      }
+      return
+    }
+    let keyring: Keyring
+    do { keyring = try Keyring.open(scope) } catch KeyError.corrupt { throw lostKeys(in: scope) }
+    for name in ["main/log.db", "main/log.db-wal", "hard-state"]
+    where keyring.isOutdated(for: "\(scope)/\(name)") {
+      throw lostKeys(in: scope, are: "older than the data")
+    }
+  }
+
+  private static func lostKeys(in scope: String, are state: String = "missing or corrupt")
+    -> ConfigurationError
+  {
+    ConfigurationError(
+      source: "\(scope)/\(KeyFile.name)",
+      reason: "the data keys are \(state); a running node rewrites them within a minute. Otherwise "
+        + "move \(scope) away, and let peers or a backup supply the data")
+  }
+
+  // MARK: Changing
+
+  /// Gives a starting node the keys that it lacks, and wraps secrets that are in plaintext.
+  package func prepare(under master: MasterKey) throws {
+    guard !isPlaintext else {
+      throw ConfigurationError(
+        source: data,
+        reason:
+          "the node has a master key, but its data is not encrypted; run: swarmoracle keys init "
+          + "--dir \(ShellText.quoted(directory)) --master-key FILE")
+    }
+    for scope in [data, "\(data)/control"] { try NodeEncryption.prepare(scope, under: master) }
+    try wrapSecrets(under: master)
+  }
+
+  /// Gives a directory keys of its own, unless it has them or there is no master key.
+  package static func prepare(_ scope: String, under master: MasterKey?) throws {
+    guard let master else { return }
+    try requireKeysOrNoData(in: scope)
+    try Keyring.create(in: scope, under: master)
+
+  }
+
+  /// Wraps the node's secret files under a key.
+  package func wrapSecrets(under master: MasterKey) throws {
+    for path in secrets {
+      let secret = try SecretFile.unwrap(path)
+      if secret.master?.id != master.id {
+        try Files.replacePrivate(path, with: SecretFile.contents(secret.text, under: master))
+      }
+    }
+  }
+
+  /// Wraps everything of a stopped node under another key, and can be repeated. The first and the
+  /// last file are among those of `check`, so a node does not start in between.
+  package func rewrap(under master: MasterKey) throws {
+    func keyrings(below directory: String) throws -> [Keyring] {
+      let children = Files.namesIfReadable(in: directory).map { "\(directory)/\($0)" }.filter(
+        Files.isDirectory)
+      return try children.flatMap(keyrings)
+        + (KeyFile.exists(in: directory) ? [Keyring.open(directory)] : [])
+    }
+    try checkDataKeys()
+    let all = try keyrings(below: data)
+    try wrapSecrets(under: master)
+    for keyring in all { try keyring.rewrite(under: master) }
+  }
+}

@@ -1,0 +1,46 @@
+internal import Configuration
+internal import JSONText
+internal import ProgramKit
+internal import Simulator
+
+/// The procedures of docs/encryption.md in `drill operations`.
+extension DrillOperator {
+  /// Begins a rotation at every member, for the next step and its fault to overlap.
+  func beginRotations() throws {
+    for node in roster.members {
+      // One that a fault has just restarted may not be listening yet.
+      _ = try retry("a key rotation") {
+        try NodeOrders.send(NodeOrders.line(["command": "rotate-keys"]), to: self[node])
+      }
+    }
+  }
+
+  /// Kills a member during a rotation and replaces its master key, then rotates at every member.
+  func rotateKeys(round: Int) throws {
+    try withSwarm(on: Array(roster.members.prefix(4))) { _ in
+      let victim = roster.members[round % roster.members.count]
+      try keys("rotate", at: victim)
+      try cluster.kill(victim + 1)
+      try keys("rewrap", "--master-key", "\(self[victim].dir).master-\(round).key", at: victim)
+      try start(victim)
+      for node in roster.members {
+        let before = try dataKeys(at: node)
+        try keys("rotate", "--wait", at: node)
+        let after = try dataKeys(at: node)
+        guard after.count >= 2,
+          zip(before, after).allSatisfy({ $0["key"] != $1["key"] && $1["state"] == "active" })
+        else {
+          throw WorkFailure("node \(node + 1) has not retired its old keys")
+        }
+      }
+    }
+  }
+
+  private func dataKeys(at node: Int) throws -> [JSONValue] {
+    try JSONValue.parse(Array(keys("show", "-o", "json", at: node).utf8))["keys"]?.array ?? []
+  }
+
+  @discardableResult private func keys(_ words: String..., at node: Int) throws -> String {
+    try ground.command(["keys"] + words + ["--dir", self[node].dir])
+  }
+}
