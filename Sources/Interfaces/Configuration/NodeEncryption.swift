@@ -149,7 +149,7 @@ package struct NodeEncryption: Sendable {
 
   /// Throws if any swarm's keys are unusable: its intact files would look corrupt.
   package func checkDataKeys() throws {
-    guard Files.exists("\(data)/\(KeyFile.name)") else { return }
+    guard isEncrypted, !isPlaintext else { return }
     for scope in scopes { try NodeEncryption.requireKeysOrNoData(in: scope.directory) }
   }
 

@@ -10,7 +10,9 @@ extension DrillOperator {
     for node in roster.members {
       // One that a fault has just restarted may not be listening yet.
       _ = try retry("a key rotation") {
-        try NodeOrders.send(NodeOrders.line(["command": "rotate-keys"]), to: self[node])
+        // The node first finishes the rotation that is under way.
+        try NodeOrders.send(
+          NodeOrders.line(["command": "rotate-keys"]), toNodeIn: self[node].dir, patience: 60_000)
       }
     }
   }
