@@ -309,7 +309,7 @@ let programs: [Target] = [
     [
       "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage", "Reactor",
       "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit", "Database", "Records",
-      "Wire",
+      "Wire", "AnswerCore",
     ]),
   module(
     "Drills", in: "Programs",

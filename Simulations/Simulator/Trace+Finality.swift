@@ -27,6 +27,7 @@ extension FinalityPlaneEvent {
     case .unconfirmed(let end): 0x309 + (end?.epoch ?? 0) << 16
     case .proposeChange(let added, let removed):
       (added + removed).reduce(0x304) { $0 &* 31 ^ $1.key.words.0 }
+    case .wanted(let demand): demand.traceText.utf8.reduce(0x30b) { $0 &* 31 ^ UInt64($1) }
     case .resumeVoting: 0x30a
     }
   }
@@ -55,6 +56,7 @@ extension FinalityPlaneEvent {
         ?? "knows how every epoch ended"
     case .proposeChange(let added, let removed):
       "consents to \(added.count) more and \(removed.count) fewer validators"
+    case .wanted(let demand): "has a \(demand.traceText)"
     case .resumeVoting: "is told to nullify its doubtful views"
     }
   }
@@ -75,9 +77,19 @@ extension FinalityMessage {
     case .heightRequest(let first, let count): "wish for \(count) blocks from \(first)"
     case .block(let block): "block \(block.header.height)"
     case .segment(let blocks, _): "segment of \(blocks.count) blocks"
+    case .wanted(let demand): demand.traceText
     case .memoryQuery: "question what it signed"
     case .memoryReply: "answer what it signed"
     case .ending(let certificate): "end of epoch \(certificate.statement.epoch)"
+    }
+  }
+}
+
+extension BlockDemand {
+  fileprivate var traceText: String {
+    switch self {
+    case .bundle(let end): "demand for bundle \(end.number) of \(end.lane.digest.short)"
+    case .root(let height): "demand for the root at height \(height)"
     }
   }
 }

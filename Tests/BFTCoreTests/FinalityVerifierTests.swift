@@ -1,3 +1,4 @@
+import CoreKit
 import BFTCore
 import Crypto
 import Primitives
@@ -82,6 +83,8 @@ import Wire
     .blockRequest(hash: Digest(words: 1, 2, 3, 4)),
     .heightRequest(first: 7, count: 64),
     .memoryQuery(nonce: 77, epoch: 1),
+    .wanted(.root(height: 300)),
+    .wanted(.bundle(LanePosition(lane: LaneID(digest: Digest(words: 1, 2, 3, 4)), number: 300))),
     .memoryReply(nonce: 77, epoch: 1, highest: certificate([0, 1, 2])),
     .memoryReply(nonce: 77, epoch: 1, highest: nil),
     .handover(vote(.handover)),
@@ -184,5 +187,32 @@ import Wire
       }
     }
     #expect(throws: WireError.self) { try FinalityMessage(decoding: bytes + [0]) }
+  }
+
+  /// Validator 0's verifier after both votes of everybody.
+  private func afterView() -> FinalityVerifier {
+    var verifier = Self.verifier()
+    for kind in [StatementKind.notarize, .finalize] {
+      verifier.trust(Self.vote(kind))
+      for signer in 1..<4 {
+        for (message, _) in verifier.screen(
+          .vote(Self.vote(kind, signer: UInt16(signer), key: signer)), from: PeerIndex(1))
+        { #expect(verifier.check(message) != nil) }
+      }
+      #expect(verifier.check(.certificate(Self.certificate([0, 1, 2], kind))) != nil)
+    }
+    return verifier
+  }
+
+  @Test func `a block costs five verifications among four validators`() {
+    #expect(afterView().memo.checks == 5)
+  }
+
+  @Test(arguments: [StatementKind.nullify, .finalize])
+  func `a conflict or a retransmission releases a surplus vote`(kind: StatementKind) {
+    var verifier = afterView()
+    let (held, next) = (Self.vote(.finalize, signer: 3, key: 3), Self.vote(kind, signer: 3, key: 3))
+    #expect(
+      verifier.screen(.vote(next), from: PeerIndex(2)).map(\.message) == [.vote(held), .vote(next)])
   }
 }

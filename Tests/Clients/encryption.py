@@ -10,11 +10,8 @@ import json
 import os
 import random
 import shutil
-import socket
 import sqlite3
 import subprocess
-import sys
-import tempfile
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -22,56 +19,16 @@ from pathlib import Path
 
 import httpx2
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from local_cluster import PROGRAM, ClusterCase
 
-PROGRAM = sys.argv.pop(1)
 CANARY = "the-canary-sings"
-HTTP = httpx2.Client(timeout=60, trust_env=False)
 
 
 def decrypt(key, unit, associated):
     return AESGCM(key).decrypt(unit[-16:-4], unit[:-16], associated)
 
 
-class Case(unittest.TestCase):
-    def up(self, options, **settings):
-        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.addCleanup(self.tool, "cluster down")
-        self.tool(f"cluster up {options} --detach")
-        self.tool("cluster down")
-        for file in self.home.glob("swarm/node-*/node.json"):
-            file.write_text(json.dumps(json.loads(file.read_text()) | {"limits": {"snapshotBlocks": 256}} | settings))
-        self.tool("cluster up --detach")
-        self.apis = [node["api"] for node in json.loads((self.home / "swarm/cluster.json").read_text())["nodes"]]
-        self.node = self.home / "swarm/node-1"
-        self.tool(f"agent register --name writer --save agent.token --consistency final --api {self.apis[0]}")
-        self.token = (self.home / "agent.token").read_text().strip()
-        self.agent = f"--token-file agent.token --api {self.apis[0]}"
-
-    def tool(self, line, status=0, **environment):
-        command = [PROGRAM, *line.split()]
-        done = subprocess.run(command, cwd=self.home, capture_output=True, timeout=300, env=os.environ | environment)
-        self.assertEqual(done.returncode, status, f"{line}: {done.stdout} {done.stderr}")
-        return (done.stdout + done.stderr).decode()
-
-    def send(self, method, path, body=None):
-        headers = {"Authorization": f"Bearer {self.token}"}
-        return HTTP.request(method, self.apis[0] + path, json=body, headers=headers).raise_for_status().json()
-
-    def until(self, condition):
-        deadline = time.monotonic() + 90
-        while True:
-            with contextlib.suppress(httpx2.HTTPError):
-                if condition():
-                    return
-            self.assertLess(time.monotonic(), deadline, "timed out")
-            time.sleep(0.01)
-
-    def order(self, **command):
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(str(self.node / "admin.sock"))
-            connection.sendall(json.dumps(command).encode() + b"\n")
-            return connection.recv(65536)
-
+class Case(ClusterCase):
     def ask(self, number, level="final"):
         question = self.send("POST", f"/v1/questions?consistency={level}", {"text": f"{CANARY} {number}"})
         return f"/v1/questions/{question['id']}", "text", f"{CANARY} {number}"
@@ -177,7 +134,7 @@ class Lifecycle(Case):
                 for line in ["recover --apply", "keys rotate --dir", "keys rewrap --master-key new.key --dir"]:
                     self.assertIn(f"{file}: the data keys are", self.tool(f"{line} swarm/node-1", 1))
             saved.rename(file)
-        self.tool("keys rewrap --dir swarm/node-1 --master-key swarm/node-1/data/new.key", 2)
+        self.tool("keys rewrap --dir swarm/node-1 --master-key swarm/node-1/data/new.key", 64)
         (self.node / "data/main").rename(self.home / "unmounted")
         (self.node / "data/main").symlink_to(self.home / "disk")
         self.tool("keys rotate --dir swarm/node-1", 1)

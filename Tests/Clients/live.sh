@@ -39,3 +39,4 @@ step 'nothing is lost or told twice while nodes die' \
 step 'isolated swarms' env -u SWARMORACLE_API PYTHONPATH=Tests/Interop \
   "$python" Tests/Clients/swarms.py "$program"
 step 'encryption at rest' env -u SWARMORACLE_API "$python" Tests/Clients/encryption.py "$program"
+step 'the write path' env -u SWARMORACLE_API "$python" Tests/Clients/write_path.py "$program"

@@ -68,7 +68,8 @@ def python(page, expected, count=None):
 
 def in_order(page, expected):
     runners = {"sh": ["bash", "-euo", "pipefail"], "python": [sys.executable]}
-    assert expected in "".join(run(*runners[language], "-c", body) for language, body in blocks(page)), page
+    runnable = [(language, body) for language, body in blocks(page) if language != "ini"]
+    assert expected in "".join(run(*runners[language], "-c", body) for language, body in runnable), page
 
 
 BASE = free_base()

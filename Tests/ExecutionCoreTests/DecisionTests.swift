@@ -87,6 +87,53 @@ import Testing
     #expect(try history.reopening().rowCount == ledger.wantedRowCount)
   }
 
+  // MARK: Stakes
+
+  @Test mutating func `only answers with a stake have a stake row`() throws {
+    func count(_ rows: [Row]) -> Int { rows.count { $0.table == Ledger.stakeSchema.number } }
+    _ = try history.run(at: 3_000, [ask()])
+    let before = history.ledger.rowCount
+    _ = try history.run(
+      at: 4_000, answers("Paris", "Paris", "Lyon", "Paris", "Nice", stakes: [0, 2]))
+    #expect(history.ledger.rowCount == before + 5 + 1)
+    try expectRestorable()
+    try runUntilDue()
+    // The stake and its account, the state, outcome and decision of the question, and the supply.
+    #expect(count(history.lastChanges.rows) == 1 && history.lastChanges.rows.count <= 2 + 4 + 1)
+    #expect(gains(of: 2) == [0])
+
+    history.ledger.rest()
+    let rows = history.stored.entries.map(\.value).filter { Ledger.tablesAtRest.contains($0.table) }
+    for missing in rows {
+      var ledger = history.ledger
+      #expect(throws: RestoreError.self) {
+        try ledger.wake(Self.question, with: rows.filter { $0 != missing })
+      }
+    }
+  }
+
+  @Test mutating func `a truth has one result whether answers stayed in memory or were abridged`()
+    throws
+  {
+    let given = answers("Paris", "Lyon", "It is Paris.", "Nice", stakes: [0, 3, 0, 1])
+    _ = try history.run(at: 3_000, [ask(1, QuestionPolicy()) { $0.rewardMillionths = 9_000_000 }])
+    // Executed in another order than that of their stamps.
+    _ = try history.run(at: 5_000, Array(given[2...]))
+    _ = try history.run(at: 6_000, lane: 1, stamped: 4_000, Array(given[..<2]))
+    try runUntilDue()
+    let rows = history.stored.entries.map {
+      LiveTables.abridged($0.value, under: history.ledger.rules) ?? $0.value
+    }
+    #expect(rows.count { $0.isAbridged } == 4)
+    var (other, changes) = (try History.restored(rows, of: History.chain), LedgerChanges())
+    try other.wake(Self.question, with: rows.filter { Ledger.tablesAtRest.contains($0.table) })
+    let bundle = history.bundle(
+      lane: 0, at: 90_000, [Make.resolve(1, by: 9, "Paris", form: Self.form)])
+    let block = history.block(at: 90_001, [bundle])
+    #expect(try other.execute(block, into: &changes) == history.run(block))
+    #expect(life?.phase == .verified)
+  }
+
   // MARK: Decisions
 
   @Test mutating func `later truths do not change a stored decision`() throws {

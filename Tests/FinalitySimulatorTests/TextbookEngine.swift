@@ -155,7 +155,7 @@ struct TextbookEngine: FinalityEngine {
       for block in segment { blocks[block.hash] = block }
       learn(certificate)
     case .certificateRequest, .memoryQuery, .memoryReply, .consent, .handover, .ending,
-      .rulesConsent:
+      .rulesConsent, .wanted:
       break
     }
   }

@@ -178,7 +178,7 @@ import Testing
     let ledger = try LedgerDatabase.open(directory)
     try ledger.commit(.executing(maker.next()), durable: false)
     var broken = LedgerTransaction.executing(maker.next())
-    broken.outcomes.append(broken.outcomes[0])
+    broken.events += broken.events
     let error = #expect(throws: LedgerError.self) { try ledger.commit(broken, durable: true) }
     guard case .database? = error?.reason else {
       Issue.record("\(String(describing: error))")
@@ -260,7 +260,7 @@ import Testing
     #expect(other?.reason == .otherChain(found: Owner.chain) && other?.isDamage == false)
     try spoil(directory, "PRAGMA user_version=9")
     let newer = #expect(throws: LedgerError.self) { try LedgerDatabase.open(directory) }
-    #expect(newer?.reason == .newerVersion(found: 9, known: 3))
+    #expect(newer?.reason == .newerVersion(found: 9, known: 4))
   }
 
   @Test func `a file takes rows of tables that came later, and keeps its own`() throws {

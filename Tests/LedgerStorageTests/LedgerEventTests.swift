@@ -51,6 +51,8 @@ import Testing
     var maker = try LedgerDatabase.make(directory, blocks: 3)
     let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
     try connection.execute("DROP TABLE events")
+    try connection.execute("DROP TABLE packs")
+    try connection.execute("ALTER TABLE rows DROP COLUMN height")
     try connection.execute("PRAGMA user_version = 2")
     try connection.checkpointAndTruncate()
     let report = try LedgerVerification.run(

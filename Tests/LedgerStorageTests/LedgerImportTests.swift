@@ -134,15 +134,17 @@ import Wire
     let moment = try #require(
       try LedgerReadView(directory: path, chain: Owner.chain, tables: TestTables.all))
     try database.commit(.executing(next.next()), durable: true)
-    var seen: [(place: Int64, bytes: [UInt8])] = []
-    try moment.forEachRow { seen.append(($0, $1)) }
+    var rows: [Row] = []
+    try moment.reads.forEachPage { rows += $0 }
     #expect(moment.executed.height == 12)
     #expect(try moment.reads.tip()?.height == 12)
-    let rows = try seen.map { try RowCoding.row(decoding: $0.bytes, tables: TestTables.all) }
+
     #expect(rows.contains(TestTables.tally("height", 12)))
     #expect(!rows.contains(TestTables.tally("height", 13)))
-    for entry in seen { #expect(try moment.row(at: entry.place) == entry.bytes) }
-    #expect(throws: LedgerError.self) { try moment.row(at: 9_999) }
+    var changed: [Row] = []
+    try database.reads.forEachPage(changedAfter: 12) { changed += $0 }
+    #expect(
+      changed.contains(TestTables.tally("height", 13)) && !changed.contains(where: rows.contains))
   }
 
   @Test func `keys that come twice are refused`() throws {

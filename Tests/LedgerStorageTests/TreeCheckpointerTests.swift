@@ -300,6 +300,8 @@ import Testing
       let connection = try SQLiteFile(path: "\(directory)/ledger.db").open(.writer)
       try connection.execute("DROP TABLE tree_changes")
       try connection.execute("DROP TABLE events")
+      try connection.execute("DROP TABLE packs")
+      try connection.execute("ALTER TABLE rows DROP COLUMN height")
       try connection.execute("PRAGMA user_version = 1")
     }
     #expect(found == nil)
@@ -313,6 +315,7 @@ import Testing
     let whole = TestFiles.read("\(book.directory.ledger)/rows.tree")
     let sections = 64 * book.plain.count
     #expect(whole.count > sections + 32)
+    var faults = 0
     for place in stride(from: 0, to: whole.count, by: 211) {
       var bytes = whole
       bytes[place] ^= 0x10
@@ -322,12 +325,15 @@ import Testing
         #expect(found == nil || found?.root == book.plain.root)
         continue
       }
-      var tree = try #require(found)
+      // A section of one leaf is read at once.
+      guard var tree = found else { continue }
+      faults += 1
       #expect(tree.root == book.plain.root)
       let key = Digest(whole[(place / 64 * 64)..<(place / 64 * 64 + 32)])
       let edit = TrieEdit(key: try #require(key), value: nil)
       #expect(throws: TrieFault.self) { try tree.apply([edit]) }
     }
+    #expect(faults > 100)
     for count in [0, 31, 32, sections, whole.count - 1] {
       let found = try book.start { directory in
         try TestFiles.write(Array(whole.prefix(count)), to: "\(directory)/rows.tree")

@@ -12,6 +12,7 @@ import Testing
 
     let leaves: [TriePart.Leaf]
     let damage: Damage?
+    var count: Int { leaves.count }
 
     init(_ leaves: [TriePart.Leaf], _ damage: Damage? = nil) {
       self.leaves = leaves

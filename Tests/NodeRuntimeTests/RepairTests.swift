@@ -217,11 +217,14 @@ struct RepairTests {
     let path = "\(swarm.places[0].directory)/data/finality/ledger/ledger.db"
     do {
       let ledger = try SQLiteFile(path: path).open(.writer)
+      // A final read flushes the rows.
+      _ = try swarm.get("/v1/questions/\(question)?consistency=final")
       try ledger.execute("CREATE TEMP TABLE old AS SELECT rowid AS place, value, digest FROM rows")
       let answer = try swarm.send(
         "POST", "/v1/questions/\(question)/answers?consistency=final&timeout=30000",
-        token: answerer, TestSwarm.answer("nothing"))
+        token: answerer, #"{"value":"nothing","stake":1}"#)
       #expect(answer.status == 201)
+      _ = try swarm.get("/v1/questions/\(question)?consistency=final")
       // Every record is sound by itself, as after a write that never reached the disk.
       try ledger.execute(
         """

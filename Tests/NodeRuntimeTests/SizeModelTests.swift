@@ -71,6 +71,9 @@ struct SizeModelTests {
     try load(swarm, characters: characters)
     let memory = try swarm.metric("process_resident_memory_bytes")
     let sent = try (1...3).reduce(0) { try $0 + swarm.metric(Self.sent, of: $1) } / 3
+    // Spread over a day each write would have two blocks; here they share them.
+    let writes = 2 * (Self.agents + Self.questions)
+    let sharedBytes = try (2 * writes - swarm.metric("swarmoracle_finality_height")) * 875
     // A stop moves what the write-ahead logs hold into the databases.
     for node in nodes { node.send(SIGTERM) }
     for node in nodes { #expect(node.waitForEnd() == 0) }
@@ -87,7 +90,7 @@ struct SizeModelTests {
     ] {
       let attributes = try FileManager.default.attributesOfItem(atPath: "\(data)/\(file)")
       let size = try #require(attributes[.size] as? Int)
-      try expect(name, size, between: 0.75, and: 1.25)
+      try expect(name, size + (name == "ledgerBytes" ? sharedBytes : 0), between: 0.75, and: 1.25)
     }
     // When freed memory goes back to the system is the allocator's business, so less is no fault.
     try expect("memoryBytes", memory, between: 0.4, and: 1.25)

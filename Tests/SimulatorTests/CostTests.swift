@@ -36,6 +36,13 @@ import Testing
     #expect(reach.messages <= writes * 60)
   }
 
+  @Test func `is one block for a lone final write from rules 7 on`() throws {
+    let (verdict, reach) = try run("clients 1 rate 2/s final 100% patient\nrules 7", seconds: 20)
+    #expect(verdict.writes.final > 20)
+    // Deadlines of questions and the last root take a few more.
+    #expect(reach.blocks / 4 <= UInt64(verdict.writes.final) + 10)
+  }
+
   @Test func `does not have every node tell every other one`() throws {
     let (verdict, reach) = try run("clients 1 rate 2/s patient", seconds: 10, nodes: 24)
     let writes = UInt64(verdict.writes.submitted)

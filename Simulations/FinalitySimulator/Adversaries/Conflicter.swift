@@ -13,7 +13,7 @@ extension AdversaryState {
       return [message, .vote(sign(.finalize, like: vote, hash: otherBlock(vote)))]
     case .proposal, .vote, .certificate, .status, .certificateRequest, .blockRequest,
       .heightRequest, .block, .segment, .memoryQuery, .memoryReply, .consent, .handover, .ending,
-      .rulesConsent:
+      .rulesConsent, .wanted:
       return [message]
     }
   }

@@ -174,7 +174,7 @@ extension FinalityWorld {
       if let highest { observer.saw(highest, isHonest: isHonest) }
     case .block(let block): observer.saw(block)
     case .status, .certificateRequest, .blockRequest, .heightRequest, .memoryQuery, .consent,
-      .handover, .ending, .rulesConsent:
+      .handover, .ending, .rulesConsent, .wanted:
       break
     }
   }

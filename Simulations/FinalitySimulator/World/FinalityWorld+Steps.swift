@@ -191,7 +191,7 @@ extension FinalityMessage {
     case .certificateRequest(_, _, let last): last
     case .block(let block): block.header.view
     case .blockRequest, .heightRequest, .memoryQuery, .memoryReply, .consent, .handover, .ending,
-      .rulesConsent:
+      .rulesConsent, .wanted:
       nil
     }
   }

@@ -56,6 +56,8 @@ package enum Probe: String, CaseIterable, Sendable {
   case blockExecuted = "block-executed"
   /// A node held a version of a forked bundle that did not become final.
   case versionLost = "version-lost"
+  /// A crash took ledger rows, and their blocks were executed again.
+  case ledgerRowsLost = "ledger-rows-lost"
   /// A node let go of final bundles.
   case bundlesPruned = "bundles-pruned"
   /// A peer refused to give what it had let go of.

@@ -195,7 +195,7 @@ struct SimulatedDisk {
 
   private mutating func put(_ row: Row) {
     let key = RowKey(
-      table: row.table, values: Array(row.values.prefix(keyColumnCount(of: row.table))))
+      table: row.table, values: (0..<keyColumnCount(of: row.table)).map { row[$0] })
     if row.isRemoval {
       guard let place = rowPlaces.removeValue(forKey: key) else { return }
       guard let last = rows[row.table]?.popLast(), place < rows[row.table]?.count ?? 0 else {
@@ -236,7 +236,8 @@ extension SimulatedDisk {
     inFlight.removeAll()
     queued.removeAll()
     let unsafeCount = steps.count - safeCount
-    let rowStepsKept = random.next(below: unsafeCount + 1)
+    // Rows are written behind, so that most crashes take all that are not safe.
+    let rowStepsKept = max(0, random.next(below: 4 * unsafeCount + 1) - 3 * unsafeCount)
     loss.rowStepsLost = unsafeCount - rowStepsKept
     safeCount += rowStepsKept
     steps.removeSubrange(safeCount...)
@@ -344,7 +345,7 @@ extension SimulatedDisk: RowSource {
     var places: [[ColumnValue]: Int] = [:]
     var found: [Row?] = []
     func take(_ row: Row) {
-      let key = Array(row.values.prefix(table.keyColumnCount))
+      let key = (0..<table.keyColumnCount).map { row[$0] }
       let place = places[key] ?? found.count
       if place == found.count { found.append(nil) }
       places[key] = place
@@ -353,7 +354,7 @@ extension SimulatedDisk: RowSource {
     // By index: most rows do not match, and are then not copied.
     func scan(_ rows: [Row]) {
       for index in rows.indices where rows[index].table == table.number {
-        if let condition, rows[index].values[condition.column] != condition.value { continue }
+        if let condition, rows[index][condition.column] != condition.value { continue }
         take(rows[index])
       }
     }
@@ -373,6 +374,6 @@ extension SimulatedDisk: RowSource {
   }
 
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue] {
-    newest(of: table, where: (1, second)).map { $0.values[0] }
+    newest(of: table, where: (1, second)).map { $0[0] }
   }
 }

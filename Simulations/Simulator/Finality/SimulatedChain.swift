@@ -8,8 +8,10 @@ internal import Records
 /// The disk of one node's votes, and its executed ledger.
 ///
 /// Like the vote journal, of the group that a crash interrupts a prefix of whole steps survives;
-/// like `ledger.db`, a batch of blocks is there with all it led to, or not at all.
+/// like `ledger.db`, blocks are durable at once and their rows at a later flush.
 struct SimulatedChain {
+  private static let unflushedBlocksMax = 48
+
   // Durable.
   private(set) var records: [[UInt8]] = []
   /// Whether the key has signed; kept apart from the votes.
@@ -29,6 +31,8 @@ struct SimulatedChain {
   private(set) var snapshots: [SimulatedChain] = []
 
   // Lost in a crash.
+  /// The blocks since the last flush, and the rows as they were before them.
+  private var unflushed: (blockCount: Int, replaced: [Digest: Row?]) = (0, [:])
   private var queuedSteps: [VoteStep] = []
   private var stepsInFlight: [VoteStep] = []
   private var unexecuted: [FinalizedBlock] = []
@@ -109,6 +113,7 @@ struct SimulatedChain {
 
   /// Keeps the chain as it is now for others to take, and the one before.
   mutating func keepSnapshot() {
+    flush()
     var snapshot = self
     snapshot.snapshots = []
     if snapshots.count == 2 { snapshots.removeFirst() }
@@ -117,6 +122,7 @@ struct SimulatedChain {
 
   /// Takes another node's blocks and what they led to; the votes stay this node's own.
   mutating func join(_ snapshot: SimulatedChain) {
+    flush()
     ledger = snapshot.ledger
     rowsByKey = snapshot.rowsByKey
     blocks = snapshot.blocks
@@ -196,20 +202,17 @@ struct SimulatedChain {
     _ final: FinalizedBlock, _ read: (LanePosition) -> SignedBundle?
   ) throws(ExecutionError) -> ExecutionReport {
     let header = final.block.header
-    var bundles: [SignedBundle] = []
-    for position in ledger.bundles(below: final.block.body) {
-      guard let bundle = read(position) else { throw .missing(position) }
-      bundles.append(bundle)
-    }
     var changes = LedgerChanges()
-    let outcome = try ledger.execute(
-      BlockToExecute(
-        epoch: header.epoch, height: header.height, timestamp: header.timestamp,
-        endsEpoch: final.endsEpoch, body: final.block.body, bundles: bundles), into: &changes)
+    let outcome = try ledger.execute(SimulatedChain.load(final, for: ledger, read), into: &changes)
     blocks.append(final)
     stored.recent = Array(blocks.suffix(Int(StoredChain.recentMax)))
     stored.roots.append((header.height, outcome.root))
     if stored.roots.count > Int(StoredChain.rootsMax) { stored.roots.removeFirst() }
+    for edit in changes.edits where unflushed.replaced[edit.key] == nil {
+      unflushed.replaced[edit.key] = .some(rowsByKey[edit.key])
+    }
+    unflushed.blockCount += 1
+    if final.endsEpoch || unflushed.blockCount == SimulatedChain.unflushedBlocksMax { flush() }
     keep(changes)
     storeLedger()
     if let next = outcome.nextValidators {
@@ -221,6 +224,47 @@ struct SimulatedChain {
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
       nextValidators: outcome.nextValidators, rules: ledger.rules)
+  }
+
+  private static func load(
+    _ final: FinalizedBlock, for ledger: Ledger, _ read: (LanePosition) -> SignedBundle?
+  ) throws(ExecutionError) -> BlockToExecute {
+    let header = final.block.header
+    let bundles = try ledger.bundles(below: final.block.body).map {
+      position throws(ExecutionError) in
+      guard let bundle = read(position) else { throw .missing(position) }
+      return bundle
+    }
+    return BlockToExecute(
+      epoch: header.epoch, height: header.height, timestamp: header.timestamp,
+      endsEpoch: final.endsEpoch, body: final.block.body, bundles: bundles)
+  }
+
+  private mutating func flush() { unflushed = (0, [:]) }
+
+  /// Restores the flushed rows and executes the later blocks, as a start does. Returns the root;
+  /// `nil` if nothing was unflushed.
+  mutating func recoverRoot(_ read: (LanePosition) -> SignedBundle?) throws -> Digest? {
+    guard unflushed.blockCount > 0 else { return nil }
+    defer { flush() }
+    let flushed = rowsByKey.mapValues(Optional.some).merging(unflushed.replaced) { $1 }.sorted {
+      $0.key < $1.key
+    }.compactMap(\.value)
+    var restoring = StateRestoring(chain: chain)
+    for row in flushed { try restoring.add(row) }
+    var (ledger, changes) = (try restoring.finish(), LedgerChanges())
+    for final in blocks.suffix(unflushed.blockCount) {
+      let block = try SimulatedChain.load(final, for: ledger, read)
+      for question in ledger.questionsWanted(by: block.bundles) {
+        try ledger.wake(
+          question,
+          with: flushed.filter {
+            Ledger.tablesAtRest.contains($0.table) && $0[0] == .bytes(question.bytes)
+          })
+      }
+      _ = try ledger.execute(block, into: &changes)
+    }
+    return ledger.root
   }
 
   /// Keeps a quorum's word on the end of an epoch.

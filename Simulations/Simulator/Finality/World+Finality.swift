@@ -63,6 +63,7 @@ extension World {
     for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.epoch) }
     if let end = stored.unconfirmed { epochs.lack(end.validators, epoch: end.epoch) }
     nodes[index].epochs = epochs
+    nodes[index].surplus = SurplusVotes()
     return nodes[index].chain?.recovery
   }
 
@@ -132,6 +133,7 @@ extension World {
         at: now)
     }
     guard !room.isFull else { return }
+    if case .vote(let vote) = message { nodes[index].surplus.count(vote) }
     let bytes = [World.finalityTag] + message.encoded
     audit.mix(0xc9, UInt64(index), UInt64(to))
     reach?.countAgreement()
@@ -149,10 +151,13 @@ extension World {
       }
       let message = try FinalityMessage(decoding: bytes)
       checkKnown(message, at: index)
-      if let verified = Verified(checking: message, in: epochs, memo: &finality.memo) {
-        give(.finality(.received(verified, from: peer)), to: index)
-      } else if let epoch = message.statedEpoch, epochs[epoch] != nil {
-        report(.agreementGoesOn, from, "its BFT message fails validation")
+      for (message, peer) in nodes[index].surplus.screen(message, from: peer, in: epochs) {
+        if let verified = Verified(checking: message, in: epochs, memo: &finality.memo) {
+          if case .vote(let vote) = message { nodes[index].surplus.count(vote) }
+          give(.finality(.received(verified, from: peer)), to: index)
+        } else if let epoch = message.statedEpoch, epochs[epoch] != nil {
+          report(.agreementGoesOn, from, "its BFT message fails validation")
+        }
       }
     } catch {
       breakLink(index, from)
@@ -216,6 +221,20 @@ extension World {
   }
 
   // MARK: Faults
+
+  /// Takes a crashed node's unflushed ledger rows, which its blocks and lanes must reproduce.
+  func loseLedgerRows(of index: Int) {
+    let disk = nodes[index].disk
+    do {
+      guard let root = try nodes[index].chain?.recoverRoot({ disk.held($0) }) else { return }
+      probes[.ledgerRowsLost] += 1
+      if root != nodes[index].chain?.ledger.root {
+        report(.finalIsKept, index, "executing stored blocks again leads to root \(root.short)")
+      }
+    } catch {
+      report(.finalIsKept, index, "stored blocks cannot be executed again: \(error)")
+    }
+  }
 
   /// Every operator consents; whoever is no validator is not heard.
   func changeValidators(_ added: [Int], _ removed: [Int]) {
@@ -339,6 +358,8 @@ extension World {
       let reached = node.withSwarm { $0.finality?.engine.finalizedExecutedHeight } ?? nil
       let last = node.chain?.stored.recent.last { !$0.block.body.isEmpty }?.block.header.height
       if let reached, let last, reached < last {
+        // As a client would, by asking for a proof.
+        give(.finality(.wanted(.root(height: last))), to: node.index)
         return (node.index, "no final block certifies height \(last) yet")
       }
     }

@@ -39,6 +39,7 @@ final class SimulatedNode {
   var isPresent: Bool
   /// The validators whose messages the running process can check.
   var epochs: EpochValidators?
+  var surplus = SurplusVotes()
   /// Counts the starts of the process: what belongs to an earlier life is void.
   var life: UInt64 = 0
 

@@ -142,6 +142,7 @@ extension World {
     resetDriver(of: index)
     if nodes[index].controlDisk.crash(&controlDiskRandom) { probes[.controlStepTorn] += 1 }
     nodes[index].chain?.crash(&chainRandom)
+    loseLedgerRows(of: index)
     nodes[index].memories = nil
     nodes[index].memoryStore.crash()
     cutOffWrites(at: index)

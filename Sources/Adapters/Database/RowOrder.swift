@@ -11,10 +11,11 @@ package enum RowOrder {
   }
 
   /// The rows by table and the first bytes of their keys. Rows of one key keep their order, so that
-  /// the last one stays; of those that become neighbours only the last is left.
+  /// the last one stays; of those that become neighbours only the last is left, in the tables of
+  /// `keyColumnCounts`.
   package static func sorted(_ rows: [Row], keyColumnCounts: [UInt16: Int]) -> [Row] {
     var places = rows.indices.map { place in
-      (table: rows[place].table, start: start(of: rows[place].values[0]), place: place)
+      (table: rows[place].table, start: start(of: rows[place]), place: place)
     }
     places.sort { left, right in
       if left.table != right.table { return left.table < right.table }
@@ -23,13 +24,11 @@ package enum RowOrder {
     var result: [Row] = []
     result.reserveCapacity(rows.count)
     for (index, item) in places.enumerated() {
-      if index + 1 < places.count, places[index + 1].start == item.start {
-        let next = rows[places[index + 1].place]
-        let row = rows[item.place]
-        let count = keyColumnCounts[row.table] ?? 0
-        if next.table == row.table, next.values.prefix(count) == row.values.prefix(count) {
-          continue
-        }
+      if index + 1 < places.count, places[index + 1].start == item.start,
+        let count = keyColumnCounts[item.table]
+      {
+        let key = rows[item.place].encoded[..<rows[item.place].field(count - 1).end]
+        if rows[places[index + 1].place].encoded.starts(with: key) { continue }
       }
       result.append(rows[item.place])
     }
@@ -37,13 +36,11 @@ package enum RowOrder {
   }
 
   /// A number that orders like the first column of a key, as far as eight bytes tell.
-  private static func start(of value: ColumnValue) -> UInt64 {
-    switch value {
-    case .null: 0
-    case .integer(let number): UInt64(bitPattern: number) ^ (1 << 63)
-    case .text(let text): start(of: text.utf8)
-    case .bytes(let bytes): start(of: bytes)
-    }
+  private static func start(of row: Row) -> UInt64 {
+    let field = row.field(0)
+    return field.type == .integer
+      ? UInt64(bitPattern: row.integer(in: field)) ^ (1 << 63)
+      : start(of: row.encoded[field.content])
   }
 
   private static func start(of bytes: some Collection<UInt8>) -> UInt64 {

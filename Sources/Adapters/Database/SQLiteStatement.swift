@@ -39,6 +39,46 @@ package final class SQLiteStatement {
     }
   }
 
+  /// Runs the statement once with the columns of a row as its parameters, which are not copied.
+  package func run(_ row: Row) throws(SQLiteError) {
+    try withBound(row) { () throws(SQLiteError) in while try step() {} }
+  }
+
+  /// Binds as many of a row's first columns as there are parameters, runs `body` and resets.
+  package func withBound<Result>(_ row: Row, _ body: () throws(SQLiteError) -> Result)
+    throws(SQLiteError) -> Result
+  {
+    defer { reset() }
+    let (encoded, count) = (row.encoded, unsafe sqlite3_bind_parameter_count(handle))
+    return try encoded.span.bytes.withUnsafeBytes { (bytes) throws(SQLiteError) -> Result in
+      var offset = 2
+      for place in 1...count {
+        let field = Row.Field(at: offset, in: encoded)
+        let (start, size) = (
+          bytes.baseAddress?.advanced(by: field.content.lowerBound), UInt64(field.content.count)
+        )
+        let status =
+          switch field.type {
+          case nil: unsafe sqlite3_bind_null(handle, place)
+          case .integer?: unsafe sqlite3_bind_int64(handle, place, row.integer(in: field))
+          case .text?:
+            unsafe csqlite_bind_text_borrowed(
+              handle, place, start?.assumingMemoryBound(to: CChar.self), size)
+          case .bytes?: unsafe csqlite_bind_blob_borrowed(handle, place, start, size)
+          }
+        try check(status)
+        offset = field.end
+      }
+      return try body()
+    }
+  }
+
+  private func reset() {
+    // The codes repeat the failure of the last step, which was already thrown.
+    _ = unsafe sqlite3_reset(handle)
+    _ = unsafe sqlite3_clear_bindings(handle)
+  }
+
   /// Whether the statement returned another row.
   package func step() throws(SQLiteError) -> Bool {
     let status = unsafe sqlite3_step(handle)
@@ -54,11 +94,7 @@ package final class SQLiteStatement {
   package func withBound<Result>(
     _ values: [ColumnValue], _ body: () throws(SQLiteError) -> Result
   ) throws(SQLiteError) -> Result {
-    defer {
-      // The codes repeat the failure of the last step, which was already thrown.
-      _ = unsafe sqlite3_reset(handle)
-      _ = unsafe sqlite3_clear_bindings(handle)
-    }
+    defer { reset() }
     let expected = Int(unsafe sqlite3_bind_parameter_count(handle))
     guard values.count == expected else {
       throw SQLiteError(
@@ -143,6 +179,22 @@ package final class SQLiteStatement {
     case SQLITE_BLOB: .bytes(bytes(column))
     default: .null
     }
+  }
+
+  /// The current row as one of a table; `nil` if it does not fit the columns.
+  package func row(of table: TableSchema) -> Row? {
+    guard columnCount == table.columns.count else { return nil }
+    var builder = RowBuilder(table: table.number, capacity: 480)
+    for index in table.columns.indices {
+      switch (unsafe sqlite3_column_type(handle, Int32(index)), table.columns[index].type) {
+      case (SQLITE_INTEGER, .integer): builder.append(.integer(integer(index)))
+      case (SQLITE_TEXT, .text): withBytes(index) { builder.append($0, isText: true) }
+      case (SQLITE_BLOB, .bytes): withBytes(index) { builder.append($0, isText: false) }
+      case (SQLITE_NULL, _) where index >= table.keyColumnCount: builder.append(.null)
+      default: return nil
+      }
+    }
+    return builder.row
   }
 
   /// All values of the row.

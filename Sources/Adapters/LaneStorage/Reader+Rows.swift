@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Database
 package import Records
 
@@ -7,7 +8,7 @@ extension Reader {
   /// they are read fastest.
   package func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws {
     let statement = try state.prepare(StateSchema.selectAll(from: table, ordered: false))
-    while try statement.step() { try body(Reader.row(statement.row, of: table)) }
+    while try statement.step() { try body(Reader.row(statement, of: table)) }
   }
 
   /// Calls `body`, which must not do the same, with the rows of a table whose first column has a
@@ -19,7 +20,7 @@ extension Reader {
     let outcome = try statement.withBound([first]) { () throws(SQLiteError) in
       var outcome = Result<Void, any Error>.success(())
       while case .success = outcome, try statement.step() {
-        outcome = Result { try body(try Reader.row(statement.row, of: table)) }
+        outcome = Result { try body(try Reader.row(statement, of: table)) }
       }
       return outcome
     }
@@ -38,8 +39,40 @@ extension Reader {
     ).map { $0[0] }
   }
 
-  private static func row(_ values: [ColumnValue], of table: TableSchema) throws -> Row {
-    guard let row = Row(checking: values, of: table) else {
+  /// Finds the whole form of an abridged row in its table or in that table's `archive`; `nil` if
+  /// neither has it.
+  package func complete(_ row: Row, of table: TableSchema, archive: TableSchema) throws -> Row? {
+    guard row.isAbridged else { return row }
+    // Rows are identified by their digest, so one that is found needs no flush.
+    if let found = try stored(row, of: table, in: committed) ?? stored(row, of: table, in: state) {
+      return found
+    }
+    let archived = try state.first(
+      StateSchema.select(from: archive, where: 0), [.bytes(row.digest.bytes)]
+    ) { $0.bytes(1) }
+    return archived.flatMap(row.completed)
+  }
+
+  private func stored(_ row: Row, of table: TableSchema, in connection: SQLiteConnection)
+    throws(SQLiteError) -> Row?
+  {
+    let statement =
+      if let lookup, lookup.table == table.number { lookup.statement } else {
+        try connection.prepare(StateSchema.lookup(in: table))
+      }
+    lookup = (table.number, statement)
+    return try statement.find(row, of: table).flatMap { $0.digest == row.digest ? $0 : nil }
+  }
+
+  /// Completes, in one transaction, those of many rows that are committed and not archived.
+  package func complete(_ rows: [Row], of table: TableSchema) throws -> [Row] {
+    try committed.beginRead()
+    defer { committed.endRead() }
+    return try rows.map { $0.isAbridged ? try stored($0, of: table, in: committed) ?? $0 : $0 }
+  }
+
+  private static func row(_ statement: SQLiteStatement, of table: TableSchema) throws -> Row {
+    guard let row = statement.row(of: table) else {
       throw StorageDamage(.state, ["a row of \(table.name) does not match its columns"])
     }
     return row

@@ -8,23 +8,43 @@ package import Records
 /// later from one read to the next.
 package final class Reader {
   let log: SQLiteConnection
-  let state: SQLiteConnection
+  /// `state.db` without the rows that are still buffered.
+  let committed: SQLiteConnection
+  /// The last statement that looked up a row by its key.
+  var lookup: (table: UInt16, statement: SQLiteStatement)?
+  private let buffered: RowStore?
+  private var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
 
   /// Reads a directory that no program writes, or that one does: beside it, in any case.
   package convenience init(reading directory: String) throws {
     try self.init(directory: directory, cacheBytes: 2_097_152)
   }
 
-  init(directory: String, cacheBytes: Int) throws(SQLiteError) {
+  init(directory: String, cacheBytes: Int, buffered: RowStore? = nil) throws(SQLiteError) {
+    self.buffered = buffered
     log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: cacheBytes)
-    state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
+    committed = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
   }
 
   /// Runs `body` with the rows as they are at its first read.
   func inSnapshot<Value>(_ body: () throws -> Value) throws -> Value {
-    try state.beginRead()
-    defer { state.endRead() }
+    snapshot.isWanted = true
+    defer {
+      if snapshot.isOpen { committed.endRead() }
+      snapshot = (false, false)
+    }
     return try body()
+  }
+
+  /// `state.db` with the rows of every acknowledged step.
+  var state: SQLiteConnection {
+    get throws {
+      guard !snapshot.isOpen else { return committed }
+      try buffered?.flush()
+      if snapshot.isWanted { try committed.beginRead() }
+      snapshot.isOpen = snapshot.isWanted
+      return committed
+    }
   }
 
   /// Runs `body` with the lanes as they are at its first read.

@@ -22,7 +22,7 @@ struct Readers: Sendable {
   private let urgent: Worker<Work>
 
   /// Opens the connections and starts the threads.
-  init(directory: String, options: StorageOptions) throws(SQLiteError) {
+  init(directory: String, options: StorageOptions, rows: RowStore) throws(SQLiteError) {
     precondition(options.readerCount > 0 && options.longReaderCount > 0, "no readers of some kind")
     short = Worker(jobsMax: options.queuedReadsMax)
     long = Worker(jobsMax: options.queuedReadsMax)
@@ -30,7 +30,8 @@ struct Readers: Sendable {
     let counts = [(short, options.readerCount), (long, options.longReaderCount), (urgent, 1)]
     do throws(SQLiteError) {
       for pool in counts.flatMap(repeatElement) {
-        let reader = Mutex(try Reader(directory: directory, cacheBytes: options.readerCacheBytes))
+        let reader = Mutex(
+          try Reader(directory: directory, cacheBytes: options.readerCacheBytes, buffered: rows))
         pool.start { pool in reader.withLock { while let work = pool.next() { work($0) } } }
       }
     } catch {

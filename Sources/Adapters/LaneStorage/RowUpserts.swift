@@ -1,42 +1,67 @@
 internal import Database
+internal import Primitives
 internal import Records
 
 /// Stores rows of the live state, table by table and in the order of their keys.
 struct RowUpserts {
-  private let upserts: [UInt16: String]
-  private let removals: [UInt16: String]
+  private struct Table {
+    let schema: TableSchema
+    let insert: String, upsert: String, removal: String, lookup: String
+  }
+
+  private let tables: [UInt16: Table]
   private let keyColumnCounts: [UInt16: Int]
 
-  /// Knows these tables.
-  init(_ tables: [TableSchema]) {
-    upserts = Dictionary(
-      uniqueKeysWithValues: tables.map { ($0.number, StateSchema.upsert(into: $0)) })
-    removals = Dictionary(
-      uniqueKeysWithValues: tables.map { ($0.number, StateSchema.removal(from: $0)) })
-    keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
+  init(_ schemas: [TableSchema]) {
+    tables = Dictionary(
+      uniqueKeysWithValues: schemas.map {
+        (
+          $0.number,
+          Table(
+            schema: $0, insert: StateSchema.upsert(into: $0, replaces: $0.archive == nil),
+            upsert: StateSchema.upsert(into: $0), removal: StateSchema.removal(from: $0),
+            lookup: StateSchema.lookup(in: $0))
+        )
+      })
+    // A row that is replaced within one commit must reach its archive too.
+    keyColumnCounts = RowOrder.keyColumnCounts(of: schemas.filter { $0.archive == nil })
   }
 
   /// Stores rows, of which a later one replaces an earlier one with its key, or takes it out.
   func store(_ rows: [Row], in connection: SQLiteConnection) throws(SQLiteError) {
-    var current: (table: UInt16, upsert: SQLiteStatement)?
-    for row in RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts) {
-      if row.isRemoval {
-        guard let removal = removals[row.table] else {
-          preconditionFailure("a removal from an unknown table \(row.table)")
+    var rest = RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts)[...]
+    while let number = rest.first?.table {
+      guard let table = tables[number] else {
+        preconditionFailure("a row of the unknown table \(number)")
+      }
+      let insert = try connection.cached(table.insert)
+      while rest.first?.table == number, let row = rest.popFirst() {
+        try (row.isRemoval ? connection.cached(table.removal) : insert).run(row)
+        if table.schema.archive != nil, !row.isRemoval, connection.changeCount == 0 {
+          try replace(with: row, in: table, connection)
         }
-        try connection.run(removal, row.values)
-        continue
       }
-      if let current, current.table == row.table {
-        try current.upsert.run(row.values)
-        continue
-      }
-      guard let upsert = upserts[row.table] else {
-        preconditionFailure("row of an unknown table \(row.table)")
-      }
-      let statement = try connection.cached(upsert)
-      current = (row.table, statement)
-      try statement.run(row.values)
     }
+  }
+
+  /// Archives the row with the same key, if it has any text, and replaces it.
+  private func replace(with row: Row, in table: Table, _ connection: SQLiteConnection)
+    throws(SQLiteError)
+  {
+    if let archive = table.schema.archive.flatMap({ tables[$0] }),
+      let old = try connection.cached(table.lookup).find(row, of: table.schema),
+      old.digest != row.digest,
+      old.fields.contains(where: { $0.type == .text && !$0.content.isEmpty })
+    {
+      try connection.cached(archive.upsert).run(old.archived(in: archive.schema))
+    }
+    try connection.cached(table.upsert).run(row)
+  }
+}
+
+extension SQLiteStatement {
+  /// Runs `StateSchema.lookup` for the key of a row.
+  func find(_ key: Row, of table: TableSchema) throws(SQLiteError) -> Row? {
+    try withBound(key) { () throws(SQLiteError) in try step() ? row(of: table) : nil }
   }
 }

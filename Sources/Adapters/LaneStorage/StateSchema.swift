@@ -100,11 +100,11 @@ enum StateSchema {
   }
 
   /// The statement that stores a row of `table`, replacing the one with its key.
-  static func upsert(into table: TableSchema) -> String {
+  static func upsert(into table: TableSchema, replaces: Bool = true) -> String {
     let marks = [String](repeating: "?", count: table.columns.count).joined(separator: ", ")
     let insert = "INSERT INTO \(table.name) VALUES (\(marks)) ON CONFLICT"
     let rest = table.columns.dropFirst(table.keyColumnCount)
-    guard !rest.isEmpty else { return "\(insert) DO NOTHING" }
+    guard replaces, !rest.isEmpty else { return "\(insert) DO NOTHING" }
     let assignments = rest.map { "\($0.name) = excluded.\($0.name)" }.joined(separator: ", ")
     return "\(insert) (\(keyNames(of: table))) DO UPDATE SET \(assignments)"
   }
@@ -113,6 +113,12 @@ enum StateSchema {
   static func removal(from table: TableSchema) -> String {
     let conditions = table.columns.prefix(table.keyColumnCount).map { "\($0.name) = ?" }
     return "DELETE FROM \(table.name) WHERE \(conditions.joined(separator: " AND "))"
+  }
+
+  /// The statement that reads the row with a key.
+  static func lookup(in table: TableSchema) -> String {
+    let conditions = table.columns.prefix(table.keyColumnCount).map { "\($0.name) = ?" }
+    return "SELECT * FROM \(table.name) WHERE \(conditions.joined(separator: " AND "))"
   }
 
   /// The statement that reads every row of `table`, in order of key or in that of storage.

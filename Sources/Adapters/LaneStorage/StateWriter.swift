@@ -5,6 +5,16 @@ internal import Records
 /// Changes `state.db`: rows, how far they reflect the lanes, and the hash over them, all or
 /// nothing.
 struct StateWriter {
+  /// The changes of one group commit of the log.
+  struct Step: Sendable {
+    var rows: [Row] = []
+    /// The hash over all rows afterwards; empty if none changed.
+    var rowSet: [UInt8] = []
+    var applied: [LaneID: UInt64] = [:]
+    /// About how much memory it takes.
+    var byteCount = 0
+  }
+
   let connection: SQLiteConnection
   private let upserts: RowUpserts
   private var applied: Frontier
@@ -39,8 +49,9 @@ struct StateWriter {
   }
 
   /// Applies the rows of every step of `group` and records `applied` in one transaction.
-  mutating func commit(_ group: [StorageBatch], applied: [LaneID: UInt64]) throws(SQLiteError) {
+  mutating func commit(_ group: [Step]) throws(SQLiteError) {
     let rows = group.flatMap(\.rows)
+    let applied = group.reduce(into: [LaneID: UInt64]()) { $0.merge($1.applied) { $1 } }
     guard !rows.isEmpty || !applied.isEmpty else { return }
     if let state = group.last(where: { !$0.rowSet.isEmpty })?.rowSet { rowSet = state }
     for (lane, number) in applied { self.applied[lane] = number }

@@ -1,3 +1,4 @@
+internal import Database
 package import Platform
 
 /// The limits and sizes of one swarm's storage.
@@ -14,6 +15,11 @@ package struct StorageOptions: Sendable {
   package var readerCacheBytes = 8 * 1_048_576
   /// Pages in a write-ahead log from which on it is moved into its database.
   package var checkpointPages = 16_384
+  /// The longest time for which so many rows wait in memory, in nanoseconds.
+  package var rowDelayNanoseconds: @Sendable (Int) -> UInt64 = WriteBehind.delayNanoseconds
+  /// Tables whose rows are committed before their step is acknowledged, for readers in other
+  /// processes.
+  package var promptTables: [UInt16] = []
   /// Threads for short reads; one more is for urgent ones.
   package var readerCount = 2
   /// Threads for long reads.

@@ -26,13 +26,14 @@ extension SwarmStorage {
     let opening = Opening(directory: directory, tables: tables, options: options)
     let lock = try opening.lock()
     let (core, content) = try opening.files()
-    let parts = try opening.connections(content)
+    let rows = core.state
+    let parts = try opening.connections(content, rows)
     let scrubber = LaneScrubber(
       directory: directory, tables: tables, seconds: options.scrubSeconds,
       wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock,
-      files: Writer(holder: WriterHolder(core), checkpointers: parts.checkpointers),
+      files: Writer(holder: WriterHolder(core), rows: rows, checkpointer: parts.checkpointer),
       readers: parts.readers, scrubber: scrubber, onDurable: onDurable
     ) { failure in
       let cause = failure.underlying?.description ?? "none"
@@ -73,10 +74,7 @@ private struct Opening: Sendable {
     let log = try wrap(.log) {
       try OpenedLog(directory: directory, cacheBytes: options.logCacheBytes)
     }
-    let state = try wrap(.state) {
-      try OpenedState.open(
-        directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
-    }
+    let state = try wrap(.state, openRows)
     let content = RecoveredContent(
       lanes: log.recovered, applied: state.applied, rowSet: state.rowSet, proofs: log.proofs,
       withheld: log.withheld, wasClosed: log.wasClosed, stateOrigin: state.origin)
@@ -94,28 +92,32 @@ private struct Opening: Sendable {
       try LogSchema.setMeta(LogSchema.cleanKey, nil, in: log.connection)
       return try LogWriter(connection: log.connection)
     }
-    let core = WriterCore(
-      log: writer,
-      state: StateWriter(
-        connection: state.connection, tables: tables, rowSet: state.rowSet,
-        applied: state.applied), reserve: options.reserve)
-    return (core, content)
+    return (WriterCore(log: writer, state: state.store, reserve: options.reserve), content)
+  }
+
+  private func openRows() throws -> (
+    store: RowStore, applied: Frontier, rowSet: [UInt8], origin: StateOrigin
+  ) {
+    let state = try OpenedState.open(
+      directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
+    let (applied, rowSet, origin) = (state.applied, state.rowSet, state.origin)
+    let writer = StateWriter(
+      connection: state.connection, tables: tables, rowSet: rowSet, applied: applied)
+    return (try RowStore(writer, in: directory, options), applied, rowSet, origin)
   }
 
   /// Opens the connections that only read or move.
   func connections(
-    _ content: RecoveredContent
+    _ content: RecoveredContent, _ rows: RowStore
   ) throws(OpenStorageError) -> (
-    recovery: Recovery, checkpointers: [(file: DatabaseFile, checkpointer: Checkpointer)],
+    recovery: Recovery, checkpointer: Checkpointer,
     readers: Readers
   ) {
     do throws(SQLiteError) {
       return (
         try Recovery(content, directory: directory),
-        try DatabaseFile.allCases.map { (file) throws(SQLiteError) in
-          (file, try Checkpointer(file.file(in: directory), pagesMax: options.checkpointPages))
-        },
-        try Readers(directory: directory, options: options)
+        try Checkpointer(DatabaseFile.log.file(in: directory), pagesMax: options.checkpointPages),
+        try Readers(directory: directory, options: options, rows: rows)
       )
     } catch {
       throw OpenStorageError(.database, directory: directory, underlying: error)

@@ -7,13 +7,13 @@ internal import Synchronization
 /// A swarm's operation log, `log.db`, and its materialized rows, `state.db`.
 ///
 /// One thread writes. Steps wait in a bounded queue and whatever waits is written as one group: one
-/// transaction on the lanes with a sync, then one on the rows without. What is acknowledged is on
-/// the disk; what a crash loses of the rows is replayed from the lanes. Two more kinds of threads
-/// work beside it: readers with connections of their own and one that moves long write-ahead logs
-/// into their databases (docs/protocol/storage.md).
+/// transaction on the lanes with a sync. The rows follow later (`RowStore`). What is acknowledged
+/// is on the disk; what a crash loses of the rows is replayed from the lanes. Two more kinds of
+/// threads work beside it: readers with connections of their own and one that moves long
+/// write-ahead logs into their databases (docs/protocol/storage.md).
 ///
 /// ```
-/// owner ── submit ──▶ queue ──▶ writer: log.db + sync ─▶ state.db ─▶ onDurable(sequence)
+/// owner ── submit ──▶ queue ──▶ writer: log.db + sync ─▶ onDurable(sequence)
 /// owner ── read ────▶ queue ──▶ readers ─▶ completion
 /// ```
 ///
@@ -53,12 +53,14 @@ package final class SwarmStorage: Sendable {
     self.scrubber = scrubber
     onDamage = scrubber.onDamage
     scrubberThread = WorkerThread { scrubber.run() }
+    files.rows.start { [writer] in writer.fail($0) }
   }
 
   /// Without `close`, whatever waits is dropped, as in a crash.
   deinit {
     writer.abort()
     stopThreads()
+    files.rows.release()
   }
 
   // MARK: Writing
@@ -113,6 +115,7 @@ package final class SwarmStorage: Sendable {
       statistics.pendingBatches = queue.queuedSteps
       statistics.pendingBytes = queue.queuedBytes
       statistics.batches = queue.steps
+      statistics.rowCommits = files.rows.commits
       return statistics
     }
   }
@@ -128,8 +131,11 @@ package final class SwarmStorage: Sendable {
   /// Why storage stopped, if it did.
   package var failure: StorageFailure? { writer.failure }
 
-  /// Blocks until every step taken so far is durable.
-  package func flush() throws(StorageFailure) { try writer.flush() }
+  /// Blocks until every step taken so far is durable, and its rows are committed.
+  package func flush() throws(StorageFailure) {
+    try writer.flush()
+    try files.rows.flush()
+  }
 
   // MARK: Named values
 
@@ -200,7 +206,7 @@ package final class SwarmStorage: Sendable {
 
   /// A reader of its own for a thread that reads much; to be used by that thread alone.
   package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
-    try Reader(directory: directory, cacheBytes: cacheBytes)
+    try Reader(directory: directory, cacheBytes: cacheBytes, buffered: files.rows)
   }
 
   // MARK: Reading everything
@@ -223,11 +229,12 @@ package final class SwarmStorage: Sendable {
     scrubber.schedule.stop()
     let wasOpen = writer.finish()
     stopThreads()
-    for (_, checkpointer) in files.checkpointers {
+    for checkpointer in [files.checkpointer, files.rows.checkpointer] {
       if let error = checkpointer.failure { writer.fail(StorageFailure(.checkpoint, error)) }
     }
     defer {
       files.holder.close()
+      files.rows.release()
       lock.release()
     }
     if let failure { throw failure }
@@ -240,7 +247,8 @@ package final class SwarmStorage: Sendable {
   private func stopThreads() {
     scrubber.schedule.stop()
     scrubberThread.join()
-    for (_, checkpointer) in files.checkpointers { checkpointer.stop() }
+    files.checkpointer.stop()
     readers.stop()
+    files.rows.stop()
   }
 }

@@ -8,8 +8,9 @@ struct Writer: GroupLog {
   static let closed = StorageFailure(.closed)
 
   let holder: WriterHolder
-  /// The checkpointer of each file.
-  let checkpointers: [(file: DatabaseFile, checkpointer: Checkpointer)]
+  let rows: RowStore
+  /// The checkpointer of the log.
+  let checkpointer: Checkpointer
   /// The requests that go with the group being written.
   var requests = WriterRequests()
 
@@ -33,22 +34,11 @@ struct Writer: GroupLog {
         try holder.withCore { (core) throws(StorageFailure) in try core.prune(to: pruning.positions)
         })
     }
-    let finished = try advanceCheckpoints()
-    if finished > 0 { writer.update { $0.statistics.checkpoints += finished } }
-  }
-
-  /// Returns the number of checkpoints that were finished.
-  private func advanceCheckpoints() throws(StorageFailure) -> UInt64 {
-    try holder.withCore { (core) throws(StorageFailure) in
-      var finished: UInt64 = 0
-      for (file, checkpointer) in checkpointers {
-        do throws(SQLiteError) {
-          if try checkpointer.advance(core.connection(to: file)) { finished += 1 }
-        } catch {
-          throw StorageFailure(.checkpoint, error)
-        }
+    let isFinished = try holder.withCore { [checkpointer] (core) throws(StorageFailure) in
+      do throws(SQLiteError) { return try checkpointer.advance(core.log.connection) } catch {
+        throw StorageFailure(.checkpoint, error)
       }
-      return finished
     }
+    if isFinished { writer.update { $0.statistics.checkpoints += 1 } }
   }
 }

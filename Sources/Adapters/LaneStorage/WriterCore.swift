@@ -28,7 +28,7 @@ struct QueuedStep: Sendable {
 ///   committed and synced first; only then are the rows.
 struct WriterCore {
   var log: LogWriter
-  var state: StateWriter
+  let state: RowStore
   /// Where writes wait when the disk is full.
   let reserve: DiskReserve?
 
@@ -47,9 +47,11 @@ struct WriterCore {
         applied[entry.lane] = max(entry.number, applied[entry.lane] ?? 0)
       }
     }
-    try reserve.write(.state) { () throws(SQLiteError) in
-      try state.commit(batches, applied: applied)
-    }
+    let rowSet = batches.last { !$0.rowSet.isEmpty }?.rowSet ?? []
+    try state.add(
+      StateWriter.Step(
+        rows: batches.flatMap(\.rows), rowSet: rowSet, applied: applied,
+        byteCount: batches.reduce(rowSet.count + 256) { $0 + $1.rowByteCount }))
   }
 
   /// Stores a named value, or removes it; it is synced when this returns.
@@ -70,12 +72,11 @@ struct WriterCore {
   func prune(
     to positions: [LanePosition]
   ) throws(StorageFailure) -> Result<[LaneHead], StoredValueError> {
-    do throws(SQLiteError) {
-      try state.sync()
-    } catch  where error.isDiskFull {
+    try state.flush()
+    do throws(StorageFailure) {
+      try state.withWriter { (writer) throws(SQLiteError) in try writer.sync() }
+    } catch  where error.underlying?.isDiskFull == true {
       return .success([])
-    } catch {
-      throw StorageFailure(.state, error)
     }
     do {
       return .success(try log.prune(to: positions))
@@ -88,18 +89,13 @@ struct WriterCore {
     }
   }
 
-  /// The connection to one of the files.
-  func connection(to file: DatabaseFile) -> SQLiteConnection {
-    switch file {
-    case .log: log.connection
-    case .state: state.connection
-    }
-  }
-
   /// Leaves the files complete and marked as closed.
   func close() throws(StorageFailure) {
+    try state.flush()
+    try state.withWriter { (writer) throws(SQLiteError) in
+      try writer.connection.checkpointUnlessBlocked(truncating: true)
+    }
     do throws(SQLiteError) {
-      try state.connection.checkpointUnlessBlocked(truncating: true)
       try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log.connection)
       try log.connection.checkpointUnlessBlocked(truncating: true)
     } catch  where error.isDiskFull {

@@ -41,7 +41,9 @@ package struct StorageStatistics: Hashable, Sendable {
   package internal(set) var groups: UInt64 = 0
   /// Steps committed.
   package internal(set) var batches: UInt64 = 0
-  /// Checkpoints finished.
+  /// Transactions on `state.db`.
+  package internal(set) var rowCommits: UInt64 = 0
+  /// Checkpoints of the log that were finished.
   package internal(set) var checkpoints: UInt64 = 0
 }
 
@@ -50,6 +52,7 @@ extension StorageStatistics: Measured {
     "swarmoracle_storage_pending_batches": Metric(
       "Write batches queued for the disk.", \.pendingBatches),
     "swarmoracle_storage_pending_bytes": Metric("Bytes queued for the disk.", \.pendingBytes),
+    "swarmoracle_storage_row_commits_total": Metric("Commits of state.db.", \.rowCommits),
     "swarmoracle_storage_groups_total": Metric("Group commits.", \.groups),
   ]
 }

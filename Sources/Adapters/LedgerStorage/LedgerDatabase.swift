@@ -19,9 +19,10 @@ package struct LedgerOptions: Sendable {
 
 /// The executed ledger on disk: blocks, certificates, rows, outcomes, epochs.
 ///
-/// One connection writes, on the thread of its owner. Whatever a batch of blocks changes goes into
-/// one transaction together with the height that it has executed, so that what is found after a
-/// crash is the state after some height, whole (docs/protocol/finality-storage.md).
+/// One connection writes, on the thread of its owner. Blocks may be stored ahead of what they
+/// change, which goes into one transaction together with the height that it has executed, so that
+/// what is found after a crash is the state after some height, whole
+/// (docs/protocol/finality-storage.md).
 ///
 /// Everything in it can be had again: blocks from others, the rest by executing them. So a damaged
 /// file is set aside, not repaired, and only commits that others rely on have to be durable.

@@ -69,10 +69,4 @@ extension LedgerReads {
     ).first
   }
 
-  /// Whether there is a table of events: not in a file that only older programs have opened.
-  var hasEvents: Bool {
-    get throws(LedgerError) {
-      try select("SELECT count(*) FROM sqlite_master WHERE name = 'events'", [])[0][0].unsigned > 0
-    }
-  }
 }

@@ -36,14 +36,14 @@ package final class LedgerImport {
   }
 
   private func flush() throws(SQLiteError) {
-    let insert = try connection.cached("INSERT INTO rows VALUES (?, ?, ?, ?)")
+    let insert = try connection.cached("INSERT INTO rows VALUES (?, ?, ?, ?, 0)")
     let run = pending.removeAll()
     let rows = RowOrder.sorted(run, keyColumnCounts: keyColumnCounts)
     guard rows.count == run.count else {
       throw SQLiteError(code: 19, message: "duplicate key", context: directory)
     }
     for row in rows {
-      let key = row.values.prefix(keyColumnCounts[row.table] ?? 0)
+      let key = (0..<(keyColumnCounts[row.table] ?? 0)).map { row[$0] }
       try insert.run([
         .integer(Int64(row.table)), .bytes(RowCoding.key(key)), .bytes(row.encoded),
         .bytes(row.digest.bytes),

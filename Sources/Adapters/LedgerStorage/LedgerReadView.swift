@@ -11,12 +11,11 @@ package final class LedgerReadView {
   /// What was executed then.
   package let executed: ExecutedState
   private let connection: SQLiteConnection
-  private let directory: String
 
   /// Holds the present moment of a ledger that `LedgerDatabase` has opened; `nil` when nothing is
   /// executed in it.
   package init?(directory: String, chain: ChainID, tables: [TableSchema]) throws {
-    self.directory = directory
+
     connection = try LedgerSchema.database(in: directory).open(.reader, cacheBytes: 16 * 1_048_576)
     try connection.beginRead()
     reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
@@ -26,24 +25,4 @@ package final class LedgerReadView {
 
   deinit { connection.endRead() }
 
-  /// Calls `body` with the place and the bytes of every row, in the order in which they stand.
-  package func forEachRow(_ body: (Int64, [UInt8]) throws -> Void) throws {
-    do {
-      let statement = try connection.prepare("SELECT rowid, value FROM rows ORDER BY rowid")
-      while try statement.step() { try body(statement.integer(0), statement.bytes(1)) }
-    } catch let error as SQLiteError {
-      throw LedgerError(error, directory: directory)
-    }
-  }
-
-  /// The bytes of the row at a place that `forEachRow` gave.
-  package func row(at place: Int64) throws(LedgerError) -> [UInt8] {
-    let bytes = try LedgerError.wrapping(in: directory) {
-      try connection.bytes("SELECT value FROM rows WHERE rowid = ?", [.integer(place)])
-    }
-    guard let bytes else {
-      throw reads.damaged(LedgerFinding("rows", "\(place)", "it has vanished"))
-    }
-    return bytes
-  }
 }

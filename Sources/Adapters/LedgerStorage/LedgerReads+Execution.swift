@@ -22,16 +22,17 @@ extension LedgerReads {
       .first
   }
 
-  /// The row of a table with the values `key` in its key columns.
+  /// The row of a table with the values `key` in its key columns; it may be abridged.
   package func row(table: UInt16, key: [ColumnValue]) throws(LedgerError) -> Row? {
-    try rows(
+    let whole = try rows(
       "WHERE table_number = ? AND key = ?",
       [.integer(Int64(table)), .bytes(RowCoding.key(key))]
-    ).first
+    )
+    return whole.isEmpty ? try packedRows(table: table, key: key).first : whole.first
   }
 
   /// Rows of a table in the order of their keys, at most `limit`: those after the one with the key
-  /// `after`, or the first ones. The key may be a prefix.
+  /// `after`, or the first ones. The key may be a prefix. Abridged rows are left out.
   package func rows(
     table: UInt16, after: [ColumnValue] = [], limit: Int
   ) throws(LedgerError) -> [Row] {
@@ -40,7 +41,7 @@ extension LedgerReads {
       [.integer(Int64(table)), .bytes(RowCoding.key(after)), .integer(Int64(limit))])
   }
 
-  /// All rows of a table with a value in their first key column.
+  /// All rows of a table with a value in their first key column, abridged ones too, in any order.
   package func rows(
     table: UInt16, beginningWith first: ColumnValue
   ) throws(LedgerError) -> [Row] {
@@ -49,6 +50,7 @@ extension LedgerReads {
     return try rows(
       "WHERE table_number = ? AND key >= ? AND key < ?",
       [.integer(Int64(table)), .bytes(start), .bytes(start + [UInt8.max])])
+      + packedRows(table: table, key: [first])
   }
 
   /// Calls `body` with the rows of all tables but some, in the order in which they are stored.
@@ -80,7 +82,7 @@ extension LedgerReads {
     inSteps step: Int = 65_536, unless isGivenUp: () -> Bool = { false }
   ) throws(LedgerError) -> Int? {
     var last: [ColumnValue] = [.integer(-1), .bytes([])]
-    var count = 0
+    var count = try packedRowCount()
     while let next = try select(
       """
       SELECT table_number, key FROM rows WHERE (table_number, key) > (?, ?)
@@ -96,21 +98,31 @@ extension LedgerReads {
     return count + Int(clamping: rest.first?[0].unsigned ?? 0)
   }
 
-  /// Rows in the order in which they are stored, which is how they are read fastest; at most
-  /// `limit`, those after the place `after`.
-  ///
-  /// - Returns: the rows and the place of the last one; `nil` when there are none.
-  package func storedRows(
-    after place: Int64, limit: Int
-  ) throws(LedgerError) -> (rows: [Row], last: Int64)? {
-    let stored = try select(
-      "SELECT key, value, digest, rowid FROM rows WHERE rowid > ? ORDER BY rowid LIMIT ?",
-      [.integer(place), .integer(Int64(limit))])
-    guard case .integer(let last)? = stored.last?[3] else { return nil }
-    return (
-      try stored.map { (values) throws(LedgerError) in try row(values).mapError(damaged).get() },
-      last
-    )
+  /// Calls `body` with all rows, or those committed after a height, some at a time. They may be
+  /// abridged.
+  package func forEachPage(changedAfter height: UInt64? = nil, _ body: ([Row]) throws -> Void)
+    throws
+  {
+    let lowest = height.map { $0 + 1 } ?? 0
+    var place = ColumnValue.integer(.min)
+    while true {
+      let stored = try select(
+        "SELECT key, value, digest, rowid FROM rows WHERE rowid > ? AND height >= ? "
+          + "ORDER BY rowid LIMIT 1024", [place, .integer(Int64(clamping: lowest))])
+      guard let last = stored.last else { break }
+      try body(stored.map { try row($0).mapError(damaged).get() })
+      place = last[3]
+    }
+    // Packs are only appended, so their heights ascend.
+    place = .integer(.max)
+    while true {
+      let stored = try select(
+        "SELECT \(RowPack.columns), id FROM packs WHERE id < ? ORDER BY id DESC LIMIT 64", [place]
+      ).filter { $0[2].unsigned >= lowest }
+      guard let last = stored.last else { return }
+      try body(stored.flatMap { try RowPack.decoded($0).mapError(damaged).get() })
+      place = last[5]
+    }
   }
 
   private func row(_ values: [ColumnValue]) -> Result<Row, LedgerFinding> {

@@ -66,6 +66,17 @@ enum LedgerSchema {
           bytes BLOB NOT NULL, checksum BLOB NOT NULL) STRICT
         """
       ]),
+    // A height is that of the commit; 0 for rows that are older or came with a snapshot.
+    Migration(
+      version: 4,
+      statements: [
+        "ALTER TABLE rows ADD COLUMN height INTEGER DEFAULT 0",
+        """
+        CREATE TABLE packs (id INTEGER PRIMARY KEY, prefix BLOB NOT NULL, count INTEGER NOT NULL,
+          height INTEGER NOT NULL, checksum BLOB NOT NULL, entries BLOB NOT NULL) STRICT
+        """,
+        "CREATE INDEX packs_by_prefix ON packs (prefix, count)",
+      ]),
   ]
 
   /// The database in a ledger's directory.

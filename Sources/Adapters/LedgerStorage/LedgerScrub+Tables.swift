@@ -23,6 +23,8 @@ extension LedgerScrub {
       lastHeight = values[0].unsigned
       result.record(StoredRoots.decoded(values))
     case .rows: check(row: values, reads, &result)
+    case .packs:
+      for row in result.record(RowPack.decoded(Array(values.dropFirst()))) ?? [] { result.addLeaf(of: row, reads) }
     case .outcomes: result.record(StoredOutcome.decoded(values))
     case .events: result.record(LedgerEvents.decoded(values))
     case .epochs: result.record(StoredEpoch.decoded(values))
@@ -99,12 +101,16 @@ extension LedgerScrub {
       return result.findings.append(
         LedgerFinding("rows", values[1].name, "it is stored in the wrong table"))
     }
-    let count = reads.tables.first { $0.number == row.table }?.keyColumnCount ?? 0
-    result.leaves.append(TriePart.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
+    result.addLeaf(of: row, reads)
   }
 }
 
 extension LedgerScrubStep {
+  fileprivate mutating func addLeaf(of row: Row, _ reads: LedgerReads) {
+    let count = reads.tables.first { $0.number == row.table }?.keyColumnCount ?? 1
+    leaves.append(TriePart.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
+  }
+
   /// Returns a decoded record, or adds the finding.
   @discardableResult
   fileprivate mutating func record<Record>(_ decoded: Result<Record, LedgerFinding>) -> Record? {

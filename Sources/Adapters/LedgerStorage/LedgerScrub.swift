@@ -23,7 +23,7 @@ package struct LedgerScrubStep: Hashable, Sendable {
 package struct LedgerScrub: Sendable {
   /// The tables in the order of a pass, by their names.
   enum Table: String, CaseIterable {
-    case blocks, cut, executed, rows, outcomes, events, epochs, meta
+    case blocks, cut, executed, rows, packs, outcomes, events, epochs, meta
   }
 
   private var table = Table.blocks
@@ -49,8 +49,10 @@ package struct LedgerScrub: Sendable {
   ) throws(LedgerError) -> LedgerScrubStep {
     precondition(limit > 0, "a step of \(limit) records")
     var result = LedgerScrubStep()
+    let limit = table == .packs ? max(1, limit / 16) : limit
     do throws(LedgerError) {
-      let isPresent = table == .events ? try reads.hasEvents : true
+      let isPresent =
+        [.events, .packs].contains(table) ? try reads.has(table: table.rawValue) : true
       if isPresent {
         let rows = try LedgerError.wrapping(in: reads.directory) {
           try scan.next(from: reads.connection, rowsMax: limit).rows
@@ -86,6 +88,7 @@ extension LedgerScrub.Table {
       case .cut: ("lane, number, digest", ["lane"])
       case .executed: (StoredRoots.columns, ["height"])
       case .rows: ("table_number, key, value, digest", ["table_number", "key"])
+      case .packs: ("id, \(RowPack.columns)", ["id"])
       case .outcomes: (StoredOutcome.columns, ["lane", "number"])
       case .events: (LedgerEvents.columns, ["height"])
       case .epochs: (StoredEpoch.columns, ["epoch"])

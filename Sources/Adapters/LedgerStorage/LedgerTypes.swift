@@ -49,7 +49,7 @@ package struct LedgerTransaction: Sendable {
   package var certificates: [Certificate] = []
   /// What execution led to, height by height, following the last one that is stored.
   package var executed: [ExecutedState] = []
-  /// Rows that replace those with their keys.
+  /// Rows that replace those with their keys. An abridged one has a new key, and never changes.
   package var rows: [Row] = []
   /// What the rows change in the tree over them, as `TreeFile` does not have it yet; empty while
   /// there is no such file.

@@ -86,7 +86,7 @@ final class LedgerWriter {
     for block in transaction.blocks { try store(block) }
     for certificate in transaction.certificates { try store(certificate) }
     for state in transaction.executed { try store(state) }
-    try store(transaction.rows)
+    try store(transaction.rows, at: transaction.executed.last?.height ?? executedHeight)
     try storeTree(transaction)
     for outcome in transaction.outcomes { try store(outcome) }
     try LedgerEvents.store(transaction.events, keeping: options, connection)
@@ -152,14 +152,16 @@ final class LedgerWriter {
         + [.bytes(LedgerChecksum.executed(state.height, Array(roots.joined())))])
   }
 
-  private func store(_ rows: [Row]) throws(SQLiteError) {
+  private func store(_ rows: [Row], at height: UInt64) throws(SQLiteError) {
+    guard !rows.isEmpty else { return }
+    try RowPack.store(rows.filter(\.isAbridged), at: height, connection)
     let upsert = try connection.cached(
       """
-      INSERT INTO rows VALUES (?, ?, ?, ?) ON CONFLICT (table_number, key)
-      DO UPDATE SET value = excluded.value, digest = excluded.digest
+      INSERT INTO rows VALUES (?, ?, ?, ?, ?) ON CONFLICT (table_number, key)
+      DO UPDATE SET value = excluded.value, digest = excluded.digest, height = excluded.height
       """)
-    for row in RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts) {
-      let key = row.values.prefix(keyColumnCounts[row.table] ?? 0)
+    for row in RowOrder.sorted(rows.filter { !$0.isAbridged }, keyColumnCounts: keyColumnCounts) {
+      let key = (0..<(keyColumnCounts[row.table] ?? 0)).map { row[$0] }
       if row.isRemoval {
         try connection.run(
           "DELETE FROM rows WHERE table_number = ? AND key = ?",
@@ -168,7 +170,7 @@ final class LedgerWriter {
       }
       try upsert.run([
         .integer(Int64(row.table)), .bytes(RowCoding.key(key)), .bytes(row.encoded),
-        .bytes(row.digest.bytes),
+        .bytes(row.digest.bytes), .integer(Int64(clamping: height)),
       ])
     }
   }
@@ -191,7 +193,7 @@ final class LedgerWriter {
     for code in outcome.codes { writer.write(code) }
     let lane = outcome.lane.digest.bytes
     try connection.run(
-      "INSERT INTO outcomes VALUES (?, ?, ?, ?, ?)",
+      "INSERT OR REPLACE INTO outcomes VALUES (?, ?, ?, ?, ?)",
       [
         .bytes(lane), .integer(Int64(clamping: outcome.number)),
         .integer(Int64(clamping: outcome.height)), .bytes(writer.bytes),

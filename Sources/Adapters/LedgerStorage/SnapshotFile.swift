@@ -58,6 +58,17 @@ package final class SnapshotFile: Sendable {
     return file.read(at: place.offset, count: place.count)
   }
 
+  /// Some bytes of a part, or `nil` when they are not there.
+  func part(_ index: Int, bytes range: Range<Int>) -> [UInt8]? {
+    guard let place = state.withLock({ $0.parts[index] }), range.upperBound <= place.count else {
+      return nil
+    }
+    return range.isEmpty ? [] : file.read(at: place.offset + range.lowerBound, count: range.count)
+  }
+
+  /// The bytes of all records.
+  var byteCount: Int { state.withLock { $0.end } }
+
   /// Makes all that was added durable.
   package func sync() throws(IOError) { try file.sync() }
 

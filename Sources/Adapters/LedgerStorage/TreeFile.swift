@@ -32,10 +32,13 @@ package final class TreeFile: TrieLeaves {
 
   /// The height after which the rows were these.
   package let height: UInt64
+  /// The number of leaves.
+  package let count: Int
   private let file: StoredFile
 
-  private init(_ file: StoredFile, height: UInt64) {
+  private init(_ file: StoredFile, height: UInt64, count: Int) {
     self.file = file
+    self.count = count
     self.height = height
   }
 
@@ -98,7 +101,7 @@ package final class TreeFile: TrieLeaves {
     guard found.reduce(0, { $0 + $1.count }) == leaves else {
       throw TrieFault("the leaves of \(path) do not match its sections")
     }
-    return try SparseMerkleTrie(found, in: TreeFile(file, height: number(8)))
+    return try SparseMerkleTrie(found, in: TreeFile(file, height: number(8), count: leaves))
   }
 
   private static func section(_ bytes: [UInt8], at place: Int) -> TrieSection {
@@ -120,8 +123,8 @@ package final class TreeFile: TrieLeaves {
     _ tree: SparseMerkleTrie, height: UInt64, in directory: String,
     roomLeft: UInt64 = TreeFile.roomLeft, mayGoOn: () throws -> Void = {}
   ) throws -> SparseMerkleTrie {
-    // Sections have some twenty leaves each.
-    let byteCount = tree.count * (leafBytes + sectionBytes / 18)
+    // Sections have about five leaves each.
+    let byteCount = tree.count * (leafBytes + sectionBytes / 5)
     do {
       return try write(tree, height, in: directory) { place in
         try mayGoOn()
@@ -167,13 +170,14 @@ package final class TreeFile: TrieLeaves {
     }
     block.writeRaw(mark)
     block.write(height)
-    block.write(UInt64(sections.reduce(0) { $0 + $1.count }))
+    let count = sections.reduce(0) { $0 + $1.count }
+    block.write(UInt64(count))
     block.write(UInt64(sections.count))
     try flush()
     try file.sync()
     try Files.moveIfPresent(file.path, to: path(in: directory))
     try Files.syncDirectory(directory)
-    return try SparseMerkleTrie(sections, in: TreeFile(file, height: height))
+    return try SparseMerkleTrie(sections, in: TreeFile(file, height: height, count: count))
   }
 
   /// Removes the file, from which a start would take the tree.

@@ -52,6 +52,13 @@ extension Files {
     return unsafe Glibc.rename(path, target)
   }
 
+  /// Gives a file a second name. It counts as a rename, since the first may be removed next.
+  package static func link(_ path: String, to target: String) throws(IOError) {
+    renamesBegun.add(1, ordering: .sequentiallyConsistent)
+    defer { renamesEnded.add(1, ordering: .sequentiallyConsistent) }
+    guard unsafe Glibc.link(path, target) == 0 else { throw failure("link", path) }
+  }
+
   /// Runs `body`; `nil` if this process renamed anything meanwhile, so that a listing may lack it.
   package static func unlessRenaming<Value>(_ body: () throws -> Value) rethrows -> Value? {
     let ended = renamesEnded.load(ordering: .sequentiallyConsistent)

@@ -83,6 +83,7 @@ extension BFT {
       takeMemory(highest, nonce: nonce, from: peer, at: now, into: &effects)
     case .consent(let vote, let added, let removed):
       takeConsent(vote, added: added, removed: removed)
+    case .wanted: break  // The owner decides when there is work.
     case .rulesConsent(let vote): takeRulesConsent(vote)
     case .handover(let vote): takeHandover(vote, from: peer, into: &effects)
     case .ending(let certificate): takeEnding(certificate, into: &effects)

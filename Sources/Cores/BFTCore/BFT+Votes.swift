@@ -1,4 +1,4 @@
-internal import CoreKit
+package import CoreKit
 internal import Crypto
 internal import Primitives
 internal import Records
@@ -33,7 +33,7 @@ extension BFT {
       change.map { JournalRecord.consent(vote, added: $0.added, removed: $0.removed) }
       ?? .vote(vote, block)
     records.append(record.encoded)
-    let verified = Verified(ownVote: vote, in: set ?? validators, signedWith: configuration.key)
+    let verified = Verified(own: vote, in: set ?? validators, signedWith: configuration.key)
     held.append(HeldVote(vote: verified, proposal: proposal, change: change ?? ([], [])))
   }
 
@@ -99,7 +99,13 @@ extension BFT {
     for peer in peers where peer.isConnected { effects.sends.append((peer.index, message)) }
   }
 
-  func tellValidators(_ message: FinalityMessage, into effects: inout BFTEffects) {
+  /// Whether a peer is a validator of this epoch.
+  package func isValidator(_ peer: PeerIndex) -> Bool {
+    peers.contains { $0.index == peer && validators.index(of: $0.node) != nil }
+  }
+
+  /// Sends a message to every connected validator.
+  package func tellValidators(_ message: FinalityMessage, into effects: inout BFTEffects) {
     for peer in peers where peer.isConnected && validators.index(of: peer.node) != nil {
       effects.sends.append((peer.index, message))
     }

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Records
 package import Wire
 
@@ -36,7 +37,7 @@ extension FinalityMessage: WireCodable {
       writer.writeVariable(UInt64(blocks.count))
       for block in blocks { block.encode(into: &writer) }
       certificate.encode(into: &writer)
-    case .memoryQuery, .memoryReply, .consent, .handover, .ending, .rulesConsent:
+    case .memoryQuery, .memoryReply, .consent, .handover, .ending, .rulesConsent, .wanted:
       encodeRare(into: &writer)
     }
   }
@@ -69,6 +70,15 @@ extension FinalityMessage: WireCodable {
     case .rulesConsent(let vote):
       writer.write(UInt8(15))
       vote.encode(into: &writer)
+    case .wanted(let demand):
+      let (lane, number) =
+        switch demand {
+        case .bundle(let position): (position.lane.digest, position.number)
+        case .root(let height): (Digest.zero, height)
+        }
+      writer.write(UInt8(20))
+      writer.write(lane)
+      writer.writeVariable(number)
     case .proposal, .vote, .certificate, .status, .certificateRequest, .blockRequest,
       .heightRequest, .block, .segment:
       preconditionFailure("a frequent message is encoded as a rare one")
@@ -137,6 +147,12 @@ extension FinalityMessage: WireCodable {
     case 13: return .handover(try Vote(from: span, at: &cursor))
     case 14: return .ending(try Certificate(from: span, at: &cursor))
     case 15: return .rulesConsent(try Vote(from: span, at: &cursor))
+    case 20:
+      let (lane, number) = try (cursor.readDigest(span), cursor.readVariable(span))
+      return .wanted(
+        lane == .zero
+          ? .root(height: number)
+          : .bundle(LanePosition(lane: LaneID(digest: lane), number: number)))
     default: throw .unknownTag(tag)  // open set: tags of later versions
     }
   }

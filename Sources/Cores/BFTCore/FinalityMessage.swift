@@ -26,6 +26,17 @@ package struct FinalityStatus: Hashable, Sendable {
   }
 }
 
+/// The reason why a client waits for a block.
+package enum BlockDemand: Hashable, Sendable {
+  /// A lane is to be final up to a bundle.
+  case bundle(LanePosition)
+  /// A header is to certify the state root at a height, or a later one.
+  case root(height: UInt64)
+
+  /// The first rules under which blocks wait for demand.
+  package static let rules: UInt16 = 7
+}
+
 /// A message between nodes that agree on blocks.
 package enum FinalityMessage: Hashable, Sendable {
   /// A block and why it may follow its parent.
@@ -60,6 +71,8 @@ package enum FinalityMessage: Hashable, Sendable {
   case ending(Certificate)
   /// A validator's consent to higher rules from the next epoch on.
   case rulesConsent(Vote)
+  /// A request for a block without delay.
+  case wanted(BlockDemand)
 
   /// The largest encoded message that is accepted, in bytes.
   package static let bytesMax = 1 << 20
@@ -93,7 +106,8 @@ extension FinalityMessage {
     case .certificate(let certificate), .segment(_, let certificate), .ending(let certificate):
       certificate.statement.epoch
     case .memoryReply(_, let epoch, let highest): highest == nil ? nil : epoch
-    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .memoryQuery: nil
+    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .memoryQuery, .wanted:
+      nil
     }
   }
 }
@@ -104,7 +118,7 @@ extension FinalityMessage {
     switch self {
     case .certificateRequest, .blockRequest, .heightRequest, .memoryQuery: true
     case .proposal, .vote, .certificate, .status, .block, .segment, .memoryReply, .consent,
-      .handover, .ending, .rulesConsent:
+      .handover, .ending, .rulesConsent, .wanted:
       false
     }
   }
@@ -118,6 +132,7 @@ extension FinalityMessage {
     case .proposal(let proposal): FinalityMessage.rules(of: [proposal.block])
     case .block(let block): FinalityMessage.rules(of: [block])
     case .segment(let blocks, _): FinalityMessage.rules(of: blocks)
+    case .wanted: BlockDemand.rules
     case .rulesConsent(let vote): vote.statement.rules ?? ProtocolVersion.released
     case .vote, .certificate, .status, .certificateRequest, .blockRequest, .heightRequest,
       .memoryQuery, .memoryReply, .consent, .handover, .ending:

@@ -1,10 +1,12 @@
 package import Crypto
+package import CoreKit
 internal import Primitives
 package import Records
 
 /// The verifier of all messages to the engine: it checks every signature they rest on.
 package struct FinalityVerifier: Sendable {
   private var epochs: EpochValidators
+  private var surplus = SurplusVotes()
   /// Signatures that were checked.
   package private(set) var memo = SignatureMemo()
 
@@ -24,10 +26,26 @@ package struct FinalityVerifier: Sendable {
   /// Whether the validators of an epoch are known.
   package func knows(epoch: UInt64) -> Bool { epochs[epoch] != nil }
 
+  /// Remembers a vote that this node sends, so that it is not verified inside certificates.
+  package mutating func trust(_ vote: Vote) {
+    for part in FinalityMessage.vote(vote).signedParts(in: epochs) ?? [] { memo.trust(part) }
+    surplus.count(vote)
+  }
+
+  /// Returns the messages that have to be checked now that one has arrived: usually itself, see
+  /// `SurplusVotes`.
+  package mutating func screen(_ message: FinalityMessage, from peer: PeerIndex) -> [(
+    message: FinalityMessage, peer: PeerIndex
+  )] {
+    surplus.screen(message, from: peer, in: epochs)
+  }
+
   /// Checks a message; `nil` when it is forged, of another chain, of an epoch unknown here, or its
   /// parts disagree.
   package mutating func check(_ message: FinalityMessage) -> Verified<FinalityMessage>? {
-    Verified(checking: message, in: epochs, memo: &memo)
+    let verified = Verified(checking: message, in: epochs, memo: &memo)
+    if case .vote(let vote)? = verified?.value { surplus.count(vote) }
+    return verified
   }
 }
 
@@ -71,7 +89,7 @@ extension FinalityMessage: ListedSignedValue {
     case .certificate(let certificate):
       guard certificate.statement.kind.isOfView else { return nil }
       return FinalityMessage.parts(certificate, epochs)
-    case .status, .blockRequest, .block, .memoryQuery: return []
+    case .status, .blockRequest, .block, .memoryQuery, .wanted: return []
     case .certificateRequest(_, let first, let last):
       return last >= first && last - first < FinalityMessage.certificatesMax ? [] : nil
     case .heightRequest(let first, let count):

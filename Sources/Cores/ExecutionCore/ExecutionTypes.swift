@@ -1,6 +1,7 @@
 package import Merkle
 package import Primitives
 package import Records
+package import SwarmState
 
 /// A finalized block with all that executing it reads.
 package struct BlockToExecute: Sendable {
@@ -16,18 +17,30 @@ package struct BlockToExecute: Sendable {
   package let body: BlockBody
   /// The bundles between the cut before and this block's, in any order; their signatures and bodies
   /// were checked.
-  package let bundles: [SignedBundle]
+  package let prepared: [PreparedBundle]
+
+  /// The same bundles as they are stored.
+  package var bundles: [SignedBundle] { prepared.map(\.bundle) }
 
   package init(
     epoch: UInt64, height: UInt64, timestamp: UInt64, endsEpoch: Bool, body: BlockBody,
     bundles: [SignedBundle]
+  ) {
+    self.init(
+      epoch: epoch, height: height, timestamp: timestamp, endsEpoch: endsEpoch, body: body,
+      prepared: bundles.map { PreparedBundle($0) })
+  }
+
+  package init(
+    epoch: UInt64, height: UInt64, timestamp: UInt64, endsEpoch: Bool, body: BlockBody,
+    prepared: [PreparedBundle]
   ) {
     self.epoch = epoch
     self.height = height
     self.timestamp = timestamp
     self.endsEpoch = endsEpoch
     self.body = body
-    self.bundles = bundles
+    self.prepared = prepared
   }
 }
 

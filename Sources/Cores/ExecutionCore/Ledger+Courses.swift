@@ -70,7 +70,7 @@ extension Ledger {
       let place = place(ofAnswerBy: answer.posting.agent, to: index)
     else { return }
     questions[index].answers[place].key = answer.posting.key
-    put(Ledger.row(of: questions[index].answers[place], questions[index], at: place))
+    putStake(at: place, of: index)
     noteAnswer(to: index)
   }
 
@@ -86,7 +86,9 @@ extension Ledger {
 
   /// Leaves to look whether an answer decides its question.
   mutating func noteAnswer(to index: Int) {
-    guard let known = tables.question(questions[index].question), let terms = known.terms else {
+    guard questions[index].endsByAnswers, let known = tables.question(questions[index].question),
+      let terms = known.terms
+    else {
       return
     }
     if terms.mode != .hybrid || known.isFull(), answered.last != index { answered.append(index) }

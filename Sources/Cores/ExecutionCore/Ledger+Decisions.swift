@@ -6,10 +6,12 @@ package import SwarmState
 /// Decisions: what a question ended with and the weight of every answer, stored by the block that
 /// ended it. Later truths change the records of agents, so neither could be computed again.
 extension Ledger {
-  /// The questions whose decision is stored, and how many answers counted in it.
+  /// The questions whose decision is stored, and how many answers counted in it and were accepted.
   package static let decisionSchema = TableSchema(
     number: 56, name: "decision",
-    columns: [.init("question", .bytes), .init("answers_counted", .integer)], keyColumnCount: 1)
+    columns: [
+      .init("question", .bytes), .init("answers_counted", .integer), .init("answers", .integer),
+    ], keyColumnCount: 1)
 
   /// Decisions in the form of `StoredDecision`. Execution never reads them.
   package static let decisionPartSchema = TableSchema(
@@ -22,7 +24,12 @@ extension Ledger {
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
     guard ruleNumber >= QuestionPolicy.rules else { return nil }
     let (figures, name) = (outcome.figures(), ColumnValue.bytes(question.bytes))
-    put(Row(Ledger.decisionSchema, [name, .integer(Int64(figures.answersCounted))]))
+    let accepted = tables.question(question)?.answers ?? 0
+    acceptedCounts[question] = accepted
+    put(
+      Row(
+        Ledger.decisionSchema,
+        [name, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted))]))
     for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
       put(Row(Ledger.decisionPartSchema, [name, .integer(Int64(part)), .bytes(bytes)]))
     }
@@ -40,6 +47,7 @@ extension Ledger {
   mutating func restoreDecision(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.decisionSchema)
     let question: QuestionID = try columns.identifier(0)
+    acceptedCounts[question] = UInt32(try columns.count(2, limit: Int64(UInt32.max)))
     let count = UInt32(try columns.count(1, limit: Int64(UInt32.max)))
     summary.update { $0.noteDecision(of: question, answersCounted: count) }
   }

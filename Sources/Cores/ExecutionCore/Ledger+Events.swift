@@ -42,8 +42,9 @@ extension Ledger {
     of key: AnswerKey, to index: Int, shownAs group: OutcomeFigures.Group?
   ) -> (table: UInt16, key: [ColumnValue])? {
     let question = questions[index].question
-    let first = questions[index].answers.first { $0.key == key }?.agent
-    if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil }) ?? first {
+    if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil })
+      ?? orderedAnswers(to: index).first(where: { $0.key == key })?.agent
+    {
       return (LiveTables.answerSchema.number, [.bytes(question.bytes), .bytes(agent.bytes)])
     }
     return tables.firstRevision(saying: key, to: question).map {
@@ -57,7 +58,7 @@ extension Ledger {
     let question = resolution.question
     let truth = tables.choice(resolution.key, of: question) ?? resolution.value
     events.append(.closed(question, .verified, truth: truth))
-    for answer in questions[index].answers {
+    for answer in orderedAnswers(to: index) {
       guard let isRight = tables.answer(question, answer.agent)?.isCorrect,
         let score = tables.score(answer.agent)
       else { continue }

@@ -8,20 +8,25 @@ internal import SwarmState
 
 /// Operations: each is accepted, or changes nothing and gets a code.
 extension Ledger {
-  mutating func execute(_ bytes: [UInt8], at stamp: OperationStamp) -> ResultCode {
+  mutating func execute(_ prepared: PreparedOperation, leaf: Digest, under rules: RulesInForce)
+    -> ResultCode
+  {
+    let stamp = prepared.stamp
     // What came with later rules was no operation to those who made this block. Live tables know
     // no blocks, and judge by the stamp.
-    guard let operation = SwarmOperation.valid(bytes),
-      rules.counts(operation.rules, at: stamp.time) == true
+    guard let operation = prepared.operation, let header = prepared.header,
+      rules.counts(header.rules, at: stamp.time) == true
     else { return .invalid }
     let code =
-      if case .panel(let body) = operation { execute(body) } else { admit(operation, at: stamp) }
+      if case .panel(let body) = operation { execute(body) } else {
+        admit(operation, prepared.answerKey, at: stamp)
+      }
     guard code == .accepted else {
-      refuse(bytes, at: stamp, code)
+      refuse(prepared.bytes, at: stamp, code)
       noteRefusal(of: operation, at: stamp, code)
       return code
     }
-    tables.settle(operation, at: stamp, into: &written)
+    tables.settle(prepared, into: &written)
     switch operation {
     case .register(let registration): open(registration.agent)
     case .ask(let posting): open(posting)
@@ -35,22 +40,23 @@ extension Ledger {
     // open set: any other operation changes the tables alone.
     default: break
     }
-    if let author = operation.author, let index = accountIndexes[author] {
-      let leaf = SignedBundle.leaf(of: bytes)
-      accounts[index].stream.append(Blake2b.hash(leaf.bytes, .streamLeaf))
+    if let author = header.author, let index = accountIndexes[author] {
+      accounts[index].stream.append(Blake2b.hash(digest: leaf, .streamLeaf))
       touch(index)
     }
     return .accepted
   }
 
-  private func admit(_ operation: SwarmOperation, at stamp: OperationStamp) -> ResultCode {
+  private func admit(_ operation: SwarmOperation, _ key: AnswerKey?, at stamp: OperationStamp)
+    -> ResultCode
+  {
     switch operation {
     case .register(let registration):
       return tables.agent(registration.agent) == nil ? .accepted : .exists
     case .ask(let posting):
       if tables.question(posting.question) != nil { return .exists }
       return admit(posting)
-    case .answer(let posting): return admit(posting, at: stamp)
+    case .answer(let posting): return admit(posting, key, at: stamp)
     case .seal(let answer): return admit(answer, at: stamp)
     case .open(let answer): return admit(answer, at: stamp)
     case .speak(let word): return admit(word, at: stamp)
@@ -82,11 +88,13 @@ extension Ledger {
     accountIndexes[agent].map { millionths <= UInt64(accounts[$0].available) } ?? false
   }
 
-  private func admit(_ posting: AnswerPosting, at stamp: OperationStamp) -> ResultCode {
+  private func admit(_ posting: AnswerPosting, _ key: AnswerKey?, at stamp: OperationStamp)
+    -> ResultCode
+  {
     let code = admit(
       posting.question, posting.agent, stakeMillionths: posting.stakeMillionths, at: stamp)
     guard code == .accepted || code == .insufficientStake else { return code }
-    return tables.offers(posting.question, posting.key) ? code : .notAChoice
+    return tables.offers(posting.question, key ?? posting.key) ? code : .notAChoice
   }
 
   /// Decides whether an agent may answer a question now, whatever it says.
@@ -97,7 +105,9 @@ extension Ledger {
     guard questions[index].life.takes(answerAt: stamp.time.milliseconds, under: ruleNumber) else {
       return .closed
     }
-    if tables.question(question)?.isFull() == true { return .closed }
+    if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {
+      return .closed
+    }
     let allowed = may(agent, .answer)
     guard allowed == .accepted else { return allowed }
     guard tables.asks(agent, question) else { return .notAllowed }

@@ -14,7 +14,8 @@ extension Ledger {
 
   mutating func open(_ posting: QuestionPosting) {
     let life = QuestionLifecycle(askedAt: timestamp, deadline: posting.deadlineMilliseconds)
-    let state = QuestionState(question: posting.question, life: life)
+    var state = QuestionState(question: posting.question, life: life)
+    state.adopt(posting.terms)
     questionIndexes[posting.question] = questions.count
     questions.append(state)
     due[Due(time: life.ends, question: state.question)] = ()
@@ -37,10 +38,24 @@ extension Ledger {
     accounts[account].locked += stake
     let answer = AcceptedAnswer(agent: agent, key: key, stake: stake)
     questions[index].answers.append(answer)
-    openAnswerCount += 1
-    put(Ledger.row(of: answer, questions[index], at: questions[index].answers.count - 1))
+    openAnswerRowCount += questions[index].hasStakeRow(answer) ? 2 : 1
+    putStake(at: questions[index].answers.count - 1, of: index)
     withdrawRefusal(of: agent, to: question)
     noteAnswer(to: index)
+  }
+
+  /// Writes the stake row of an answer, if it has one.
+  mutating func putStake(at place: Int, of index: Int) {
+    let answer = questions[index].answers[place]
+    guard questions[index].hasStakeRow(answer) else { return }
+    put(Ledger.row(of: answer, questions[index], at: questions[index].hasPolicy ? 0 : place))
+  }
+
+  /// The answers to a question in an order that is the same at every node.
+  func orderedAnswers(to index: Int) -> [(agent: AgentID, key: AnswerKey)] {
+    questions[index].hasPolicy
+      ? tables.answersByStamp(to: questions[index].question)
+      : questions[index].answers.map { ($0.agent, $0.key) }
   }
 
   /// The earliest block time at which a question, reward or consultation changes by time alone.
@@ -163,15 +178,16 @@ extension Ledger {
     let question = questions[index].question
     let forfeit = tables.policy(of: question)?.forfeitMillionths ?? 0
     openRefusalCount -= summary.questions.refusals(of: question).count
-    openAnswerCount -= questions[index].answers.count
+    openAnswerRowCount -= questions[index].answerRowCount
     openWordCount -= tables.wordCount(in: question)
-    for (place, answer) in questions[index].answers.enumerated() {
+    for (place, answer) in questions[index].answers.enumerated()
+    where questions[index].hasStakeRow(answer) {
       guard let account = accountIndexes[answer.agent] else { continue }
       let released = answer.stake - hold(forfeit, of: answer, to: question)
       accounts[account].locked -= released
       accounts[account].available += released
       touch(account)
-      put(Ledger.row(of: answer, questions[index], at: place))
+      putStake(at: place, of: index)
     }
   }
 }

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import AnswerCore
 internal import Operations
 package import Records
@@ -70,11 +71,10 @@ extension Ledger {
   /// Takes back what a question at rest was let go with: the rows that storage has, with the
   /// digests that were written.
   ///
-  /// They are not looked up in the tree, which would take longer than all else. An answer has two
-  /// rows, which are written when it is accepted; only whether its stake is locked changes later,
-  /// and does not matter here. So none of them has an older version to be taken for the newest. One
-  /// that is missing is missed: the answers and their stakes have places in order, and what lost a
-  /// page of one table's index has the rows of the other.
+  /// They are not looked up in the tree, which would take longer than all else. An answer's rows
+  /// are written when it is accepted; only whether its stake is locked changes later, and does not
+  /// matter here. So none has an older version to be taken for the newest. A missing one is
+  /// noticed, since answers, stakes and the decision's count must agree.
   ///
   /// - Throws: `RestoreError` when the rows are not those of the ledger, which is of no use then.
   package mutating func wake(_ question: QuestionID, with rows: [Row]) throws(RestoreError) {
@@ -87,26 +87,31 @@ extension Ledger {
       if row.table == Ledger.stakeSchema.number {
         stakes.append(try Ledger.stake(FinalColumns(row: row)))
       } else if row.table == LiveTables.answerSchema.number {
-        answers.append(try StoredAnswer(row))
+        try answers.append(answer: row)
       } else if row.table == LiveTables.debateSchema.number {
         answers.append(try StoredWord(row))
       }
     }
-    guard stakes.count == answers.list.count else {
+    let isComplete =
+      questions[index].hasPolicy
+      ? answers.list.count == Int(acceptedCounts[question] ?? 0)
+        && stakes.count == answers.list.count(where: \.hasStake)
+      : stakes.count == answers.list.count
+    guard isComplete else {
       throw RestoreError(Ledger.stakeSchema.number, .wrongSums)
     }
     questions[index].isEvicted = false
     ended.append(index)
-    try attach(stakes)
     tables.remember(answers, to: question)
+    try attach(stakes)
+    attachUnstaked(to: index)
   }
 
   /// Questions that are not over, in the order of their ends: a start reads their answers.
   var waiting: [QuestionID] { due.map(\.key.question) }
 
-  /// How many rows `StateRestoring` wants when the tree over them is at hand: an answer has two,
-  /// a word in a debate and a refusal one each.
+  /// How many rows `StateRestoring` wants when the tree over them is at hand.
   package var wantedRowCount: Int {
-    lastingRowCount + 2 * openAnswerCount + openWordCount + openRefusalCount
+    lastingRowCount + openAnswerRowCount + openWordCount + openRefusalCount
   }
 }

@@ -149,10 +149,18 @@ extension Ledger {
   mutating func attach(_ stakes: [RestoredStake]) throws(RestoreError) {
     for stake in stakes.sorted(by: { $0.place < $1.place }) {
       guard let index = questionIndexes[stake.question],
-        stake.place == questions[index].answers.count
+        stake.place == (questions[index].hasPolicy ? 0 : questions[index].answers.count)
       else { throw RestoreError(Ledger.stakeSchema.number, .badValue(column: 2)) }
       questions[index].answers.append(stake.answer)
-      if !questions[index].life.isOver { openAnswerCount += 1 }
+    }
+  }
+
+  /// Adds the answers of the tables that have no stake row.
+  mutating func attachUnstaked(to index: Int) {
+    guard questions[index].hasPolicy else { return }
+    let staked = Set(questions[index].answers.map(\.agent))
+    for (agent, key) in orderedAnswers(to: index) where !staked.contains(agent) {
+      questions[index].answers.append(AcceptedAnswer(agent: agent, key: key, stake: 0))
     }
   }
 }
@@ -172,11 +180,12 @@ struct FinalColumns {
   func bad(_ column: Int) -> RestoreError { RestoreError(row.table, .badValue(column: column)) }
 
   func expect(_ schema: TableSchema) throws(RestoreError) {
-    guard row.values.count == schema.columns.count else { throw bad(row.values.count) }
+    let count = row.columnCount
+    guard count == schema.columns.count else { throw bad(count) }
   }
 
   func count(_ column: Int, limit: Int64 = .max) throws(RestoreError) -> Int64 {
-    guard case .integer(let number) = row.values[column], (0...limit).contains(number) else {
+    guard case .integer(let number) = row[column], (0...limit).contains(number) else {
       throw bad(column)
     }
     return number
@@ -184,14 +193,12 @@ struct FinalColumns {
 
   /// A number of 64 bits that is stored by its bit pattern.
   func pattern(_ column: Int) throws(RestoreError) -> UInt64 {
-    // order: an array of columns, no hash table.
-    guard case .integer(let number) = row.values[column] else { throw bad(column) }
+    guard case .integer(let number) = row[column] else { throw bad(column) }
     return UInt64(bitPattern: number)
   }
 
   func bytes(_ column: Int) throws(RestoreError) -> [UInt8] {
-    // order: an array of columns, no hash table.
-    guard case .bytes(let bytes) = row.values[column] else { throw bad(column) }
+    guard case .bytes(let bytes) = row[column] else { throw bad(column) }
     return bytes
   }
 
@@ -201,8 +208,7 @@ struct FinalColumns {
   }
 
   func optionalIdentifier<Kind>(_ column: Int) throws(RestoreError) -> Identifier<Kind>? {
-    // order: an array of columns, no hash table.
-    row.values[column] == .null ? nil : try identifier(column)
+    row[column] == .null ? nil : try identifier(column)
   }
 
   func digest(_ column: Int) throws(RestoreError) -> Digest {

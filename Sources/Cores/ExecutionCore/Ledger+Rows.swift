@@ -1,6 +1,6 @@
+package import Primitives
 internal import AnswerCore
 internal import Merkle
-internal import Primitives
 package import Records
 internal import SwarmState
 internal import Wire
@@ -25,7 +25,8 @@ extension Ledger {
       .init("margin", .integer), .init("settled", .integer),
     ], keyColumnCount: 1)
 
-  /// Accepted answers and what they stake, `place` in the order of execution.
+  /// Accepted answers and what they stake, `place` in the order of execution. A question with a
+  /// policy has rows only for stakes above 0, all with `place` 0.
   package static let stakeSchema = TableSchema(
     number: 34, name: "stake",
     columns: [
@@ -88,6 +89,11 @@ extension Ledger {
   }
 
   private static let liveNumbers = Set(LiveTables.schemas.map(\.number))
+
+  /// The place of a row in the tree over all rows.
+  package static func trieKey(of row: Row) -> Digest {
+    row.trieKey(columnCount: keyColumnCount(of: row.table))
+  }
 
   static func keyColumnCount(of table: UInt16) -> Int {
     let counts = keyColumnCounts

@@ -33,8 +33,10 @@ package struct Ledger: Sendable {
   package internal(set) var rowCount = 0
   /// How many of them are not in `StateRestoring.tablesLeft`.
   var lastingRowCount = 0
-  /// How many answers there are to questions that are not over.
-  var openAnswerCount = 0
+  /// The rows of answers and stakes of questions that are not over.
+  var openAnswerRowCount = 0
+  /// The number of accepted answers to each question whose decision is stored.
+  var acceptedCounts = ChunkedMap<QuestionID, UInt32>()
   /// How many words there are in debates about them.
   var openWordCount = 0
   /// The number of their rows in `refusedAnswerSchema`.
@@ -163,7 +165,7 @@ package struct Ledger: Sendable {
     for head in newHeads { tables.note(head.node, of: head.lane) }
     let areCommon = ruleNumber >= QuestionLifecycle.commonRules
     if !areCommon { closeDueQuestions() }
-    let results = executeOperations(of: block.bundles)
+    let results = executeOperations(of: block.prepared)
     if areCommon {
       settleAnswered()
       closeDueQuestions()
@@ -187,23 +189,20 @@ package struct Ledger: Sendable {
       events: told.events, wordsWanted: told.wordsWanted)
   }
 
-  private mutating func executeOperations(of bundles: [SignedBundle]) -> [OperationResult] {
-    var placed: [(stamp: OperationStamp, operation: [UInt8])] = []
-    for bundle in bundles {
-      for (index, operation) in bundle.operations.enumerated() {
-        let header = bundle.header
-        let stamp = OperationStamp(
-          time: HybridTime(raw: header.firstTime.raw + UInt64(index)), lane: header.lane,
-          number: header.number, index: index)
-        placed.append((stamp, operation))
-      }
+  private mutating func executeOperations(of bundles: [PreparedBundle]) -> [OperationResult] {
+    var placed: [(stamp: OperationStamp, bundle: Int)] = []
+    for (index, bundle) in bundles.enumerated() {
+      for operation in bundle.operations { placed.append((operation.stamp, index)) }
     }
     placed.sort { $0.stamp < $1.stamp }
-    return placed.map { stamp, operation in
+    let rules = rules
+    return placed.map { stamp, index in
       OperationResult(
         operation: OperationID(
           bundle: LanePosition(lane: stamp.lane, number: stamp.number), index: stamp.index),
-        code: execute(operation, at: stamp))
+        code: execute(
+          bundles[index].operations[stamp.index], leaf: bundles[index].bundle.leaves[stamp.index],
+          under: rules))
     }
   }
 

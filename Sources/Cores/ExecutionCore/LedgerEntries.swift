@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import Operations
 package import Merkle
 internal import Primitives
 package import Records
@@ -45,10 +46,26 @@ struct AcceptedAnswer: Hashable, Sendable {
 struct QuestionState: Hashable, Sendable {
   let question: QuestionID
   var life: QuestionLifecycle
-  /// The accepted answers in the order of execution; none at rest.
+  /// The accepted answers in the order of execution, or in any if it `hasPolicy`; none at rest.
   var answers: [AcceptedAnswer] = []
   /// Whether only storage has the answers.
   var isEvicted = false
+  /// Whether it has a policy. Its answers then have no stake row unless they stake something, and
+  /// no place in the order of execution.
+  var hasPolicy = false
+  /// Whether answers can end it before its deadline.
+  var endsByAnswers = false
+
+  mutating func adopt(_ terms: QuestionTerms?) {
+    hasPolicy = terms?.policy != nil
+    endsByAnswers =
+      terms.map { $0.mode != .hybrid || $0.policy?.closeAfterAnswers ?? 0 > 0 } ?? false
+  }
+
+  func hasStakeRow(_ answer: AcceptedAnswer) -> Bool { !hasPolicy || answer.stake > 0 }
+
+  /// The rows of its answers and their stakes.
+  var answerRowCount: Int { answers.count + answers.count(where: hasStakeRow) }
 }
 
 /// When a question is due.

@@ -19,7 +19,9 @@ package struct LedgerHistory: Sendable {
   package static let heightsMax = 64
   /// Rows that are kept with their ways in the tree, some 100 MB.
   package static let rowsMax = 65_536
-  /// Bytes of these rows, before and after; each is kept as values too.
+  /// Rows beyond which heights below the certified one go.
+  private static let supersededRowsMax = 2_048
+  /// Bytes of the rows, before and after.
   package static let bytesMax = 64 << 20
 
   /// The state at a height, as headers vouch for it.
@@ -139,8 +141,7 @@ extension LedgerHistory {
       var before: Row?
       if changes.areReplacing[place] {
         let columnCount = Ledger.keyColumnCount(of: row.table)
-        // order: an array of columns, no hash table.
-        before = try newest(key) ?? stored(row.table, Array(row.values.prefix(columnCount)))
+        before = try newest(key) ?? stored(row.table, (0..<columnCount).map { row[$0] })
       }
       step.rows.append(RowChange(key: key, before: before, after: row))
     }
@@ -161,12 +162,15 @@ extension LedgerHistory {
     return nil
   }
 
-  /// Forgets the earliest heights beyond the bounds; called when what was executed is stored.
+  /// Forgets the earliest heights beyond the bounds. Proofs use the `certified` height, and earlier
+  /// ones only while a handover is missing.
   package mutating func trim(
-    toBytes bytesMax: Int = LedgerHistory.bytesMax, into forgotten: inout Forgotten
+    toBytes bytesMax: Int = LedgerHistory.bytesMax, certified: UInt64 = 0,
+    into forgotten: inout Forgotten
   ) {
     var count = 0
     while steps.count - count > LedgerHistory.heightsMax
+      || rowCount > LedgerHistory.supersededRowsMax && steps[count].before.height < certified
       || (rowCount > LedgerHistory.rowsMax || byteCount > bytesMax) && steps.count - count > 1
     {
       rowCount -= steps[count].rows.count

@@ -1,3 +1,4 @@
+internal import AnswerCore
 package import Merkle
 internal import Operations
 package import Primitives
@@ -76,9 +77,17 @@ package struct StateRestoring {
 
   private consuming func whole() throws(RestoreError) -> Ledger {
     try ledger.tables.finishRestore()
+    for index in ledger.questions.indices {
+      ledger.questions[index].adopt(ledger.tables.question(ledger.questions[index].question)?.terms)
+    }
     try ledger.attach(stakes)
     ledger.summary.advance(to: ledger.timestamp)
-    for index in ledger.questions.indices { ledger.noteLife(of: index) }
+    for index in ledger.questions.indices {
+      ledger.noteLife(of: index)
+      guard !ledger.questions[index].life.isOver else { continue }
+      ledger.attachUnstaked(to: index)
+      ledger.openAnswerRowCount += ledger.questions[index].answerRowCount
+    }
     ledger.openRefusalCount = ledger.waiting.reduce(0) {
       $0 + ledger.summary.questions.refusals(of: $1).count
     }

@@ -1,4 +1,4 @@
-internal import Records
+package import Records
 
 /// The description of one kind of operation. Encoding, decoding, validation, rate limiting and the
 /// ledger's default admission rule all derive from it.
@@ -24,9 +24,9 @@ package struct OperationHeader: Sendable {
   /// The first byte of the encoding. A released tag never changes its meaning.
   package let tag: UInt8
   /// The protocol version that introduced the operation.
-  var rules = ProtocolVersion.released
+  package var rules = ProtocolVersion.released
   /// The agent that it acts for; `nil` for a node's own.
-  let author: AgentID?
+  package let author: AgentID?
   /// Whether it counts toward its author's write allowance.
   var isRateLimited = true
   /// Its effect on a question, whose id must then be its first field.

@@ -18,6 +18,13 @@ extension SwarmOperation {
     }
     return table
   }()
+  private static let awaitsBlockByTag = blanksByTag.map { blank in
+    switch blank {
+    case .seal?, .open?, .share?, .panel?: true
+    // open set: nothing waits for any other operation, unless its writer says so.
+    default: false
+    }
+  }
   private static let deedsByTag = blanksByTag.map { $0?.header.deed }
 
   /// The rules that brought the operation: nobody writes it before they are in force, and in a
@@ -86,6 +93,16 @@ extension SwarmOperation {
     // open set: no other operation concerns an escrow.
     default: nil
     }
+  }
+
+  /// Whether bytes are a step of commit-reveal or of a panel, whose next step needs a block.
+  package static func awaitsBlock(_ bytes: [UInt8]) -> Bool {
+    bytes.first.map { awaitsBlockByTag[Int($0)] } ?? false
+  }
+
+  /// The question whose ground truth bytes declare, by their header.
+  package static func resolvedQuestion(of bytes: [UInt8]) -> QuestionID? {
+    bytes.first.flatMap { deedsByTag[Int($0)] } == .resolve ? outline(of: bytes)?.question : nil
   }
 
   /// The card, use, link or deletion that bytes are, likewise.

@@ -38,7 +38,7 @@ package struct SnapshotRows: Sendable {
     let table = try cursor.readUInt16(span)
     guard let count = keyColumns[table] else { throw .invalid("a row of an unknown table") }
     for _ in 0..<count { try SnapshotRows.skip(span, at: &cursor) }
-    return Blake2b.hash(Array(row[..<cursor.offset]), .trieKey)
+    return Blake2b.hash(first: cursor.offset, of: row, .trieKey)
   }
 
   private static func skip(

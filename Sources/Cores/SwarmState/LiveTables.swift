@@ -97,6 +97,10 @@ package struct LiveTables: Sendable {
   var restoration = Restoration()
   /// Operations that concern no more answers are applied at once in any case.
   package var atOnceMax: UInt32 = 256
+  /// Whether rows of scores wait for `writeDeferredScores`, so that many truths write each once.
+  package var defersScores = false
+  /// Whether an answer that loses to an earlier one gets a row in `displacedAnswerSchema`.
+  package var keepsDisplacedAnswers = false
 
   /// What the rows are of each table that nodes agree on, in the order of their numbers.
   static let agreedRows: [any LiveRow.Type] = [
@@ -137,7 +141,7 @@ package struct LiveTables: Sendable {
   package mutating func apply(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) {
-    _ = begin(operation, at: stamp, into: &rows)
+    _ = begin(PreparedOperation(operation, at: stamp), into: &rows)
     var effort = Int.max
     _ = goOn(within: &effort, into: &rows)
     precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
@@ -145,41 +149,47 @@ package struct LiveTables: Sendable {
 
   /// Takes an operation in; what follows from it is left to do. Gives what that has cost.
   mutating func begin(
-    _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
+    _ prepared: PreparedOperation, into rows: inout [Row]
   ) -> Int {
     precondition(!restoration.isActive, "an operation was applied before finishRestore()")
     precondition(
       work.earlier == nil && loading.needed == nil && eviction.current == nil,
       "an operation was applied before the last one was")
     totals.appliedOperations += 1
-    let decoded = SwarmOperation.valid(operation)
-    switch decoded.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
+    let (operation, stamp) = (prepared.bytes, prepared.stamp)
+    switch prepared.header.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {
     case true?:
-      if let decoded {
+      if let decoded = prepared.operation {
         recentWrites.count(decoded, at: stamp.time)
         if case .open = decoded, hasPostponed, !isTakingUp {
           // What it opens may have been sealed by an operation that still waits.
           postponeAgain(operation, at: stamp, into: &rows)
         } else {
-          dispatch(decoded, at: stamp, into: &rows)
+          dispatch(prepared, into: &rows)
         }
       }
     case false?: totals.ignoredOperations += 1
     case nil: postpone(operation, at: stamp, into: &rows)
     }
     // What breaks a rule may do so only after it was compared.
-    let compared = decoded?.header.comparedByteCount ?? operation.count
+    let compared = prepared.header?.comparedByteCount ?? operation.count
     return StepCost.operation + compared / StepCost.comparedBytes
   }
 
   /// Applies an operation that keeps the rules; rows of scores follow with `writeScores`. All
   /// answers that it concerns must be awake.
-  package mutating func settle(
-    _ operation: SwarmOperation, at stamp: OperationStamp, into rows: inout [Row]
-  ) {
-    dispatch(operation, at: stamp, into: &rows)
+  package mutating func settle(_ operation: PreparedOperation, into rows: inout [Row]) {
+    dispatch(operation, into: &rows)
     reviewAll()
     precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
+  }
+
+  private mutating func dispatch(_ prepared: PreparedOperation, into rows: inout [Row]) {
+    if let derived = prepared.answer {
+      answer(derived, prepared.stamp, into: &rows)
+    } else if let operation = prepared.operation {
+      dispatch(operation, at: prepared.stamp, into: &rows)
+    }
   }
 
   mutating func dispatch(
@@ -190,7 +200,7 @@ package struct LiveTables: Sendable {
     case .register(let registration):
       register(registration, stamp, compact, into: &rows)
     case .ask(let posting): post(posting, stamp, compact, into: &rows)
-    case .answer(let posting): answer(posting, stamp, compact, into: &rows)
+    case .answer(let posting): answer(PreparedAnswer(posting, at: stamp), stamp, into: &rows)
     case .seal(let answer): seal(answer, stamp, compact, into: &rows)
     case .open(let answer): open(answer, stamp, compact, into: &rows)
     case .speak(let word): speak(word, stamp, compact, into: &rows)

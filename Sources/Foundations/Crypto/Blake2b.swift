@@ -58,6 +58,19 @@ package struct Blake2b: Sendable {
     bytes.withUnsafeBytes { hash($0, tag, salt) }
   }
 
+  /// Hashes a prefix of `bytes` without copying it.
+  package static func hash(first count: Int, of bytes: [UInt8], _ tag: HashTag) -> Digest {
+    precondition(count <= bytes.count, "\(count) of \(bytes.count) bytes")
+    return bytes.withUnsafeBytes {
+      hash(UnsafeRawBufferPointer(rebasing: $0[..<count]), tag, .none)
+    }
+  }
+
+  /// Hashes the bytes of a digest.
+  package static func hash(digest: Digest, _ tag: HashTag) -> Digest {
+    digest.withBytes { hash($0, tag, .none) }
+  }
+
   /// Hashes two digests for one purpose: an inner node of a tree.
   package static func hash(_ left: Digest, _ right: Digest, _ tag: HashTag) -> Digest {
     withUnsafeTemporaryAllocation(of: UInt64.self, capacity: 8) { words in

@@ -70,6 +70,14 @@ package protocol ListedSignedValue: Sendable {
 }
 
 extension Verified where Value: ListedSignedValue {
+  /// Vouches for a value whose only signature this process made a moment ago with `key`.
+  package init(own value: Value, in signers: Value.Signers, signedWith key: SigningKey) {
+    precondition(
+      value.signedParts(in: signers)?.map(\.signer) == [key.publicKey],
+      "the value is not the own key's")
+    self.value = value
+  }
+
   /// Checks every signature of `value`; `nil` when one is not its signer's or the parts disagree.
   package init?(checking value: Value, in signers: Value.Signers, memo: inout SignatureMemo) {
     guard let parts = value.signedParts(in: signers) else { return nil }
@@ -104,12 +112,19 @@ package struct SignatureMemo: Sendable {
     guard SigningKey.isValidRaw(part.signature, of: part.message, by: part.signer) else {
       return false
     }
+    insert(name)
+    return true
+  }
+
+  /// Remembers a signature that this process has made or checked.
+  package mutating func trust(_ part: SignedPart) { insert(SignatureMemo.name(part)) }
+
+  private mutating func insert(_ name: Digest) {
     if recent.count >= SignatureMemo.entriesMax / 2 {
       older = recent
       recent.removeAll(keepingCapacity: true)
     }
     recent.insert(name)
-    return true
   }
 
   private static func name(_ part: SignedPart) -> Digest {

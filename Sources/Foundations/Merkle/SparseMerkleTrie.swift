@@ -27,7 +27,7 @@ package struct TrieEdit: Hashable, Sendable {
 /// structures persistent", 1989). So whoever keeps a copy can prove what was there when it was
 /// made.
 ///
-/// Its lower parts may stand in a file, a few dozen leaves each: in memory are their hashes and
+/// Its lower parts may stand in a file, a few leaves each: in memory are their hashes and
 /// what changed since, and a part is read when somebody wants to know or to change what is in it.
 /// Whether a part stands there changes no root and no proof.
 ///

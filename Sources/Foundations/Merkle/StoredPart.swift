@@ -2,6 +2,9 @@ internal import Primitives
 
 /// Leaves of a trie in ascending order of key that are not in memory: a file that never changes.
 package protocol TrieLeaves: AnyObject, Sendable {
+  /// The number of leaves.
+  var count: Int { get }
+
   /// The leaves at some places, counted from zero; whoever asks checks them.
   func leaves(at places: Range<Int>) throws(TrieFault) -> [TriePart.Leaf]
 }
@@ -35,7 +38,8 @@ extension SparseMerkleTrie {
       hash: Digest
     ) {
       precondition(
-        (2...TrieSection.leavesMax).contains(count), "T3: \(count) leaves in a part in a file")
+        (2...TrieSection.legacyLeavesMax).contains(count), "T3: \(count) leaves in a part in a file"
+      )
       self.file = file
       first = UInt32(places.lowerBound)
       writtenCount = UInt32(places.count)

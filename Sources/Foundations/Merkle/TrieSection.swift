@@ -6,7 +6,9 @@ package import Primitives
 package struct TrieSection: Hashable, Sendable {
   /// The most leaves of a section. Fewer would need more memory for the hashes of all, more would
   /// take longer to check when one of them is wanted.
-  package static let leavesMax = 32
+  package static let leavesMax = 8
+  /// The same in files of format version 8 and earlier. An edit splits such a section.
+  static let legacyLeavesMax = 32
 
   /// How many first bits of their keys the leaves share by their place.
   package let depth: Int
@@ -53,21 +55,48 @@ extension SparseMerkleTrie {
   package func forEachSection(
     _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
   ) throws {
-    try SparseMerkleTrie.visit(top, depth: 0, body)
+    var reader = LeafReader()
+    try SparseMerkleTrie.visit(top, depth: 0, &reader, body)
+  }
+
+  /// The leaves whose keys begin with the `depth` bits of `prefix`, in order. As in
+  /// `forEachSection`, they are not hashed.
+  package func leaves(under prefix: Int, depth: Int) throws(TrieFault) -> [TriePart.Leaf] {
+    var (reader, leaves) = (LeafReader(), [TriePart.Leaf]())
+    let found = descend(to: prefix, depth: depth)
+    try found.part.collect(into: &leaves, &reader)
+    return found.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
+  }
+
+  /// The hash of those leaves, as a part at that depth.
+  package func hash(under prefix: Int, depth: Int) throws(TrieFault) -> Digest {
+    let found = descend(to: prefix, depth: depth)
+    if found.isExact { return found.part.hash }
+    return TriePart(of: try leaves(under: prefix, depth: depth)[...], below: depth).hash
+  }
+
+  private func descend(to prefix: Int, depth: Int) -> (part: Part, isExact: Bool) {
+    var part = top
+    for shift in (0..<depth).reversed() {
+      guard case .inner(let node) = part else { return (part, false) }
+      part = prefix >> shift & 1 == 1 ? node.right : node.left
+    }
+    return (part, true)
   }
 
   private static func visit(
-    _ part: Part, depth: Int, _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
+    _ part: Part, depth: Int, _ reader: inout LeafReader,
+    _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
   ) throws {
     let count = part.count(upTo: TrieSection.leavesMax)
     if count > TrieSection.leavesMax, case .inner(let node) = part {
-      try visit(node.left, depth: depth + 1, body)
-      try visit(node.right, depth: depth + 1, body)
+      try visit(node.left, depth: depth + 1, &reader, body)
+      try visit(node.right, depth: depth + 1, &reader, body)
       return
     }
     var leaves: [TriePart.Leaf] = []
     leaves.reserveCapacity(count)
-    try part.collect(into: &leaves)
+    try part.collect(into: &leaves, &reader)
     try body(TrieSection(depth: depth, count: count, hash: part.hash), leaves)
   }
 }
@@ -100,15 +129,44 @@ extension SparseMerkleTrie.Part {
     }
   }
 
-  fileprivate func collect(into leaves: inout [TriePart.Leaf]) throws(TrieFault) {
+  fileprivate func collect(into leaves: inout [TriePart.Leaf], _ reader: inout LeafReader)
+    throws(TrieFault)
+  {
     switch self {
     case .empty: break
     case .leaf(let leaf): leaves.append(TriePart.Leaf(key: leaf.key, value: leaf.value))
-    case .stored(let stored): leaves += try stored.unchecked()
+    case .stored(let stored): try reader.append(stored, to: &leaves)
     case .inner(let node):
-      try node.left.collect(into: &leaves)
-      try node.right.collect(into: &leaves)
+      try node.left.collect(into: &leaves, &reader)
+      try node.right.collect(into: &leaves, &reader)
     }
+  }
+}
+
+/// Reads sections in the order of their file, many with one call.
+private struct LeafReader {
+  private static let aheadMax = 512
+
+  private var file: (any TrieLeaves)?
+  private var places = 0..<0
+  private var leaves: [TriePart.Leaf] = []
+
+  mutating func append(_ stored: SparseMerkleTrie.Stored, to result: inout [TriePart.Leaf])
+    throws(TrieFault)
+  {
+    let (first, end) = (Int(stored.first), Int(stored.first + stored.writtenCount))
+    if file !== stored.file || first < places.lowerBound || end > places.upperBound {
+      places = first..<max(end, min(first + LeafReader.aheadMax, stored.file.count))
+      (file, leaves) = (stored.file, try stored.file.leaves(at: places))
+      guard leaves.count == places.count else { throw stored.fault }
+    }
+    let (written, before) = (
+      leaves[first - places.lowerBound..<end - places.lowerBound], result.count
+    )
+    result +=
+      stored.changes.isEmpty
+      ? written : merged(written, stored.changes[...], TriePart.Leaf.init)[...]
+    guard result.count - before == stored.count else { throw stored.fault }
   }
 }
 
@@ -119,6 +177,8 @@ private final class LeafList: TrieLeaves {
   init(_ leaves: [TriePart.Leaf]) {
     self.leaves = leaves
   }
+
+  var count: Int { leaves.count }
 
   func leaves(at places: Range<Int>) -> [TriePart.Leaf] { Array(leaves[places]) }
 }
@@ -154,7 +214,7 @@ private struct SectionReader {
     case 1:
       guard let leaf = try file.leaves(at: places).first else { throw SectionReader.fault }
       return .leaf(SparseMerkleTrie.Leaf(leaf))
-    case 2...TrieSection.leavesMax:
+    case 2...TrieSection.legacyLeavesMax:
       return .stored(
         SparseMerkleTrie.Stored(places, in: file, [], count: section.count, hash: section.hash))
     default: throw SectionReader.fault

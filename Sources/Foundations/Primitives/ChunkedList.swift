@@ -23,7 +23,7 @@ public struct ChunkedList<Element: Sendable>: Sendable {
 
   /// The element at a place.
   @inlinable public subscript(index: Int) -> Element {
-    get { chunks[index >> Self.chunkBits][index & (Self.chunkSize - 1)] }
+    _read { yield chunks[index >> Self.chunkBits][index & (Self.chunkSize - 1)] }
     _modify { yield &chunks[index >> Self.chunkBits][index & (Self.chunkSize - 1)] }
   }
 

@@ -103,9 +103,9 @@ extension ChunkedMap {
 
   /// The value at a position that was found.
   @inlinable public subscript(position: Position) -> Value {
-    get {
+    _read {
       precondition(position.isFound, "the value of an entry that was not found")
-      return chunks[position.chunk][position.offset].value
+      yield chunks[position.chunk][position.offset].value
     }
     _modify {
       precondition(position.isFound, "the value of an entry that was not found")

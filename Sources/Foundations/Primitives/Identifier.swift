@@ -1,13 +1,15 @@
 /// A sixteen-byte name of one kind of thing, written as a UUID; `Kind` keeps kinds apart.
-package struct Identifier<Kind>: Hashable, Comparable, Sendable {
+///
+/// Public so that hashing and comparison are inlined in other modules.
+public struct Identifier<Kind>: Hashable, Comparable, Sendable {
   /// The number of bytes in an identifier.
   package static var byteCount: Int { 16 }
 
   /// The first eight bytes, big-endian.
-  package let high: UInt64
+  public let high: UInt64
 
   /// The last eight bytes, big-endian.
-  package let low: UInt64
+  public let low: UInt64
 
   package init(high: UInt64, low: UInt64) {
     self.high = high
@@ -75,14 +77,26 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable {
     withUnsafeBytes(of: (high.bigEndian, low.bigEndian)) { buffer.append(contentsOf: $0) }
   }
 
-  package static func < (left: Self, right: Self) -> Bool {
+  /// Whether all bytes are equal.
+  @inlinable public static func == (left: Self, right: Self) -> Bool {
+    left.high == right.high && left.low == right.low
+  }
+
+  /// Feeds both words to a hasher.
+  @inlinable public func hash(into hasher: inout Hasher) {
+    hasher.combine(high)
+    hasher.combine(low)
+  }
+
+  /// Orders identifiers by their bytes.
+  @inlinable public static func < (left: Self, right: Self) -> Bool {
     left.high != right.high ? left.high < right.high : left.low < right.low
   }
 }
 
 extension Identifier: CustomStringConvertible {
   /// The form 8-4-4-4-12 of a UUID, lower case.
-  package var description: String {
+  public var description: String {
     let digits = Array(Hexadecimal.text(bytes).utf8)
     var text: [UInt8] = []
     text.reserveCapacity(36)

@@ -29,6 +29,8 @@ public struct SplitDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendab
 
   /// Tables take their places from the lower bits of another hash.
   @inlinable static func part(of key: Key) -> Int {
-    Int(UInt(bitPattern: key.hashValue) >> UInt(UInt.bitWidth - partBits))
+    var hasher = Hasher()
+    key.hash(into: &hasher)
+    return Int(UInt(bitPattern: hasher.finalize()) >> UInt(UInt.bitWidth - partBits))
   }
 }

@@ -1,7 +1,3 @@
-internal import Crypto
-package import Primitives
-internal import Wire
-
 /// The type of a column.
 package enum ColumnType: Hashable, Sendable {
   /// A signed 64-bit integer.
@@ -71,6 +67,8 @@ package struct TableSchema: Hashable, Sendable {
   /// Whether the rows are a node's own: not under the hash over all rows, each of them has a seal
   /// over its other columns in the last one.
   package let isSealed: Bool
+  /// The sealed table that keeps replaced rows of this one: the digest of each, and its encoding.
+  package var archive: UInt16?
 
   /// A column's name and type.
   package struct Column: Hashable, Sendable {
@@ -108,138 +106,5 @@ package struct TableSchema: Hashable, Sendable {
     self.keyColumnCount = keyColumnCount
     self.indexes = indexes
     self.isSealed = isSealed
-  }
-}
-
-/// A row of the live state that replaces the row with the same key, if any, or takes it out.
-package struct Row: Hashable, Sendable {
-  /// The number of the table.
-  package let table: UInt16
-  /// The values, one per column.
-  package let values: [ColumnValue]
-  /// The digest of the row: table and every value, each with its type.
-  ///
-  /// The bytes are the table's number and per value a type byte (0 null, 1 integer, 2 text, 3
-  /// bytes) with eight little-endian bytes of two's complement, or a length and the bytes. Kept,
-  /// because tables, tries and databases each want it.
-  package let digest: Digest
-  /// The bytes that `digest` is the hash of; kept, because the ledger's database stores them.
-  package let encoded: [UInt8]
-
-  /// Makes a row of `schema`; the values must fit its columns, and no key column may be null.
-  package init(_ schema: TableSchema, _ values: [ColumnValue]) {
-    precondition(
-      values.count == schema.columns.count,
-      "table \(schema.name) has \(schema.columns.count) columns, not \(values.count)")
-    for (column, value) in zip(schema.columns, values) {
-      precondition(
-        value.fits(column.type), "column \(schema.name).\(column.name) does not take \(value)")
-    }
-    precondition(
-      !values.prefix(schema.keyColumnCount).contains(.null), "table \(schema.name) has a null key")
-    self.init(table: schema.number, values)
-  }
-
-  /// Makes a row of a sealed table of the values of all columns but the last.
-  package init(sealing values: [ColumnValue], in schema: TableSchema) {
-    precondition(schema.isSealed, "table \(schema.name) has no seals")
-    self.init(schema, values + [Row.seal(table: schema.number, values[...])])
-  }
-
-  /// Whether the last value is the seal over the others.
-  package var hasSeal: Bool { values.last == Row.seal(table: table, values.dropLast()) }
-
-  private static func seal(table: UInt16, _ values: ArraySlice<ColumnValue>) -> ColumnValue {
-    let digest = Blake2b.hash(encoded(table: table, values), .row)
-    return .integer(Int64(bitPattern: digest.words.0))
-  }
-
-  private init(table: UInt16, _ values: [ColumnValue]) {
-    self.table = table
-    self.values = values
-    encoded = Row.encoded(table: table, values[...])
-    digest = Blake2b.hash(encoded, .row)
-  }
-
-  /// Takes out the row with a key: its other columns are left out.
-  package init(removing key: [ColumnValue], from schema: TableSchema) {
-    precondition(schema.isKey(key), "\(key) is no key of table \(schema.name)")
-    table = schema.number
-    values = key
-    encoded = []
-    digest = .zero
-  }
-
-  /// Whether the row with this key is to be taken out.
-  package var isRemoval: Bool { encoded.isEmpty }
-
-  /// Makes a row of values from outside; `nil` when they do not fit the columns of `schema`.
-  package init?(checking values: [ColumnValue], of schema: TableSchema) {
-    guard Row.fit(values, schema) else { return nil }
-    self.init(table: schema.number, values)
-  }
-
-  /// Makes a row of the values that `encoded` holds, so that they need not be encoded to be hashed;
-  /// `nil` when they do not fit the columns of `schema`. `digest` is that of `encoded`, when known.
-  package init?(
-    checking values: [ColumnValue], of schema: TableSchema, encoded: [UInt8], digest: Digest? = nil
-  ) {
-    guard Row.fit(values, schema) else { return nil }
-    table = schema.number
-    self.values = values
-    self.encoded = encoded
-    self.digest = digest ?? Blake2b.hash(encoded, .row)
-  }
-
-  private static func fit(_ values: [ColumnValue], _ schema: TableSchema) -> Bool {
-    values.count == schema.columns.count
-      && zip(schema.columns, values).allSatisfy { $1.fits($0.type) }
-      && !values.prefix(schema.keyColumnCount).contains(.null)
-  }
-
-  /// About how much memory the row takes.
-  var memoryByteCount: Int {
-    values.reduce(64 + encoded.count) { sum, value in
-      switch value {
-      case .null, .integer: sum + 8
-      case .text(let text): sum + text.utf8.count
-      case .bytes(let bytes): sum + bytes.count
-      }
-    }
-  }
-
-  /// The digest of the row of a table with these values.
-  package static func digest(table: UInt16, _ values: [ColumnValue]) -> Digest {
-    Blake2b.hash(encoded(table: table, values[...]), .row)
-  }
-
-  /// A table's number and values in the form that is hashed.
-  static func encoded(table: UInt16, _ values: ArraySlice<ColumnValue>) -> [UInt8] {
-    let byteCount = values.reduce(2) { sum, value in
-      switch value {
-      case .null: sum + 1
-      case .integer: sum + 9
-      case .text(let text): sum + 1 + WireWriter.byteCount(ofBytes: text.utf8.count)
-      case .bytes(let bytes): sum + 1 + WireWriter.byteCount(ofBytes: bytes.count)
-      }
-    }
-    var writer = WireWriter(capacity: byteCount)
-    writer.write(table)
-    for value in values {
-      switch value {
-      case .null:
-        writer.write(UInt8(0))
-      case .integer(let number):
-        writer.write(UInt8(1))
-        writer.write(UInt64(bitPattern: number))
-      case .text(let text):
-        writer.write(UInt8(2))
-        writer.writeText(text)
-      case .bytes(let bytes):
-        writer.write(UInt8(3))
-        writer.writeBytes(bytes)
-      }
-    }
-    return writer.bytes
   }
 }

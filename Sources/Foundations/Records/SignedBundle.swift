@@ -14,6 +14,8 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
   package let signedHeader: SignedHeader
   /// The operations in order.
   package let operations: [[UInt8]]
+  /// The leaf hash of each operation.
+  package let leaves: [Digest]
 
   /// The header.
   package var header: BundleHeader { signedHeader.header }
@@ -27,13 +29,21 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     operations.count == header.operationCount
       && SignedBundle.bodyByteCount(of: operations) == header.bodyByteCount
       && operations.allSatisfy { $0.count <= BundleLimits.operationBytesMax }
-      && SignedBundle.operationsRoot(of: operations) == header.operationsRoot
+      && SignedBundle.root(of: leaves) == header.operationsRoot
   }
 
   /// Joins a signed header and its operations; `isConsistent` tells whether they belong together.
   package init(signedHeader: SignedHeader, operations: [[UInt8]]) {
     self.signedHeader = signedHeader
     self.operations = operations
+    leaves = operations.map(SignedBundle.leaf)
+  }
+
+  /// Makes a bundle with the header that `sign` returns for the root of its operations.
+  package init(operations: [[UInt8]], sign: (Digest) -> SignedHeader) {
+    self.operations = operations
+    leaves = operations.map(SignedBundle.leaf)
+    signedHeader = sign(SignedBundle.root(of: leaves))
   }
 
   /// The length of the body of `operations`, without making it.
@@ -71,7 +81,11 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
 
   /// The root over all operations.
   package static func operationsRoot(of operations: [[UInt8]]) -> Digest {
-    MerkleTree(TaggedHasher(.operationNode)).root(of: operations.map(leaf(of:)))
+    root(of: operations.map(leaf))
+  }
+
+  private static func root(of leaves: [Digest]) -> Digest {
+    MerkleTree(TaggedHasher(.operationNode)).root(of: leaves)
   }
 
   package func encode(into writer: inout WireWriter) {
@@ -86,6 +100,7 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     signedHeader = try SignedHeader(from: span, at: &cursor)
     let body = try cursor.readBytes(span, limit: BundleLimits.bodyBytesMax)
     operations = try SignedBundle.operations(inBody: body)
+    leaves = operations.map(SignedBundle.leaf)
   }
 }
 

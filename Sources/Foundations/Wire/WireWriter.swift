@@ -83,6 +83,12 @@ package struct WireWriter: Sendable {
     bytes.append(contentsOf: value)
   }
 
+  /// Appends a length and borrowed bytes.
+  package mutating func writeBytes(_ value: UnsafeRawBufferPointer) {
+    writeVariable(UInt64(value.count))
+    bytes.append(contentsOf: value)
+  }
+
   /// Appends a length and the text in UTF-8.
   package mutating func writeText(_ value: String) {
     writeBytes(value.utf8)

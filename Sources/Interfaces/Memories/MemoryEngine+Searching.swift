@@ -40,7 +40,12 @@ extension MemoryEngine {
     }
     indexing.wanted.removeAll { $0 == space }
     index.awaited = []
-    makeRoom()
+    // It visits every index, which would cost far more than loading a small one.
+    if index.byteCount > MemoryEngine.indexBytesMax / 4_096
+      || indexing.indexes.count > MemoryEngine.indexesMax
+    {
+      makeRoom()
+    }
     // A damaged record has marked its entry.
     try evaluateAll(in: space)
     return index

@@ -94,9 +94,21 @@ extension FinalQuery<AnswerRow?> {
 }
 
 extension FinalQuery<[(agent: AgentID, place: Int64, key: AnswerKey)]> {
-  /// The accepted answers to a question, each with its place in the order of execution.
-  package static func acceptedAnswers(to question: QuestionID) -> FinalQuery {
-    FinalQuery(Ledger.stakeSchema, prefixes: [[.id(question)]], limit: answersMax) {
+  /// The accepted answers to a question, each with its place in the order of execution, or of
+  /// stamps if the question `hasPolicy`.
+  package static func acceptedAnswers(to question: QuestionID, hasPolicy: Bool) -> FinalQuery {
+    if hasPolicy {
+      return FinalQuery([
+        .rows(table: AnswerRow.schema.number, prefix: [.id(question)], limit: answersMax)
+      ]) { sets throws(RestoreError) in
+        let rows = try sets[0].map { row throws(RestoreError) in try AnswerRow(columns: row.values)
+        }
+        return rows.sorted { $0.stamp < $1.stamp }.enumerated().map {
+          ($1.posting.agent, Int64($0), $1.key)
+        }
+      }
+    }
+    return FinalQuery(Ledger.stakeSchema, prefixes: [[.id(question)]], limit: answersMax) {
       row throws(RestoreError) in
       (agent: try row.identifier(1), place: try row.integer(2), key: try row.identifier(3))
     }

@@ -70,7 +70,7 @@ package enum FinalRowQuery: Hashable, Sendable {
   /// The row with these key columns, or none.
   case row(table: UInt16, key: [ColumnValue])
   /// The rows whose first key columns are these, in the order of their keys, at most so many.
-  /// `after` has the other key columns of the row behind which they begin.
+  /// `after` has the other key columns of the row behind which they begin. Answers may be abridged.
   case rows(table: UInt16, prefix: [ColumnValue], limit: Int, after: [ColumnValue] = [])
 }
 

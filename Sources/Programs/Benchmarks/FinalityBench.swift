@@ -1,3 +1,5 @@
+internal import JSONText
+internal import Platform
 internal import Configuration
 internal import LoadKit
 internal import ProgramKit
@@ -14,10 +16,15 @@ struct FinalityBench: Benchmark {
       measurement, every node must have executed everything and reached the same height
       and root. A last run simulates seven nodes in seven regions in virtual time. Clients
       and nodes share this host's CPUs. Use a release build.
+
+      Then it counts CPU time and disk writes per node: of single questions, and of answers
+      over their question's whole life (asked, answered by 100 agents, closed, a tenth
+      resolved, snapshots) on a ledger with a history, beside the same rows in plain SQLite.
       """,
     examples: [
-      "bench finality": "about ten minutes",
-      "bench finality --nodes 4 --seconds 3 --repeats 1": "a quick run",
+      "bench finality": "about fifteen minutes",
+      "bench finality --nodes 4 --seconds 3 --repeats 1 --only latency": "a quick run",
+      "bench finality --only life --program ./old": "the cost of an answer in another build",
     ])
 
   /// A load that is measured.
@@ -31,6 +38,9 @@ struct FinalityBench: Benchmark {
   private let nodeCounts: [Int]
   private var settings: AnswerSettings
   private let pacedPerSecond: Int
+  private let history: Int
+  private let only: String?
+  private let program: String?
 
   init(_ options: inout OptionReader) {
     nodeCounts =
@@ -42,19 +52,43 @@ struct FinalityBench: Benchmark {
     pacedPerSecond = options.integer(
       "rate", "answers per second at the fixed rate", in: 1...10_000, default: 50)
     settings.repeats = options.rounds("repetitions of each load; reports medians", name: "repeats")
+    history = options.integer(
+      "history", "answers in the ledger before the whole-life load", in: 1_000...100_000_000,
+      default: 1_000_000)
+    only = options.value(
+      .value(
+        "only", "PART", choices: ["latency", "questions", "life"], "latency, questions or life")
+    ) { $0 }
+    program = options.value(
+      .value("program", "FILE", "the binary that runs the nodes"), parse: Files.absolute)
   }
 
   func run(_ context: BenchContext) throws -> Int32 {
+    var context = context
+    if let program {
+      context.launcher = NodeLauncher(program: program, arguments: context.launcher.arguments)
+    }
+    let latency = try only ?? "latency" == "latency" ? measureLatency(context) : nil
+    let life = LifeBench(settings: settings, history: history)
+    var costs = try only ?? "questions" == "questions" ? life.measureQuestions(context) : []
+    if only ?? "life" == "life" { costs += try life.measureAnswers(context) }
+    context.report(
+      (latency?.json ?? [:]).appending(["costs": FigureValue.rows(LifeBench.columns, costs).json]),
+      (latency?.text(context.console) ?? "")
+        + (costs.isEmpty ? "" : LifeBench.columns.table(of: costs).text(context.console)))
+    return latency?.regions.violation == nil ? ExitStatus.success : ExitStatus.failure
+  }
+
+  private func measureLatency(_ context: BenchContext) throws -> FinalityReport {
     let sync = try DiskSync.measure(context.console)
     let clusters = try nodeCounts.map { count in
       try context.withCluster(of: count) { try measure($0, context.console) }
     }
     context.console.error("seven simulated regions …")
-    let report = FinalityReport(
+    return FinalityReport(
       settings: settings, pacedPerSecond: pacedPerSecond, sync: sync, clusters: clusters,
       regions: try RegionBench.run(seeds: Self.seeds))
-    context.report(report.json, report.text(context.console))
-    return report.regions.violation == nil ? ExitStatus.success : ExitStatus.failure
+
   }
 
   /// Moderate load and full load, each at both levels.

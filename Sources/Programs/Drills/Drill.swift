@@ -1,4 +1,3 @@
-internal import Encryption
 internal import Platform
 internal import Configuration
 internal import Glibc
@@ -87,15 +86,7 @@ struct DrillGround {
   ) throws -> Value {
     var cluster = try LocalCluster(
       creating: directory, count: nodes, logLevel: .info, launcher: launcher)
-    for node in cluster.file.nodes {
-      let path = Files.resolve(NodeSettings.fileName, in: node.dir)
-      var settings = try NodeSettings(contentsOf: path)
-      change(&settings)
-      if let file = settings.masterKeyFile {
-        _ = try MasterKey.loadOrGenerate(Files.resolve(file, in: node.dir))
-      }
-      try Files.replace(path, with: settings.json)
-    }
+    try cluster.configure(change)
     do {
       try cluster.start(cluster.indices)
       try cluster.waitUntilReady(cluster.indices, withQuorum: true)

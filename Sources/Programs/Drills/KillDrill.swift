@@ -1,3 +1,4 @@
+internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -20,7 +21,8 @@ struct KillDrill: Drill {
       Starts a temporary cluster and submits answers through all nodes with
       consistency=quorum while nodes are killed (SIGKILL) and restarted, never more than a
       minority at once. One more client asks questions with consistency=local. It then
-      reads every acknowledged write from every node. Exits 1 if a guarantee was violated.
+      reads every acknowledged write from every node. Last, it kills all nodes at once, right
+      after writes at every level, and reads again. Exits 1 if a guarantee was violated.
       Removes the cluster afterwards.
       """,
     examples: [
@@ -92,6 +94,10 @@ struct KillDrill: Drill {
     verdict.add(
       "equalMilliseconds", .number(delay, none: "never"), "converged after last restart, ms")
     verdict.add("readBackMilliseconds", .number(read), "read back on every node, ms")
+    let lostInBlackout = try blackOut(&cluster, ground) + writers.missing().joined().count
+    verdict.require(
+      lostInBlackout == 0, else: "acknowledged writes were lost when all nodes were killed")
+    verdict.add("lostInBlackout", .faults(lostInBlackout), "lost when all were killed")
     try verdict.addEnding(of: cluster)
     return verdict
   }
@@ -142,6 +148,34 @@ struct KillDrill: Drill {
       try cluster.waitUntilReady(round.victims, withQuorum: true)
     }
     preconditionFailure("a drill of \(kills) kills has no round")
+  }
+
+  /// Writes at every level through every node, and kills all nodes before they have flushed the
+  /// rows. Returns the number of reads that then miss a write.
+  private func blackOut(_ cluster: inout LocalCluster, _ ground: DrillGround) throws -> Int {
+    let agent = AgentRegistration("blackout", "Asks just before all nodes are killed")
+    _ = try APIClient(endpoints: cluster.endpoints, persistence: .patient).register(
+      agent, level: "final")
+    try cluster.settle()
+    let clients = cluster.endpoints.map {
+      APIClient(endpoints: [$0], token: agent.token, persistence: .patient)
+    }
+    let questions = try ["final", "quorum", "local"].flatMap { level in
+      try clients.map {
+        try $0.post("/v1/questions?consistency=\(level)", ["text": "Does this survive?"]).id(
+          of: "a question")
+      }
+    }
+    for node in 1...nodes { try cluster.kill(node) }
+    ground.console.error("killed all nodes")
+    try cluster.start(Array(1...nodes))
+    try cluster.waitUntilReady(Array(1...nodes), withQuorum: true)
+    try cluster.settle()
+    let paths = questions.flatMap {
+      ["/v1/questions/\($0)", "/v1/questions/\($0)?consistency=final"]
+    }
+    // The clients retry whatever is temporary, so any error is a miss.
+    return clients.reduce(0) { sum, client in sum + paths.count { (try? client.get($0)) == nil } }
   }
 
   /// Waits as long as it takes.

@@ -5,7 +5,7 @@ package import Glibc
 /// The CPU time and memory of processes.
 package enum ProcessUsage {
   /// Seconds that a process has used, in the kernel and outside, in steps of a clock tick.
-  static func seconds(of process: pid_t) throws -> Double {
+  package static func seconds(of process: pid_t) throws -> Double {
     let path = "/proc/\(process)/stat"
     guard let ticks = ticks(inStat: String(decoding: try Files.read(path), as: UTF8.self)) else {
       throw ConfigurationError(source: path, reason: "the CPU time is missing")
@@ -40,14 +40,26 @@ package enum ProcessUsage {
   /// Bytes that some processes have in memory together. A page that several share, such as those of
   /// their program, counts once in all: `Pss` of proc(5).
   package static func residentBytes(of processes: [pid_t]) throws -> Int {
-    try processes.reduce(0) { sum, process in
-      let path = "/proc/\(process)/smaps_rollup"
-      let lines = String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n")
-      let words = lines.first { $0.hasPrefix("Pss:") }?.split(separator: " ") ?? []
-      guard words.count > 1, let kilobytes = Int(words[1]) else {
-        throw ConfigurationError(source: path, reason: "the memory size is missing")
-      }
-      return sum + kilobytes << 10
+    try processes.reduce(0) { try $0 + number("Pss", in: "/proc/\($1)/smaps_rollup") << 10 }
+  }
+
+  /// The anonymous memory that a process has in RAM.
+  package static func heapBytes(of process: pid_t) throws -> Int {
+    try number("RssAnon", in: "/proc/\(process)/status") << 10
+  }
+
+  /// The bytes that a process has sent to the disk, or left in the page cache for it.
+  package static func writtenBytes(of process: pid_t) throws -> Int {
+    try number("write_bytes", in: "/proc/\(process)/io")
+  }
+
+  private static func number(_ name: String, in path: String) throws -> Int {
+    let lines = String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n")
+    let words =
+      lines.first { $0.hasPrefix("\(name):") }?.split(whereSeparator: \.isWhitespace) ?? []
+    guard words.count > 1, let number = Int(words[1]) else {
+      throw ConfigurationError(source: path, reason: "\(name) is missing")
     }
+    return number
   }
 }

@@ -156,6 +156,13 @@ package final class SwarmHost {
   /// Does what the swarm asked for; true when that gave it new events.
   package func carryOut(_ effects: SwarmEffects) -> Bool {
     var hasEvents = false
+    for prepared in effects.prepared {
+      // After a repair of the log, executed bundles come again.
+      let header = prepared.bundle.header
+      if header.number > ask({ $0.executed(header.lane) }) {
+        stores?.worker.prepared.insert(prepared)
+      }
+    }
     if isOpen, let batch = effects.batch { hand(batch) }
     guard isRunning else {
       // Writes that ended before the swarm was closed still have their outcomes.

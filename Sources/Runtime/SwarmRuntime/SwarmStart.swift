@@ -74,15 +74,9 @@ package enum SwarmStart {
   ) throws -> OpenedSwarm {
     let (inbox, logger) = (SwarmInbox(), setup.logger)
     logger.tell(.restoring)
-    var options = StorageOptions()
-    options.scrubSeconds = setup.configuration.settings.scrubSeconds
-    options.longReaderCount = DecisionQueue.worksMax
-    options.reserve = setup.reserve
-    options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)
-    options.logCacheBytes = min(options.logCacheBytes, setup.cacheBytesMax / 4)
-    options.readerCacheBytes = min(options.readerCacheBytes, setup.cacheBytesMax / 4)
     let (storage, recovery) = try SwarmStorage.open(
-      directory: setup.paths.swarm.own, tables: LiveTables.storedSchemas, options: options,
+      directory: setup.paths.swarm.own, tables: LiveTables.storedSchemas,
+      options: storageOptions(setup),
       logger: logger,
       onDurable: { inbox.post(.durable($0)) },
       onFailure: { inbox.post(.failed("storage failed: \($0)")) }, onDamage: inbox.report)
@@ -105,6 +99,7 @@ package enum SwarmStart {
     swarm.finality = finality.configuration
     // Otherwise what came with later rules would wait, and be missing for a while.
     restored.tables.follow(finality.recovery.rules)
+    restored.tables.keepsDisplacedAnswers = true
     do {
       restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
     } catch {
@@ -113,6 +108,19 @@ package enum SwarmStart {
       throw error
     }
     return OpenedSwarm(stores, swarm, restored, memoryRepair: memoryRepair)
+  }
+
+  private static func storageOptions(_ setup: SwarmSetup) -> StorageOptions {
+    var options = StorageOptions()
+    options.scrubSeconds = setup.configuration.settings.scrubSeconds
+    options.longReaderCount = DecisionQueue.worksMax
+    options.reserve = setup.reserve
+    // A backup reads these from the file, also that of a node that has crashed.
+    options.promptTables = LiveTables.memoryTables + [LiveTables.memberSchema.number]
+    options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)
+    options.logCacheBytes = min(options.logCacheBytes, setup.cacheBytesMax / 4)
+    options.readerCacheBytes = min(options.readerCacheBytes, setup.cacheBytesMax / 4)
+    return options
   }
 
   static func configuration(_ setup: SwarmSetup, _ epoch: Identifier<LaneEpoch>)

@@ -13,6 +13,9 @@ static const cscenarios_text scenarios[] = {
     {"asymmetric-cut", TEXT{
 #embed "scenarios/asymmetric-cut.txt" suffix(, 0)
     }},
+    {"blackout", TEXT{
+#embed "scenarios/blackout.txt" suffix(, 0)
+    }},
     {"bridge-partition", TEXT{
 #embed "scenarios/bridge-partition.txt" suffix(, 0)
     }},

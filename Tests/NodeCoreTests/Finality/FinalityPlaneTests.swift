@@ -24,7 +24,8 @@ struct PlaneRig {
   private var milliseconds: UInt64 = 1
 
   init(
-    cut: [LanePosition] = [], due: UInt64? = nil, backlogMax: Int? = nil, isFollower: Bool = false
+    cut: [LanePosition] = [], due: UInt64? = nil, backlogMax: Int? = nil, isFollower: Bool = false,
+    rules: RulesInForce = .released
   ) throws {
     lanes = try LanesRig()
     let founders = try #require(ValidatorSet([lanes.own.node]))
@@ -36,6 +37,7 @@ struct PlaneRig {
         validators: founders)
     ]
     stored.cut = cut
+    stored.rules = rules
     stored.nextDue = due
     var configuration = FinalityPlaneConfiguration(
       engine: BFTConfiguration(
@@ -94,7 +96,7 @@ struct PlaneRig {
       ExecutionReport(
         height: final.block.header.height,
         root: Digest(words: 5, 0, 0, final.block.header.height), nextDue: nil,
-        nextValidators: nil, rules: .released)
+        nextValidators: nil, rules: plane.rules)
     }
     handedOut = []
     plane.handle(.executed(reports), at: now)

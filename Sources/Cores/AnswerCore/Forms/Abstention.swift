@@ -8,7 +8,9 @@ enum Abstention {
   /// Whether a text declines to answer and makes no guess.
   static func isSaid(by text: String) -> Bool {
     let plain = PlainText.folded(BareText.bytes(of: PlainText.bytes(of: text)))
-    let words = plain.split { " ,.;:!".utf8.contains($0) }.drop { apologies[$0] != nil }
+    let words = plain.split { $0 <= UInt8(ascii: ";") && " ,.;:!".utf8.contains($0) }.drop {
+      apologies[$0] != nil
+    }
     guard let first = words.first else { return false }
     if whole[Array(words.prefix(8).joined(separator: [0x20]))] != nil { return true }
     guard first.elementsEqual("i".utf8) || first.elementsEqual("i'm".utf8) else { return false }

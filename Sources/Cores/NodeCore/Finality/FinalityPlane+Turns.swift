@@ -24,6 +24,8 @@ extension FinalityPlane {
     if commonRules > rules.number, engine.owesConsent(toRules: commonRules) {
       engine.handle(.consentToRules(commonRules), at: now, into: &effects)
     }
+    announceDemand(gossip)
+    updateLazyTimer(at: now)
     offerDeferred(gossip, at: now)
     engine.handle(.work(hasWork(at: now)), at: now, into: &effects)
     // What the engine asks is answered at once, and the answers can make it ask again.
@@ -82,6 +84,7 @@ extension FinalityPlane {
     if !finalized.isEmpty {
       hasAdvance = CutBuilder.hasAdvance(windows, gossip)
       fork = unsaidFork(gossip)
+      updateLazyTimer(at: now)
     }
     for wanted in checks {
       judge(AwaitedCut(wanted.block, over: CutBase(after: wanted.parentChain)), gossip, at: now)
@@ -109,7 +112,11 @@ extension FinalityPlane {
       lastChange = block.block.header.height
       nextDue = nil
     }
-    if lastChange > change { vouchAt = now.instant + configuration.vouchDelay }
+    if lastChange > change {
+      let isLazy = rules.number >= BlockDemand.rules
+      vouchAt = now.instant + (isLazy ? configuration.lazyVouchDelay : configuration.vouchDelay)
+    }
+    satisfyDemand(by: block.block)
     isRefillDue = true
     waitingSince = nil
     counters.blocksFinalized += 1
@@ -156,13 +163,14 @@ extension FinalityPlane {
       return
     }
     let advances = advances(wanted, gossip)
-    if !advances.isEmpty, isGathering(wanted, advances) {
+    let isWanted = !advances.isEmpty && isAdvanceDue(after: wanted.parentChain)
+    if isWanted, isGathering(wanted, advances) {
       deferred = wanted
       deferredUntil = now.instant + configuration.engine.gatherDelay
       isDeferredWhole = true
       return
     }
-    guard advances.isEmpty, isBehind(wanted) || !isDue(at: now, after: wanted.parentChain) else {
+    guard !isWanted, isBehind(wanted) || !isDue(at: now, after: wanted.parentChain) else {
       return offer(wanted, advances, at: now)
     }
     // Blocks without content would only be more to agree on and to execute: wait for execution or
@@ -226,19 +234,19 @@ extension FinalityPlane {
     if let until = deferredUntil, until <= now.instant { deferredUntil = nil }
     guard !isBacklogged, deferredUntil == nil || !isDeferredWhole else { return }
     let isOver = deferredUntil == nil && (hasWork(at: now) || engine.hasUnfinalized)
-    // Nothing is looked up while no lane is above the final cut.
-    let advances = hasAdvance ? advances(wanted, gossip) : []
     let isDue = !isBehind(wanted) && isDue(at: now, after: wanted.parentChain)
-    guard isOver || !advances.isEmpty || isDue else { return }
+    guard isOver || isDue || isAdvanceDue(after: wanted.parentChain) else { return }
+    let advances = hasAdvance ? advances(wanted, gossip) : []
+    guard isOver || isDue || !advances.isEmpty else { return }
     deferred = nil
     deferredUntil = nil
     offer(wanted, advances, at: now)
   }
 
-  /// Whether there is something to finalize: bundles above the cut, proof of a fork, changes whose
+  /// Whether there is something to finalize: bundles that are due, proof of a fork, changes whose
   /// outcome no final header vouches for, or something due by time.
   private mutating func hasWork(at now: Moment) -> Bool {
-    hasAdvance || fork != nil || isDue(at: now)
+    isAdvanceDue() || fork != nil || isDue(at: now)
   }
 
   /// Whether a block without content says something: it vouches for what was executed and has
@@ -250,7 +258,9 @@ extension FinalityPlane {
     let last = chain.last?.header
     let vouched = max(engine.finalizedExecutedHeight, last?.executedHeight ?? 0)
     let isWaiting = vouched < min(lastChange, executedHeight)
-    if isWaiting, vouchAt.map({ $0 <= now.instant }) ?? true { return true }
+    if isWaiting, vouched < demand.height || vouchAt.map({ $0 <= now.instant }) ?? true {
+      return true
+    }
     guard let nextDue else { return false }
     return nextDue < now.wallMilliseconds && (last?.timestamp ?? 0) <= nextDue
   }

@@ -1,6 +1,7 @@
 package import BFTCore
 package import CoreKit
 internal import Crypto
+internal import Operations
 package import Primitives
 package import Records
 package import SwarmState
@@ -92,6 +93,9 @@ package struct FinalityPlane: Sendable {
   var isDeferredWhole = false
   /// Until when nobody makes a block only to vouch for what was executed.
   var vouchAt: Instant?
+  var demand = Demand()
+  /// The highest height whose root an executed block certifies.
+  package private(set) var certifiedHeight: UInt64
   /// When the engine asked for something that is answered in the next turn.
   var unansweredAt: Instant?
   /// Since when there is something to finalize and no block became final; `nil` while there is not.
@@ -122,6 +126,7 @@ package struct FinalityPlane: Sendable {
     lastKept = (
       executedHeight, recovery.engine.recent.last?.block.hash ?? configuration.engine.chain.digest
     )
+    certifiedHeight = recovery.engine.recent.last?.block.header.executedHeight ?? 0
     engine = try BFT(configuration.engine, recovery: recovery.engine, at: now)
   }
 
@@ -141,7 +146,8 @@ package struct FinalityPlane: Sendable {
   /// When time must be told.
   package var nextDeadline: Instant? {
     var next = engine.nextDeadline
-    for case let due? in [dueAt, deferredUntil, vouchAt, unansweredAt, refetchAt] {
+    let lazyUntil = demand.isOverdue ? nil : demand.lazyUntil
+    for case let due? in [dueAt, lazyUntil, deferredUntil, vouchAt, unansweredAt, refetchAt] {
       next = min(next ?? due, due)
     }
     return next
@@ -159,12 +165,15 @@ package struct FinalityPlane: Sendable {
 
   // MARK: Lanes
 
-  /// Takes note of a bundle that is now part of this node's history.
-  package mutating func take(_ bundle: SignedBundle) {
+  /// Takes note of a bundle that is now part of this node's history. `load` is that of its outline.
+  package mutating func take(_ bundle: SignedBundle, load: Int = 0) {
     let header = bundle.header
     // In place: a window taken out and put back would be copied.
     if windows[header.lane] == nil { windows[header.lane] = LaneWindow() }
-    windows[header.lane]?.append(BundleOutline(bundle.signedHeader), at: header.number)
+    windows[header.lane]?.append(BundleOutline(bundle.signedHeader, load: load), at: header.number)
+    if bundle.operations.contains(where: SwarmOperation.awaitsBlock) {
+      want(.bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
+    }
   }
 
   /// Lanes reached the disk, froze or were heard of.
@@ -194,6 +203,11 @@ package struct FinalityPlane: Sendable {
         refill(with: blocks, certificate, through: height)
       }
       if case .block(let block) = message.value { extendUpperPart(with: block) }
+      // A node that is no validator may be connected to only some.
+      if case .wanted(let wanted) = message.value {
+        want(wanted, isAnnounced: !engine.isValidator(peer))
+      }
+    case .wanted(let wanted): want(wanted, isAnnounced: true)
     case .pathFull(let peer): disconnect(peer, at: now)
     case .pathFree(let peer, let node): connect(peer, node, at: now)
     case .journalled(let sequence):
@@ -241,6 +255,7 @@ package struct FinalityPlane: Sendable {
     handedOut -= 1
     executedHeight = report.height
     executedRoot = report.root
+    certifiedHeight = first.block.header.executedHeight
     nextDue = report.nextDue
     rules = report.rules
     for advance in first.block.body.advances { executedCut[advance.lane] = advance.number }

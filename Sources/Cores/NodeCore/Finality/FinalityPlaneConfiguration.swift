@@ -15,6 +15,10 @@ package struct FinalityPlaneConfiguration: Sendable {
   /// How long what was executed waits for a next block that vouches for it anyway, before one is
   /// made for that alone.
   package var vouchDelay = TimeSpan.milliseconds(250)
+  /// The same from `BlockDemand.rules` on, unless there is demand.
+  package var lazyVouchDelay = TimeSpan.seconds(5)
+  /// The time for which bundles wait for a block under these rules, unless there is demand.
+  package var lazyDelay = TimeSpan.milliseconds(200)
   /// Final blocks that are kept until they can be executed. Half of it must be more than the blocks
   /// that are voted for and not yet final.
   package var backlogMax = 4 * BFT.blocksMax
@@ -76,6 +80,8 @@ package enum FinalityPlaneEvent: Sendable {
   /// This node's operator has it nullify the views in which it may have voted before it lost its
   /// journal.
   case resumeVoting
+  /// A client of this node waits for a block.
+  case wanted(BlockDemand)
 }
 
 /// Final blocks read from the disk for a peer.

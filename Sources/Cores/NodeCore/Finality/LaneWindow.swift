@@ -11,9 +11,13 @@ package struct BundleOutline: Hashable, Sendable {
   package let operationCount: Int
   /// The bytes of their bodies.
   package let byteCount: Int
+  /// The answers that its ground truths judge, by this node's live tables; 0 when it was read from
+  /// the log.
+  package let load: Int
 
   /// Outlines a header.
-  package init(_ header: SignedHeader) {
+  package init(_ header: SignedHeader, load: Int = 0) {
+    self.load = load
     digest = header.digest
     context = header.header.context
     operationCount = header.header.operationCount
@@ -31,6 +35,13 @@ package struct CutRoom: Sendable {
   package init(operations: Int, bytes: Int) {
     self.operations = operations
     self.bytes = bytes
+  }
+
+  /// Like `take`, with each judged answer as an operation. Nodes differ in that count, so it limits
+  /// only what they propose.
+  mutating func takeWithLoad(_ outline: BundleOutline) -> Bool {
+    operations -= outline.load
+    return take(outline)
   }
 
   /// Takes a bundle's share; false when it goes beyond.
@@ -75,7 +86,7 @@ package struct LaneWindow: Sendable {
     var end = from
     var left = room
     while end < through, let outline = self[end + 1] {
-      guard left.take(outline) || end == from else { break }
+      guard left.takeWithLoad(outline) || end == from else { break }
       end += 1
     }
     return end

@@ -65,6 +65,8 @@ package struct SwarmEffects: Sendable {
   package var answersWanted: [AnswersWanted] = []
   /// A step to make durable, after all earlier ones.
   package var batch: StorageBatch?
+  /// Bundles that were applied, for the driver to cache until they are executed.
+  package var prepared: [PreparedBundle] = []
   /// How far lanes are to be let go of, step by step; each step is answered by `pruned`.
   package var prune: [LanePosition] = []
   /// What others are to hear of.
@@ -91,6 +93,7 @@ package struct SwarmEffects: Sendable {
     disconnects.removeAll(keepingCapacity: true)
     answersWanted.removeAll(keepingCapacity: true)
     batch = nil
+    prepared.removeAll(keepingCapacity: true)
     prune.removeAll(keepingCapacity: true)
     notices.removeAll(keepingCapacity: true)
     finality.removeAll()

@@ -18,7 +18,9 @@ internal import SwarmState
 extension SwarmMachine {
   /// Whether the tables lack operations that gossip has delivered, or are at others that have
   /// waited for their rules.
-  package var isApplying: Bool { applied.bundles < batch.bundles.count || tables.isTakingUp }
+  package var isApplying: Bool {
+    applied.bundles < batch.bundles.count || tables.isTakingUp || tables.hasUnwrittenScores
+  }
 
   /// Whether the tables hold just the rows that what gossip has delivered leads to by the rules in
   /// force: then they are those of every other node with the same lanes.
@@ -32,7 +34,8 @@ extension SwarmMachine {
   /// Takes bundles that are now part of this node's history.
   mutating func take(_ bundles: [Verified<SignedBundle>]) {
     for bundle in bundles {
-      finality?.take(bundle.value)
+      let load = tables.answersJudged(by: bundle.value.operations)
+      finality?.take(bundle.value, load: load)
       clock.observe(bundle.value.header.lastTime)
       batch.bundles.append(bundle.value)
     }
@@ -45,11 +48,16 @@ extension SwarmMachine {
     let before = batch.rows.count
     while isApplying, effort > 0, tables.wanted == nil {
       guard tables.takeUp(within: &effort, into: &batch.rows) else { continue }
-      guard applied.bundles < batch.bundles.count else { break }
+      guard applied.bundles < batch.bundles.count else {
+        tables.writeDeferredScores(within: &effort, into: &batch.rows)
+        break
+      }
       let isWhole = tables.apply(
         batch.bundles[applied.bundles], from: &applied.operations, within: &effort,
-        into: &batch.rows)
+        into: &batch.rows, prepared: &prepared)
       guard isWhole else { continue }
+      effects.prepared.append(
+        PreparedBundle(batch.bundles[applied.bundles], exchange(&prepared, with: [])))
       noteEscrows(in: batch.bundles[applied.bundles])
       applied = (applied.bundles + 1, 0)
     }

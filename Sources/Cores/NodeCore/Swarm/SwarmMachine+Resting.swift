@@ -18,6 +18,10 @@ extension SwarmMachine {
     if let end = cluster.doubtEnds { restAt = max(restAt, end) }
     if restAt <= now.instant {
       let delay = min(configuration.restMilliseconds, now.wallMilliseconds)
+      if settlement.sweepAt <= now.instant {
+        tables.noteSettled(settlement.phases, at: now.wallMilliseconds - delay)
+        settlement.sweepAt = now.instant + .milliseconds(100)
+      }
       var share = min(effort, SwarmMachine.restEffort)
       isRestDue = !tables.rest(
         endedBefore: now.wallMilliseconds - delay, stored: durableOperations, within: &share)

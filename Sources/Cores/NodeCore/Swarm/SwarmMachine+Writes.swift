@@ -1,3 +1,4 @@
+internal import BFTCore
 internal import CausalClocks
 internal import CoreKit
 internal import Crypto
@@ -86,6 +87,7 @@ extension SwarmMachine {
     waiters.append(
       Waiter(
         identifier: write, operations: [], position: position, level: level, deadline: deadline))
+    if level == .final { finality?.want(.bundle(position), isAnnounced: true) }
     nextExpiry = min(nextExpiry ?? deadline, deadline)
     waitersDue = true
   }
@@ -137,11 +139,14 @@ extension SwarmMachine {
         byteCount += SignedBundle.bodyByteCount(of: [answer.operation.bytes])
         return byteCount > BundleLimits.bodyBytesMax
       } ?? min(kept.due.count, BundleLimits.operationsMax)
-    var operations = answers
+    var (operations, load) = (answers, 0)
     for (index, write) in queue.enumerated() {
       operations += write.operations.count
       byteCount += SignedBundle.bodyByteCount(of: write.operations)
-      if operations > BundleLimits.operationsMax || byteCount > BundleLimits.bodyBytesMax {
+      load += tables.answersJudged(by: write.operations)
+      if operations > BundleLimits.operationsMax || byteCount > BundleLimits.bodyBytesMax
+        || index > 0 && load > CutBuilder.operationsMax / 4
+      {
         return (answers, index, operations - write.operations.count)
       }
     }
@@ -181,6 +186,9 @@ extension SwarmMachine {
         Waiter(
           identifier: write.identifier, operations: identifiers, position: position,
           level: write.level, deadline: write.deadline))
+    }
+    if writes.contains(where: { $0.level == .final }) {
+      finality?.want(.bundle(position), isAnnounced: true)
     }
     operationsWritten += UInt64(count)
     gossip.appendOwn(bundle, at: now, into: &gossipEffects)
@@ -230,17 +238,17 @@ extension SwarmMachine {
     let head = gossip.head(of: gossip.ownLane)
     let context = gossip.contextDelta(since: ownContext, before: time)
     for position in context { ownContext.advance(position.lane, to: position.number) }
-    let header = BundleHeader(
-      node: node, epoch: configuration.epoch, swarm: configuration.swarm,
-      number: (head?.number ?? 0) + 1, firstSequence: (head?.lastSequence ?? 0) + 1,
-      operationCount: operations.count, firstTime: time, context: context,
-      operationsRoot: SignedBundle.operationsRoot(of: operations),
-      previous: head?.digest ?? .zero,
-      bodyByteCount: SignedBundle.bodyByteCount(of: operations))
-    let signature = configuration.key.sign(
-      Blake2b.hash(header.encoded, .bundleHeader), as: .bundle)
-    let bundle = SignedBundle(
-      signedHeader: SignedHeader(header: header, signature: signature), operations: operations)
+    let (node, configuration) = (node, configuration)
+    let bundle = SignedBundle(operations: operations) { root in
+      let header = BundleHeader(
+        node: node, epoch: configuration.epoch, swarm: configuration.swarm,
+        number: (head?.number ?? 0) + 1, firstSequence: (head?.lastSequence ?? 0) + 1,
+        operationCount: operations.count, firstTime: time, context: context,
+        operationsRoot: root,
+        previous: head?.digest ?? .zero,
+        bodyByteCount: SignedBundle.bodyByteCount(of: operations))
+      return SignedHeader(signing: header, with: configuration.key)
+    }
     return Verified(own: bundle, signedWith: configuration.key)
   }
 

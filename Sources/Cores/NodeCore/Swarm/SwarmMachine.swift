@@ -1,9 +1,9 @@
+package import Records
 internal import CausalClocks
 package import CoreKit
 internal import Crypto
 package import GossipCore
 package import Primitives
-internal import Records
 package import SwarmState
 internal import Wire
 
@@ -54,6 +54,8 @@ package struct SwarmMachine: ProtocolCore {
   package internal(set) var finality: FinalityPlane?
   /// Whether blocks are agreed on.
   package var hasFinality: Bool { finality != nil }
+  /// The last bundle of a lane that is executed.
+  package func executed(_ lane: LaneID) -> UInt64 { finality?.executed(lane) ?? 0 }
   /// What is let go of; `nil` in a node that keeps everything.
   var pruner: Pruner?
   /// Whether peers still have what this node lacks.
@@ -94,6 +96,8 @@ package struct SwarmMachine: ProtocolCore {
   var batch: StorageBatch
   /// How much of the batch the tables hold: whole bundles, and operations of the next one.
   var applied = (bundles: 0, operations: 0)
+  /// Those operations of the next one.
+  var prepared: [PreparedOperation] = []
   /// What the tables may still take on in this turn, and when to go on with what is left.
   var effort: Int
   var applyAt: Instant?
@@ -111,6 +115,8 @@ package struct SwarmMachine: ProtocolCore {
   /// When answers may be let go of again, and whether some are due by then.
   var restAt: Instant
   var isRestDue = false
+  /// The final phases of questions, and the next time to look for settled ones.
+  var settlement = (phases: FinalPhases(), sweepAt: Instant.origin)
 
   /// What an earlier run has kept of hidden answers, until the tables know their questions.
   var withheld: [WithheldOperation] = []
@@ -140,6 +146,7 @@ package struct SwarmMachine: ProtocolCore {
       swarm: configuration.swarm, lanes: recovery.lanes, proofs: recovery.proofs,
       limits: configuration.gossipLimits, seed: configuration.seed)
     tables = recovery.tables
+    tables.defersScores = true
     durableOperations = recovery.tables.counts.operations
     restAt = now.instant
     effort = configuration.effortPerTurn
@@ -199,7 +206,9 @@ package struct SwarmMachine: ProtocolCore {
     case .answersFound(let found): take(found)
     case .snapshotKept(let cut): pruner?.keep(cut, at: now)
     case .pruned(let heads): pruner?.end(heads, &gossip, at: now)
-    case .courses(let courses): follow(courses, at: now)
+    case .courses(let courses):
+      settlement.phases = courses
+      follow(courses, at: now)
     case .finality(let event):
       let isExecution = if case .executed = event { true } else { false }
       finality?.handle(event, at: now)

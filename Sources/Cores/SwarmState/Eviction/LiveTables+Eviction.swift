@@ -14,6 +14,8 @@ struct Eviction {
   var reopened: [UInt32] = []
   /// The time before which ended questions were last evicted.
   var horizon: UInt64 = 0
+  /// The entry of `schedule` that `noteSettled` looked at last.
+  var swept = EvictionDue(time: 0, question: 0)
   /// Evicted totals whose rows are to be written.
   var dirtySums: (questions: [UInt32], agents: [UInt32]) = ([], [])
 }
@@ -76,6 +78,20 @@ extension LiveTables {
       }
     }
     return true
+  }
+
+  /// Ends, at a time, some of the questions that the ledger has settled: the tables know nothing of
+  /// a closing, and would keep their answers until the deadline. Successive calls visit all.
+  package mutating func noteSettled(_ phases: FinalPhases, at milliseconds: UInt64) {
+    let next = eviction.schedule.entries(after: eviction.swept).prefix(512).map(\.key)
+    eviction.swept = next.count < 512 ? EvictionDue(time: 0, question: 0) : next[next.count - 1]
+    for due in next
+    where due.time > milliseconds && questions[Int(due.question)].settledAt == .max
+      && phases.isSettled(questions[Int(due.question)].question)
+    {
+      questions[Int(due.question)].settledAt = milliseconds
+      scheduleRest(of: due.question, after: milliseconds)
+    }
   }
 
   private mutating func beginRest(of index: UInt32) {
@@ -183,8 +199,9 @@ extension LiveTables {
   /// The same for a question whose answers are awake; one that is not posted is over when it will
   /// hardly be.
   private func expectedEnd(of question: UInt32) -> UInt64 {
+    if let end = end(of: question) { return min(end, questions[Int(question)].settledAt) }
     let answered = (questions[Int(question)].answers.first?.value.stamp.time ?? 0) >> 16
-    return end(of: question) ?? answered + LiveTables.patienceMilliseconds
+    return answered + LiveTables.patienceMilliseconds
   }
 
   /// Whether a question whose answers are awake was over when answers were last let go of.
@@ -259,6 +276,7 @@ extension LiveTables {
   package mutating func complete(_ batch: inout StorageBatch) {
     precondition(eviction.current == nil, "a step is completed while a question is laid to rest")
     loading.prefetched = [:]
+    writeScores(into: &batch.rows)
     var effort = Int.max
     _ = writeSums(within: &effort, into: &batch.rows)
     guard !batch.rows.isEmpty else { return }
@@ -300,10 +318,13 @@ extension LiveTables {
   /// said in debates only the texts come back: the true answer is compared with them, too.
   package mutating func remember(_ stored: StoredAnswers, to question: QuestionID) {
     precondition(!rowHash.isEnabled, "the hash over all rows is over answers that come back")
-    for word in stored.words { keep(word.text, word.key, to: index(of: question)) }
-    for answer in stored.list {
-      let question = index(of: answer.question)
-      let agent = index(of: answer.agent)
+    let question = index(of: question)
+    for word in stored.words { keep(word.text, word.key, to: question) }
+    // In ascending order, so that no insertion moves the others.
+    let order = stored.list.indices.map { (agent: index(of: stored.list[$0].agent), place: $0) }
+      .sorted { $0 < $1 }
+    for (agent, position) in order {
+      let answer = stored.list[position]
       let place = questions[Int(question)].answers.search(agent)
       if place.isFound { continue }
       keep(answer.text, answer.key, to: question)

@@ -20,6 +20,8 @@ package struct StoredAnswer: Hashable, Sendable {
   let spelling: UInt16
   /// Whether nobody knows yet what it says.
   package let isSealed: Bool
+  /// Whether it stakes anything.
+  package let hasStake: Bool
   /// After how many milliseconds it was opened; 0 when it never was sealed.
   let openedAfter: UInt64
   /// What tells its text from others, if it answers a question for texts.
@@ -47,7 +49,9 @@ package struct StoredAnswer: Hashable, Sendable {
   /// Summarizes a decoded row.
   package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
 
-  private init(_ answer: AnswerRow, digest: Digest) {
+  /// `same` is an answer with the same key and wording, whose analysis is reused.
+  fileprivate init(_ answer: AnswerRow, digest: Digest, same: StoredAnswer? = nil) {
+    hasStake = answer.posting.stakeMillionths > 0
     question = answer.posting.question
     agent = answer.posting.agent
     key = answer.key
@@ -57,8 +61,9 @@ package struct StoredAnswer: Hashable, Sendable {
     spelling = AnswerSpelling.mark(value: answer.posting.value, content: answer.posting.content)
     isSealed = answer.posting.said.isEmpty
     openedAfter = answer.openedAfter
-    text = TextFeatures(of: answer.posting.said, key: answer.key)
-    words = AnswerWords(of: answer.posting.said, key: answer.key)
+    text = if let same { same.text } else { TextFeatures(of: answer.posting.said, key: answer.key) }
+    words =
+      if let same { same.words } else { AnswerWords(of: answer.posting.said, key: answer.key) }
   }
 }
 
@@ -71,7 +76,22 @@ package struct StoredAnswers: Sendable {
   /// What they are known by: the sum of the first words of their rows' digests.
   private(set) var mark: UInt64 = 0
 
+  /// The first few distinct wordings, with their indices in `list`: many agents give the same
+  /// answer.
+  private var wordings: [(text: String, index: Int)] = []
+
   package init() {}
+
+  /// Takes a row of `LiveTables.answerSchema`.
+  package mutating func append(answer row: Row) throws(RestoreError) {
+    let answer = try AnswerRow(row)
+    let said = answer.posting.said
+    let same = wordings.first {
+      list[$0.index].key == answer.key && $0.text.utf8.elementsEqual(said.utf8)
+    }
+    if same == nil, wordings.count < 8 { wordings.append((said, list.count)) }
+    append(StoredAnswer(answer, digest: row.digest, same: same.map { list[$0.index] }))
+  }
 
   /// Takes one more.
   package mutating func append(_ answer: StoredAnswer) {
@@ -153,7 +173,7 @@ extension RowSource {
   package func answers(to question: QuestionID) throws -> StoredAnswers {
     var answers = StoredAnswers()
     try forEachRow(of: LiveTables.answerSchema, where: .bytes(question.bytes)) { row in
-      answers.append(try StoredAnswer(row))
+      try answers.append(answer: row)
     }
     try forEachRow(of: LiveTables.debateSchema, where: .bytes(question.bytes)) { row in
       answers.append(try StoredWord(row))

@@ -41,20 +41,24 @@ extension LiveTables {
   }
 
   mutating func answer(
-    _ posting: AnswerPosting, _ stamp: OperationStamp, _ compact: CompactStamp,
-    into rows: inout [Row]
+    _ answer: PreparedAnswer, _ stamp: OperationStamp, into rows: inout [Row]
   ) {
+    let (posting, row, compact) = (answer.posting, answer.row, lanes.compact(stamp))
     guard
       let (question, agent, place) = findPlace(
         posting.question, posting.agent, .answer(posting), stamp)
     else { return }
     if place.isFound, !lanes.precedes(compact, questions[Int(question)].answers[place].stamp) {
+      if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
-    let key = posting.key
-    let row = AnswerRow(posting: posting, key: key, stamp: stamp).row
-    noteText(posting.said, key, to: question)
-    install(AnswerEntry(posting, key, compact, row.digest), by: agent, to: question, at: place)
+    noteText(posting.said, answer.key, to: question)
+    install(
+      AnswerEntry(
+        key: answer.key, stamp: compact, rowDigest: row.digest,
+        confidenceMillionths: posting.confidenceMillionths, spelling: answer.spelling,
+        isSealed: posting.said.isEmpty, openedAfter: 0, words: answer.words), by: agent,
+      to: question, at: place)
     rows.append(row)
   }
 

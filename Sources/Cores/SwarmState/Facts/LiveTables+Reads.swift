@@ -37,6 +37,30 @@ extension LiveTables {
       resolution: resolution(at: sums.effective), stamp: lanes.expand(posted.stamp))
   }
 
+  /// The number of answers to the questions whose ground truth some operations declare.
+  /// O(operations).
+  package func answersJudged(by operations: [[UInt8]]) -> Int {
+    var count = 0
+    for operation in operations {
+      guard let question = SwarmOperation.resolvedQuestion(of: operation),
+        let index = indexes.questions[question]
+      else { continue }
+      count += Int(questions[Int(index)].answerCount)
+    }
+    return count
+  }
+
+  /// The answers to a question that are in memory, in the order of their stamps. O(n log n).
+  package func answersByStamp(to question: QuestionID) -> [(agent: AgentID, key: AnswerKey)] {
+    guard let index = indexes.questions[question] else { return [] }
+    let lanes = lanes
+    var found: [(agent: AgentID, key: AnswerKey, stamp: CompactStamp)] = []
+    for (agent, answer) in questions[Int(index)].answers {
+      found.append((agents[Int(agent)].agent, answer.key, answer.stamp))
+    }
+    return found.sorted { lanes.precedes($0.stamp, $1.stamp) }.map { ($0.agent, $0.key) }
+  }
+
   /// The policy of a posted question, if it has one.
   package func policy(of question: QuestionID) -> QuestionPolicy? {
     indexes.questions[question].flatMap { shownPosting(of: $0)?.terms?.policy }

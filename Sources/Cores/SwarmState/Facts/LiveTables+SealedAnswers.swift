@@ -97,11 +97,12 @@ extension LiveTables {
   /// Finds where the answer of an agent stands or belongs; `nil` while the answers sleep, and then
   /// the operation is applied when they are awake.
   mutating func findPlace(
-    _ question: QuestionID, _ agent: AgentID, _ operation: SwarmOperation, _ stamp: OperationStamp
+    _ question: QuestionID, _ agent: AgentID, _ operation: @autoclosure () -> SwarmOperation,
+    _ stamp: OperationStamp
   ) -> (question: UInt32, agent: UInt32, place: ChunkedMap<UInt32, AnswerEntry>.Position)? {
     let index = index(of: question)
     guard questions[Int(index)].isAwake else {
-      loading.delayed = (operation, stamp)
+      loading.delayed = (operation(), stamp)
       loading.needed = .to(question)
       return nil
     }

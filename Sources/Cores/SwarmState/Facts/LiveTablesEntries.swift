@@ -83,6 +83,8 @@ struct QuestionEntry {
   var changed = 0
   /// Where it stands among the restless.
   var restsAfter: UInt64?
+  /// The time from which it counts as over because the ledger has settled it; not stored.
+  var settledAt = UInt64.max
 
   var sums: EarlierView.Question {
     EarlierView.Question(

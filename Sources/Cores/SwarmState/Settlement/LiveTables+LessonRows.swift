@@ -26,7 +26,7 @@ extension LiveTables {
 
   /// Writes rows of lessons that changed, as far as `effort` goes.
   mutating func writeLessons(within effort: inout Int, into rows: inout [Row]) {
-    while !work.mayPause(effort), let changed = work.changedLessons.popLast() {
+    while effort > 0, let changed = work.changedLessons.popLast() {
       effort -= StepCost.scoreRow
       switch changed {
       case .record(let key): writeRecord(key, into: &rows)

@@ -192,15 +192,18 @@ extension LiveTables {
     work.dirtyScores.append(agent)
   }
 
+  /// Whether scores or lessons have changed since their rows were written.
+  package var hasUnwrittenScores: Bool { !work.dirtyScores.isEmpty || !work.changedLessons.isEmpty }
+
   /// Writes the rows of scores and lessons that changed (I5, I10).
   package mutating func writeScores(into rows: inout [Row]) {
     var effort = Int.max
-    writeScores(within: &effort, into: &rows)
+    writeDeferredScores(within: &effort, into: &rows)
   }
 
   /// Writes rows of scores and lessons that changed, as far as `effort` goes.
-  mutating func writeScores(within effort: inout Int, into rows: inout [Row]) {
-    while !work.mayPause(effort), let index = work.dirtyScores.popLast() {
+  package mutating func writeDeferredScores(within effort: inout Int, into rows: inout [Row]) {
+    while effort > 0, let index = work.dirtyScores.popLast() {
       agents[Int(index)].isScoreDirty = false
       // A placeholder has no counted answers: no row until it is registered.
       guard agents[Int(index)].registration != nil else { continue }

@@ -16,11 +16,22 @@ extension LiveTables {
     _ bundle: SignedBundle, from next: inout Int, within effort: inout Int,
     into rows: inout [Row]
   ) -> Bool {
+    var prepared: [PreparedOperation] = []
+    return apply(bundle, from: &next, within: &effort, into: &rows, prepared: &prepared)
+  }
+
+  /// The same, and appends each operation to `prepared`.
+  package mutating func apply(
+    _ bundle: SignedBundle, from next: inout Int, within effort: inout Int, into rows: inout [Row],
+    prepared: inout [PreparedOperation]
+  ) -> Bool {
     if next == 0 { note(bundle.header.node, of: bundle.header.lane) }
     var isWhole = goOn(within: &effort, into: &rows)
     while isWhole, next < bundle.operations.count, effort > 0 {
-      let stamp = bundle.stamp(ofOperation: next)
-      isWhole = apply(bundle.operations[next], at: stamp, within: &effort, into: &rows)
+      let operation = PreparedOperation(
+        bundle.operations[next], at: bundle.stamp(ofOperation: next))
+      prepared.append(operation)
+      isWhole = apply(operation, within: &effort, into: &rows)
       next += 1
     }
     return isWhole && next == bundle.operations.count
@@ -48,8 +59,14 @@ extension LiveTables {
     _ operation: [UInt8], at stamp: OperationStamp, within effort: inout Int,
     into rows: inout [Row]
   ) -> Bool {
+    apply(PreparedOperation(operation, at: stamp), within: &effort, into: &rows)
+  }
+
+  private mutating func apply(
+    _ operation: PreparedOperation, within effort: inout Int, into rows: inout [Row]
+  ) -> Bool {
     work.isStepwise = true
-    effort -= begin(operation, at: stamp, into: &rows)
+    effort -= begin(operation, into: &rows)
     work.isStepwise = false
     return goOn(within: &effort, into: &rows)
   }
@@ -65,12 +82,14 @@ extension LiveTables {
       review(within: &effort)
     } while loading.needed != nil
     guard work.updates.isEmpty else { return false }
-    // Room for all at once: an array that grows by itself moves what it holds.
-    if work.earlier != nil {
-      rows.reserveCapacity(rows.count + work.dirtyScores.count + work.changedLessons.count)
+    if !defersScores, hasUnwrittenScores {
+      if work.earlier == nil {
+        writeScores(into: &rows)
+      } else {
+        writeDeferredScores(within: &effort, into: &rows)
+      }
+      if hasUnwrittenScores { return false }
     }
-    writeScores(within: &effort, into: &rows)
-    guard work.dirtyScores.isEmpty, work.changedLessons.isEmpty else { return false }
     if let fact = work.earlier?.fact {
       work.earlier = nil
       complete(fact)

@@ -10,6 +10,16 @@ protocol ColumnCoded {
   var column: ColumnValue { get }
   /// Reads a stored value; `nil` for every other.
   init?(column: ColumnValue)
+  /// Reads it from a row.
+  init?(_ field: Row.Field, of row: Row)
+  /// Appends the value to a row.
+  func append(to row: inout RowBuilder?)
+}
+
+extension ColumnCoded {
+  init?(_ field: Row.Field, of row: Row) { self.init(column: row.value(of: field)) }
+
+  func append(to row: inout RowBuilder?) { row?.append(column) }
 }
 
 extension String: ColumnCoded {
@@ -31,8 +41,15 @@ extension [UInt8]: ColumnCoded {
 }
 
 extension Identifier: ColumnCoded {
+  init?(_ field: Row.Field, of row: Row) {
+    guard field.type == .bytes, field.content.count == 16 else { return nil }
+    self.init(high: row.word(0, in: field), low: row.word(1, in: field))
+  }
+
   static var columnType: ColumnType { .bytes }
   var column: ColumnValue { .bytes(bytes) }
+
+  func append(to row: inout RowBuilder?) { row?.append(self) }
   init?(column: ColumnValue) {
     guard case .bytes(let bytes) = column else { return nil }
     self.init(bytes)
@@ -40,8 +57,17 @@ extension Identifier: ColumnCoded {
 }
 
 extension Digest: ColumnCoded {
+  init?(_ field: Row.Field, of row: Row) {
+    guard field.type == .bytes, field.content.count == 32 else { return nil }
+    self.init(
+      words: row.word(0, in: field), row.word(1, in: field), row.word(2, in: field),
+      row.word(3, in: field))
+  }
+
   static var columnType: ColumnType { .bytes }
   var column: ColumnValue { .bytes(bytes) }
+
+  func append(to row: inout RowBuilder?) { row?.append(self) }
   init?(column: ColumnValue) {
     guard case .bytes(let bytes) = column else { return nil }
     self.init(bytes)

@@ -7,22 +7,30 @@ struct Columns {
     case declare
     case write
     case read
+    /// Reads an encoded row.
+    case decode(Row)
   }
 
   private let work: Work
   /// What was declared.
   private(set) var declared: [TableSchema.Column] = []
-  /// What was written, or is read.
-  private(set) var stored: [ColumnValue] = []
+  /// The row that is written.
+  var builder: RowBuilder?
+  /// The values that are read.
+  private var stored: [ColumnValue] = []
   private var place = 0
+  private var offset = 2
   /// The first column that was read and refused; it stays as it is.
   private(set) var fault: Int?
 
   init(_ work: Work, _ stored: [ColumnValue] = []) {
     self.work = work
     self.stored = stored
-    // At once for most tables: an array that grows by itself moves what it holds.
-    if work == .write { self.stored.reserveCapacity(16) }
+  }
+
+  init(writing builder: consuming RowBuilder) {
+    work = .write
+    self.builder = consume builder
   }
 
   /// Visits a column; what is read is refused unless `isSound`.
@@ -31,15 +39,20 @@ struct Columns {
   ) {
     switch work {
     case .declare: declared.append(TableSchema.Column(name, Value.columnType))
-    case .write: stored.append(value.column)
-    case .read:
-      if let found = Value(column: stored[place]), isSound(found) {
-        value = found
-      } else if fault == nil {
-        fault = place
-      }
-      place += 1
+    case .write: value.append(to: &builder)
+    case .read: take(Value(column: stored[place]), &value, isSound)
+    case .decode(let row):
+      let field = Row.Field(at: offset, in: row.encoded)
+      offset = field.end
+      take(Value(field, of: row), &value, isSound)
     }
+  }
+
+  private mutating func take<Value>(
+    _ found: Value?, _ value: inout Value, _ isSound: (Value) -> Bool
+  ) {
+    if let found, isSound(found) { value = found } else if fault == nil { fault = place }
+    place += 1
   }
 
   mutating func visit(
@@ -65,7 +78,7 @@ struct Columns {
 extension Columns {
   /// Where the milliseconds begin in the last column of an answer's stamp; bundles have far fewer
   /// operations.
-  private static let openedShift: UInt64 = 20
+  static let openedShift: UInt64 = 20
 
   /// Visits the stamp of an answer, and after how many milliseconds it was opened: 0 when it never
   /// was sealed. They share a column, since the table is older than sealed answers.

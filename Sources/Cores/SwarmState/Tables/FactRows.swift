@@ -101,6 +101,10 @@ package struct AnswerRow: LiveRow, Equatable {
   /// After how many milliseconds a sealed answer was opened; 0 for others.
   var openedAfter: UInt64 = 0
 
+  var capacity: Int {
+    144 + posting.value.utf8.count + posting.content.utf8.count + posting.reasoning.utf8.count
+  }
+
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&posting.question, "question")
     columns.visit(&posting.agent, "agent")

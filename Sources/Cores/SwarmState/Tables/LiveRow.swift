@@ -8,6 +8,9 @@ internal import Records
 protocol LiveRow: Sendable {
   static var schema: TableSchema { get }
 
+  /// The bytes to reserve for its encoding.
+  var capacity: Int { get }
+
   init()
 
   /// Visits the columns in order, those of the key first.
@@ -20,30 +23,31 @@ protocol LiveRow: Sendable {
 extension LiveRow {
   /// The row as it is stored.
   var row: Row {
-    let schema = Self.schema
-    return schema.isSealed ? Row(sealing: stored, in: schema) : Row(schema, stored)
+    var copy = self
+    var columns = Columns(writing: RowBuilder(table: Self.schema.number, capacity: capacity))
+    copy.visit(&columns)
+    if Self.schema.isSealed { columns.builder?.appendSeal() }
+    guard let row = columns.builder?.row else { preconditionFailure("nothing was written") }
+    return row
   }
+
+  var capacity: Int { 160 }
 
   /// What takes the row with the same key out.
   var removal: Row {
-    Row(removing: Array(stored.prefix(Self.schema.keyColumnCount)), from: Self.schema)
-  }
-
-  private var stored: [ColumnValue] {
-    var copy = self
-    var columns = Columns(.write)
-    copy.visit(&columns)
-    return columns.stored
+    // order: that of the columns
+    Row(removing: Array(row.values.prefix(Self.schema.keyColumnCount)), from: Self.schema)
   }
 
   /// Reads a stored row, refusing values that no row of ours has.
   init(_ row: Row) throws(RestoreError) {
-    // order: an array of columns, no hash table.
-    let stored = row.values
-    if Self.schema.isSealed && stored.count == Self.schema.columns.count && !row.hasSeal {
-      throw Self.bad(stored.count - 1)
-    }
-    try self.init(stored: stored)
+    self.init()
+    let (count, schema) = (row.columnCount, Self.schema)
+    guard count == schema.columns.count else { throw Self.bad(count) }
+    if schema.isSealed && !row.hasSeal { throw Self.bad(count - 1) }
+    var columns = Columns(.decode(row))
+    visit(&columns)
+    if let column = columns.fault { throw Self.bad(column) }
   }
 
   /// Decodes the values of all columns.
@@ -76,7 +80,7 @@ extension TableSchema {
   /// Declares the table of rows of a type.
   init<Fact: LiveRow>(
     of _: Fact.Type, number: UInt16, name: String, keyColumnCount: Int,
-    indexes: [[String]] = [], isSealed: Bool = false
+    indexes: [[String]] = [], isSealed: Bool = false, archive: TableSchema? = nil
   ) {
     var blank = Fact()
     var columns = Columns(.declare)
@@ -85,5 +89,6 @@ extension TableSchema {
       number: number, name: name,
       columns: columns.declared + (isSealed ? [Column("seal", .integer)] : []),
       keyColumnCount: keyColumnCount, indexes: indexes, isSealed: isSealed)
+    self.archive = archive?.number
   }
 }

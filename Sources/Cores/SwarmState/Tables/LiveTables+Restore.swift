@@ -125,7 +125,10 @@ extension LiveTables {
     try source.forEachRow(of: LiveTables.markSchema) { row in try restore(row) }
     let knowsSums = rowHash.restoredMark != nil
     if knowsSums, let known = LatticeHash(rowSet) { self.rowHash.set = known }
-    let leftInStorage = LiveTables.restingTables + LiveTables.diskOnlyTables
+    let leftInStorage =
+      LiveTables.restingTables + LiveTables.diskOnlyTables + [
+        LiveTables.displacedAnswerSchema.number
+      ]
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.markSchema.number {
       if knowsSums && leftInStorage.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }

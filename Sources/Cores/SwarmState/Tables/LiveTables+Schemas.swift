@@ -17,7 +17,8 @@ extension LiveTables {
 
   /// Answers as they were posted, with their canonical keys.
   package static let answerSchema = TableSchema(
-    of: AnswerRow.self, number: 3, name: "answer", keyColumnCount: 2)
+    of: AnswerRow.self, number: 3, name: "answer", keyColumnCount: 2, archive: displacedAnswerSchema
+  )
 
   /// Declarations of true answers: each resolver's first for each question.
   package static let resolutionSchema = TableSchema(
@@ -58,6 +59,7 @@ extension LiveTables {
 
   private static let ownRows: [any LiveRow.Type] = [
     MarkRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,
+    DisplacedAnswerRow.self,
   ]
 
   /// Every table that nodes agree on, in the order of their numbers.

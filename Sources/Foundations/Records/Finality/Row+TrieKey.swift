@@ -11,11 +11,11 @@ extension Row {
 
   /// The row's place in the tree over rows, when its first `columnCount` columns are its key.
   package func trieKey(columnCount: Int) -> Digest {
-    Blake2b.hash(Row.encoded(table: table, values.prefix(columnCount)), .trieKey)
+    Blake2b.hash(first: field(columnCount - 1).end, of: encoded, .trieKey)
   }
 
   /// The place of the row of a table with these key columns.
   package static func trieKey(table: UInt16, _ keyColumns: [ColumnValue]) -> Digest {
-    Blake2b.hash(encoded(table: table, keyColumns[...]), .trieKey)
+    Blake2b.hash(encoded(table: table, keyColumns), .trieKey)
   }
 }

@@ -36,21 +36,6 @@ extension Vote: ListedSignedValue {
   }
 }
 
-extension Verified where Value == Vote {
-  /// Vouches for a vote that this process signed a moment ago with `key`.
-  package init(ownVote vote: Vote, in validators: ValidatorSet, signedWith key: SigningKey) {
-    precondition(
-      Int(vote.signer) < validators.count
-        && validators.members[Int(vote.signer)].key == key.publicKey,
-      "validator \(vote.signer) is not the own key")
-    var memo = SignatureMemo()
-    guard let verified = Verified(checking: vote, in: validators, memo: &memo) else {
-      preconditionFailure("an own vote of view \(vote.statement.view) does not verify")
-    }
-    self = verified
-  }
-}
-
 /// A quorum's signatures under one statement, ordered by validator.
 package struct Certificate: Hashable, Sendable {
   /// What the quorum says.

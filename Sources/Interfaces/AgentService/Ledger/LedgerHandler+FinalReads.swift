@@ -159,13 +159,14 @@ extension LedgerHandler {
     _ key: AnswerKey, _ outcome: FinalOutcome
   ) throws(APIProblem) -> Deferred<String?> {
     let question = outcome.question
-    return try readFinal(.acceptedAnswers(to: question)).then { answers throws(APIProblem) in
-      guard let first = answers.filter({ $0.key == key }).min(by: { $0.place < $1.place })
-      else {
-        return try winnerOfDebate(on: question, outcome.life, outcome.terms)
+    return try readFinal(.acceptedAnswers(to: question, hasPolicy: outcome.terms?.policy != nil))
+      .then { answers throws(APIProblem) in
+        guard let first = answers.filter({ $0.key == key }).min(by: { $0.place < $1.place })
+        else {
+          return try winnerOfDebate(on: question, outcome.life, outcome.terms)
+        }
+        return try readFinal(.answer(question, first.agent)).map { $0?.said }
       }
-      return try readFinal(.answer(question, first.agent)).map { $0?.said }
-    }
   }
 
   /// What the winner says that nobody had answered at first, by what this node holds: an answer

@@ -55,12 +55,11 @@ extension PanelHandler {
     }
   }
 
-  /// Proves a consultation's row. A fresh one has to wait for the block that certifies its root.
+  /// Proves a consultation's row.
   private func proof(of consultation: Consultation) throws(APIProblem) -> Deferred<
     (LedgerProof, Consultation)
   > {
     let (ledger, table) = (try finalLedger(), PanelTables.outcome)
-    let height = ledger.executedHeight
     return try found {
       ledger.ledgerProof(
         ofRowIn: table.number, key: [.bytes(consultation.request.id.bytes)], links: .changes,
@@ -74,20 +73,9 @@ extension PanelHandler {
       {
         return .now((proof, proven))
       }
-      let advanced: Deferred<Void?> = .later { done in
-        backend.wait(
-          for: .receipt, until: context.deadline,
-          found: { isServing && ledger.executedHeight > height ? () : nil },
-          completion: { done(.success($0)) })
-      }
-      return try advanced.then { advanced throws(APIProblem) in
-        guard advanced != nil, backend.now < context.deadline else {
-          throw APIProblem(
-            .notFinal, "no finalized block certifies the result yet; retry", pauseSeconds: 1,
-            causes: Trouble.ofFinality)
-        }
-        return try proof(of: consultation)
-      }
+      throw APIProblem(
+        .notFinal, "no finalized block certifies the result yet; retry", pauseSeconds: 1,
+        causes: Trouble.ofFinality)
     }
   }
 }

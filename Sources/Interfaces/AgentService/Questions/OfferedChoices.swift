@@ -23,7 +23,7 @@ struct OfferedChoices {
 
   /// The same for an answer that is given now, in any words that name the choice.
   func named(_ answer: String) -> String {
-    guard let form else { return answer }
+    guard let form, !choices.isEmpty else { return answer }
     return form.choice(named: answer, among: choices).map { choices[$0] } ?? answer
   }
 

@@ -56,6 +56,8 @@ struct BenchContext: Sendable {
   let arguments: ArgumentList
   var launcher: NodeLauncher
   let console: Console
+  /// Changes the settings with which every node starts.
+  var configure: @Sendable (inout NodeSettings) -> Void = { _ in }
 
   /// Prints a report in the format that the command line asks for.
   func report(_ json: JSONValue, _ text: String) { console.write(arguments, json, text) }
@@ -72,6 +74,7 @@ struct BenchContext: Sendable {
         creating: Files.resolve("cluster", in: directory), count: nodes, logLevel: .warning,
         masterKeyFile: arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil,
         launcher: launcher)
+      try cluster.configure(configure)
       let place = cluster.directory
       defer { end(place) { try $0.stop($0.running) } }
       try cluster.start(cluster.indices)
@@ -108,15 +111,6 @@ extension LocalCluster {
         throw WorkFailure("the nodes did not agree on a leader and membership within a minute")
       }
     }
-  }
-
-  /// Waits until all nodes have executed all that any of them holds.
-  @discardableResult func settle() throws -> FinalitySettlement {
-    let seconds = 180
-    guard let settled = FinalitySettlement.wait(endpoints, patience: seconds * 1_000) else {
-      throw WorkFailure("the nodes have not executed the same blocks after \(seconds) s")
-    }
-    return settled
   }
 }
 

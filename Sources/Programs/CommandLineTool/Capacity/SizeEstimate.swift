@@ -35,7 +35,7 @@ struct SizeEstimate: Sendable {
     }
     let kept = min(days, Double(load.historyDays))
     let leaves =
-      SizeModel.leavesPerRecord * (agents + days * (load.answers + 2 * load.questions))
+      SizeModel.leavesPerRecord * (agents + days * 2 * load.questions) + days * load.answers
     lanes = sum(\.lanes, days: kept) + kept * load.bundles * SizeModel.bundleLaneBytes
     rows = sum(\.rows, days: days)
     ledger =

@@ -25,7 +25,7 @@ struct RecordSize: Sendable {
   static func answer(characters: Double) -> RecordSize {
     RecordSize(
       lanes: 60 + 1.01 * characters, rows: 150 + 1.3 * characters,
-      ledger: 510 + 1.31 * characters, snapshot: 170 + characters)
+      ledger: 125, snapshot: 170 + characters)
   }
 }
 
@@ -33,7 +33,7 @@ struct RecordSize: Sendable {
 enum SizeModel {
   // MARK: Disk
 
-  /// Rows of the final state that each record has, its index or account among them.
+  /// Rows of the final state that an agent, a question or a truth has; an answer has one.
   static let leavesPerRecord = 2.0
   /// The file of the tree over these rows: so much for each, and twice while the next is written.
   static let treeBytesPerLeaf = 2 * 65.0
@@ -72,8 +72,8 @@ enum SizeModel {
   static let questionMemory = 3_500.0
   /// An answer to a question that is not over.
   static let openAnswerMemory = 2_000.0
-  /// A row of the final state: 7 bytes in the tree over them, 40 while a snapshot is written.
-  static let leafMemory = 47.0
+  /// A row of the final state, in the tree over them.
+  static let leafMemory = 32.0
 
   // MARK: Network
 

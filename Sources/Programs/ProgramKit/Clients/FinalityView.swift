@@ -101,3 +101,14 @@ package struct FinalitySettlement: Sendable {
     }
   }
 }
+
+extension LocalCluster {
+  /// Waits until all nodes have executed all that any of them holds.
+  @discardableResult package func settle() throws -> FinalitySettlement {
+    let seconds = 180
+    guard let settled = FinalitySettlement.wait(endpoints, patience: seconds * 1_000) else {
+      throw WorkFailure("the nodes have not executed the same blocks after \(seconds) s")
+    }
+    return settled
+  }
+}

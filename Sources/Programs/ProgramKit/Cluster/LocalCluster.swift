@@ -1,3 +1,4 @@
+internal import Encryption
 internal import Platform
 package import Configuration
 package import Telemetry
@@ -90,6 +91,19 @@ package struct LocalCluster: Sendable {
       return settings
     }
     return try Founders(cluster: "local", settings).write(in: place, with: state)
+  }
+
+  /// Changes the settings of every node, before their first start.
+  package func configure(_ change: (inout NodeSettings) -> Void) throws {
+    for node in file.nodes {
+      let path = Files.resolve(NodeSettings.fileName, in: node.dir)
+      var settings = try NodeSettings(contentsOf: path)
+      change(&settings)
+      if let file = settings.masterKeyFile {
+        _ = try MasterKey.loadOrGenerate(Files.resolve(file, in: node.dir))
+      }
+      try Files.replace(path, with: settings.json)
+    }
   }
 
   /// Whether a cluster was made in `directory`.

@@ -144,11 +144,11 @@ package struct ArchiveMaker {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
     for height in paths.heightsServed.reversed() {
       do {
-        let (manifest, parts) = try open(paths.served(height))
+        let snapshot = try open(paths.served(height))
         let end = try source.finalHeight(above: height) ?? height
         guard end > known else { return nil }
         return try write(control, after: nil, through: end) { writer in
-          try append(manifest, parts, to: writer)
+          try append(snapshot, to: writer)
           try append(above: height, through: end, of: source, to: writer)
         }
       } catch let error as SnapshotError {
@@ -170,16 +170,14 @@ package struct ArchiveMaker {
   }
 
   /// Opens a snapshot of this node's and checks that validators vouch for it.
-  private func open(_ directory: String) throws -> (SnapshotManifest, SnapshotFile) {
+  private func open(_ directory: String) throws -> StoredSnapshot {
     do {
-      let bytes = try StoredFile.read(
-        "\(directory)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
-      let manifest = try SnapshotManifest(decoding: bytes)
-      let fault = manifest.check(
+      let stored = try StoredSnapshot(directory)
+      let fault = stored.manifest.check(
         chain: SwarmSetup(configuration).chain,
         genesis: try SwarmSetup(configuration).founders())
       if let fault { throw SnapshotError("its manifest is not certified: \(fault)") }
-      return (manifest, try SnapshotFile(reading: "\(directory)/\(SwarmPaths.partsName)"))
+      return stored
     } catch {
       // A running node removes old ones.
       throw error as? SnapshotError ?? SnapshotError("it cannot be read: \(error)")
@@ -187,16 +185,12 @@ package struct ArchiveMaker {
   }
 
   private func append(
-    _ manifest: SnapshotManifest, _ parts: SnapshotFile, to writer: Append
+    _ snapshot: StoredSnapshot, to writer: Append
   ) throws {
-    try writer(.manifest(manifest))
-    let form = SnapshotRows(Ledger.schemas)
-    for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
+    try writer(.manifest(snapshot.manifest))
+    for index in snapshot.indexes {
       if isGivenUp() { throw GivenUp() }
-      guard let part = parts.part(index), manifest.rows(part, of: index, form) != nil else {
-        throw SnapshotError("part \(index) is missing or corrupt")
-      }
-      try writer(.part(index: index, rows: part))
+      try writer(.part(index: index, rows: snapshot.part(index)))
     }
   }
 

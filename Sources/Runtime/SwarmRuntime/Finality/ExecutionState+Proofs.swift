@@ -1,3 +1,4 @@
+internal import Merkle
 internal import ExecutionCore
 internal import LedgerStorage
 internal import Records
@@ -49,6 +50,12 @@ extension ExecutionState {
   ) throws -> FinalRowPath? {
     try history.prove(
       table: table, key: key, atHeight: seal.roots.height, in: ledger
-    ) { try database.reads.row(table: table, key: key) }
+    ) { try unflushed.row(table: table, key: key, over: database.reads).map(lanes.complete) }
+  }
+
+  /// Whether a row has not changed since the state that a path shows.
+  func isCurrent(_ path: FinalRowPath) throws -> Bool {
+    try ledger.trie.value(of: Row.trieKey(table: path.table, path.key))
+      == path.values.map { Row.digest(table: path.table, $0) }
   }
 }

@@ -1,5 +1,7 @@
 internal import BFTCore
+internal import Database
 internal import ExecutionCore
+internal import SwarmState
 internal import LaneStorage
 internal import LedgerStorage
 internal import Merkle
@@ -40,14 +42,16 @@ struct Contradiction: Error, Hashable {
 protocol BundleSource {
   /// One bundle, its operations checked against its header; `nil` when it is not held.
   func bundle(at position: LanePosition) throws -> SignedBundle?
+  /// A stored row with all its texts.
+  func complete(_ row: Row) throws -> Row
 }
 
 extension Reader: BundleSource {}
 
 /// The executed ledger, in memory and on disk, with the lanes that it reads.
 ///
-/// A block's bundles are read from `log.db`, executed in memory, and what they led to is committed
-/// with the block before anybody hears of it.
+/// A block is executed in memory, and is durable with its result codes before anybody hears of it.
+/// At a running node its rows follow later (`UnflushedRows`).
 struct ExecutionState {
   /// Blocks of one transaction.
   static let blocksPerCommit = 64
@@ -69,7 +73,16 @@ struct ExecutionState {
   /// An epoch up to which there is a certificate of every end.
   private var confirmed = LedgerTrust.firstEpoch
   let database: LedgerDatabase
-  private let lanes: any BundleSource
+  let lanes: any BundleSource
+  let prepared = PreparedBundles()
+  private(set) var unflushed = UnflushedRows()
+  /// Whether rows are committed with their blocks, because readers want them anyway.
+  var writesThrough = false
+  private var isShortOfRoom: Bool
+  /// The commits of rows so far.
+  private(set) var flushCount: UInt64 = 0
+  /// The height whose root the last block certifies.
+  private var certifiedHeight: UInt64 = 0
   /// Why nothing more is executed in this life, if that is so.
   private(set) var contradiction: Contradiction?
   /// Whether a row that was replaced could not be read: earlier heights are not known then.
@@ -81,7 +94,7 @@ struct ExecutionState {
   let committedTree: CommittedTree
   /// Makes snapshots, and what may become the next one; a look from outside has none.
   private let snapshots: SnapshotService?
-  private var candidates = SnapshotService.Candidates()
+  private(set) var candidates = SnapshotService.Candidates()
   /// What the blocks of the last transaction have led to.
   private(set) var news = LedgerEventBuffer()
 
@@ -100,6 +113,7 @@ struct ExecutionState {
     history = LedgerHistory(at: ledger)
     self.database = database
     self.lanes = lanes
+    isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
   }
 
   /// What readers ask for most, if that changed since it was asked for.
@@ -116,14 +130,14 @@ struct ExecutionState {
   mutating func execute(_ blocks: ArraySlice<FinalizedBlock>) throws -> [ExecutionReport] {
     var transaction = LedgerTransaction()
     news = LedgerEventBuffer()
-    var edits: [TrieEdit] = []
     var reports: [ExecutionReport] = []
     var byteCount = 0
-    for final in blocks where contradiction == nil && byteCount < ExecutionState.bytesPerCommit {
+    for final in blocks
+    where contradiction == nil && byteCount < ExecutionState.bytesPerCommit && !unflushed.isFull {
       do {
         reports.append(
           try execute(
-            final.block, endsEpoch: final.endsEpoch, into: &transaction, &edits, &byteCount))
+            final.block, endsEpoch: final.endsEpoch, into: &transaction, &byteCount))
       } catch let found as Contradiction {
         contradiction = found
         break
@@ -134,7 +148,7 @@ struct ExecutionState {
       if let value = ExecutionState.boundaryValue(final) { transaction.values.append(value) }
     }
     guard !reports.isEmpty else { return [] }
-    try commit(&transaction, edits)
+    try commit(&transaction)
     snapshots?.committed(
       blocks.prefix(reports.count).map(\.block), ledger, database.reads, handovers, &candidates)
     return reports
@@ -160,63 +174,52 @@ struct ExecutionState {
     while ledger.height < height {
       var transaction = LedgerTransaction()
       news = LedgerEventBuffer()
-      var edits: [TrieEdit] = []
       var byteCount = 0
       for final in try database.reads.blocks(
         from: ledger.height + 1, count: UInt64(ExecutionState.blocksPerCommit))
-      where byteCount < ExecutionState.bytesPerCommit {
+      where byteCount < ExecutionState.bytesPerCommit && !unflushed.isFull {
         do {
           _ = try execute(
-            final.block, endsEpoch: boundaries.contains(final.height), into: &transaction, &edits,
+            final.block, endsEpoch: boundaries.contains(final.height), into: &transaction,
             &byteCount)
         } catch let lacking as BundleNotHeld {
           // A repair of the log gave it up. From peers the blocks come again, and it before them.
           throw LedgerDamage(finding: "\(lacking), and block \(final.height) depends on it")
         }
       }
-      guard !transaction.executed.isEmpty else {
+      guard !news.events.isEmpty else {
         throw ExecutionFailure("block \(ledger.height + 1) is not stored")
       }
       // The epochs are known, with the certificates of their handovers.
       transaction.epochs = []
-      try commit(&transaction, edits)
+      try commit(&transaction)
       snapshots?.logger.report(.advanced)
     }
+    try flush()
   }
 
   private mutating func execute(
     _ block: Block, endsEpoch: Bool, into transaction: inout LedgerTransaction,
-    _ edits: inout [TrieEdit], _ byteCount: inout Int
+    _ byteCount: inout Int
   ) throws -> ExecutionReport {
     let header = block.header
-    let bundles = try ledger.bundles(below: block.body).map { position in
-      guard let bundle = try lanes.bundle(at: position) else {
-        throw BundleNotHeld(position: position)
-      }
-      byteCount += bundle.header.bodyByteCount
-      return bundle
-    }
-    for question in ledger.questionsWanted(by: bundles) {
-      try ledger.wake(question, with: try database.reads.rows(of: question))
-    }
+    let prepared = try load(block.body)
+    let bundles = prepared.map(\.bundle)
+    byteCount += bundles.reduce(0) { $0 + $1.header.bodyByteCount }
     var changes = LedgerChanges()
     let executed: ExecutedBlock
     do throws(ExecutionError) {
       executed = try ledger.execute(
         BlockToExecute(
           epoch: header.epoch, height: header.height, timestamp: header.timestamp,
-          endsEpoch: endsEpoch, body: block.body, bundles: bundles), into: &changes)
+          endsEpoch: endsEpoch, body: block.body, prepared: prepared), into: &changes)
     } catch {
       throw try failure(error, at: header.height)
     }
     remember(executed, changes)
     news.add(executed)
-    transaction.rows += changes.rows
-    edits += changes.edits
-    transaction.executed.append(
-      ExecutedState(
-        height: executed.height, root: executed.root, rowsRoot: executed.rowsRoot,
-        lanesRoot: executed.lanesRoot))
+    unflushed.add(executed, changes)
+    certifiedHeight = header.executedHeight
     transaction.outcomes += ExecutionState.outcomes(executed, bundles)
     if let next = executed.nextValidators {
       let number = header.epoch + 1
@@ -229,6 +232,23 @@ struct ExecutionState {
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
       nextValidators: executed.nextValidators, rules: ledger.rules)
+  }
+
+  /// Returns the bundles of a block, and loads the evicted answers that they judge.
+  private mutating func load(_ body: BlockBody) throws -> [PreparedBundle] {
+    let bundles = try ledger.bundles(below: body).map { position in
+      guard
+        let found = try prepared.remove(at: position)
+          ?? lanes.bundle(at: position).map({ PreparedBundle($0) })
+      else { throw BundleNotHeld(position: position) }
+      return found
+    }
+    for question in ledger.questionsWanted(by: bundles.map(\.bundle)) {
+      let rows = try database.reads.rows(of: question)
+      unflushed.loadedCount += rows.count
+      try ledger.wake(question, with: rows)
+    }
+    return bundles
   }
 
   /// What is wrong, and what to do about it.
@@ -263,7 +283,7 @@ struct ExecutionState {
       codes[LanePosition(lane: bundle.header.lane, number: bundle.header.number)] = Array(
         repeating: 0, count: bundle.operations.count)
     }
-    for result in executed.results {
+    for result in executed.results where result.code != .accepted {
       codes[result.operation.bundle]?[result.operation.index] = UInt32(result.code.rawValue)
     }
     return bundles.map { bundle in
@@ -279,7 +299,7 @@ struct ExecutionState {
   /// time has passed.
   mutating func resume() throws {
     try handovers.update(from: database.reads)
-    var height = ledger.height
+    var height = history.first
     while height > 1, let executed = try database.reads.executed(at: height - 1),
       let block = try database.reads.block(at: height - 1)
     {
@@ -295,8 +315,8 @@ struct ExecutionState {
   private mutating func remember(_ executed: ExecutedBlock, _ changes: LedgerChanges) {
     guard !isHistoryTorn else { return }
     do {
-      try history.note(executed, changes, of: ledger) { [database] table, key in
-        try database.reads.row(table: table, key: key)
+      try history.note(executed, changes, of: ledger) { [database, unflushed] table, key in
+        try unflushed.row(table: table, key: key, over: database.reads)
       }
     } catch {
       // Proofs of earlier heights are given up, execution is not: it needs no stored row.
@@ -304,12 +324,34 @@ struct ExecutionState {
     }
   }
 
+  /// Makes blocks durable, and with them the buffered rows if these are due.
+  private mutating func commit(_ transaction: inout LedgerTransaction) throws {
+    let events = try news.complete(with: unflushed, database.reads)
+    unflushed.events += events
+    let isDue =
+      writesThrough || isShortOfRoom || unflushed.isFull || !transaction.epochs.isEmpty
+      || unflushed.dueNanoseconds ?? 0 <= SystemClock.nanoseconds
+      || snapshots?.isCandidate(ledger.height, candidates) ?? true
+    if isDue { return try flush(with: &transaction) }
+    try database.commit(transaction, durable: true)
+    try noteStored(transaction)
+  }
+
+  /// Commits the buffered rows, if there are any.
+  mutating func flush() throws {
+    var transaction = LedgerTransaction()
+    if unflushed.dueNanoseconds != nil { try flush(with: &transaction) }
+  }
+
   /// Makes durable what blocks led to, with what a start needs to know of the rows.
-  private mutating func commit(
-    _ transaction: inout LedgerTransaction, _ edits: [TrieEdit]
-  ) throws {
-    transaction.events = try news.complete(with: transaction.rows, edits, database.reads)
-    tree.complete(&transaction, edits, of: ledger.trie)
+  private mutating func flush(with transaction: inout LedgerTransaction) throws {
+    let (buffer, rules) = (exchange(&unflushed, with: UnflushedRows()), ledger.rules)
+    // A lone validator keeps texts twice, since no peer may have them after a repair of its log.
+    let abridges = snapshots != nil && ledger.validatorStatuses.count { $0.status == .active } > 1
+    transaction.rows =
+      abridges ? buffer.rows.map { LiveTables.abridged($0, under: rules) ?? $0 } : buffer.rows
+    (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
+    tree.complete(&transaction, buffer.edits, of: ledger.trie)
     transaction.values.append(LedgerReads.rowsWanted(ledger.wantedRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
     try noteStored(transaction)
@@ -317,12 +359,16 @@ struct ExecutionState {
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)
     if let moved { replaceTree(moved) }
     ledger.rest()
+    flushCount += 1
+    isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
     committedTree.update(ledger)
   }
 
   /// Takes up a file of the tree that was written, and hears of the next ones.
   mutating func takeUpTree(_ onWritten: @escaping @Sendable () -> Void) throws {
     tree.onWritten = onWritten
+    // The checkpointer knows only of committed edits.
+    try flush()
     guard let moved = try tree.takeUp(ledger.trie) else { return }
     replaceTree(moved)
     committedTree.update(ledger)
@@ -345,7 +391,7 @@ struct ExecutionState {
   /// that follow them by 64.
   private mutating func trimHistory() {
     var gathered = forgotten.take() ?? LedgerHistory.Forgotten()
-    history.trim(into: &gathered)
+    history.trim(certified: certifiedHeight, into: &gathered)
     // Every block writes a row, so that this bounds the heights, too.
     let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowWeight
     forgotten = consume gathered

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import BFTCore
 internal import ExecutionCore
 internal import LaneStorage
@@ -18,6 +19,8 @@ final class ExecutionWorker: Sendable {
     case look(@Sendable (borrowing ExecutionState) -> Void)
     /// A file of the tree over the rows was written.
     case takeUpTree
+    /// A reader waits for the buffered rows.
+    case flush
 
     fileprivate var isRead: Bool { if case .look = self { true } else { false } }
   }
@@ -31,6 +34,8 @@ final class ExecutionWorker: Sendable {
     case summary(FinalSummary)
     /// The earliest epoch whose end no quorum has confirmed, if there is one.
     case unconfirmed(EpochEnd?)
+    /// A snapshot waits for a header that certifies the root at this height.
+    case rootWanted(UInt64)
     /// The oldest snapshot that is served has this cut.
     case snapshotKept(Frontier)
     /// The log holds another version of a bundle than the final one; reads go on.
@@ -44,6 +49,19 @@ final class ExecutionWorker: Sendable {
   /// Reads that may wait; more are dropped, since peers ask again.
   static let readsMax = 256
 
+  /// The time after a read of buffered rows for which rows are committed with their blocks.
+  private static let writeThroughNanoseconds: UInt64 = 100_000_000
+
+  /// The readers' view of the write-behind buffer.
+  private struct Flushing {
+    var isPending = false
+    var waiters: [@Sendable () -> Void] = []
+    var writeThroughUntil: UInt64 = 0
+    var count: UInt64 = 0
+  }
+
+  let prepared: PreparedBundles
+  private let flushing = Mutex(Flushing())
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Mutex<ExecutionState>
 
@@ -53,12 +71,28 @@ final class ExecutionWorker: Sendable {
   init(
     _ state: sending ExecutionState, onDamage: @escaping @Sendable (StorageDamage) -> Void
   ) {
+    prepared = state.prepared
     self.state = Mutex(state)
     self.onDamage = onDamage
   }
 
   /// Queues a job; false after `stop`, and for a read when too many wait.
   func submit(_ job: Job) -> Bool { queue.submit(job, isEssential: !job.isRead) == .accepted }
+
+  /// The commits of rows so far.
+  var flushCount: UInt64 { flushing.withLock { $0.count } }
+
+  /// Calls `body`, on any thread, once the database has the rows of every reported block. The
+  /// caller bounds these waits.
+  func whenFlushed(_ body: @escaping @Sendable () -> Void) {
+    let waiting = flushing.withLock { flushing in
+      flushing.writeThroughUntil = SystemClock.nanoseconds + ExecutionWorker.writeThroughNanoseconds
+      if flushing.isPending { flushing.waiters.append(body) }
+      return flushing.waiters.count
+    }
+    if waiting == 0 { body() }
+    if waiting == 1 { _ = submit(.flush) }
+  }
 
   /// Waits until the queued jobs are done, but for blocks: the next start executes them, and they
   /// may take longer than a shutdown may.
@@ -75,18 +109,35 @@ final class ExecutionWorker: Sendable {
   }
 
   private func run(_ report: @Sendable (Report) -> Void) {
-    while let jobs = queue.nextBatch() {
-      do {
-        try state.withLock { state in
+    do {
+      var due: UInt64?
+      while let jobs = queue.nextBatch(
+        timeoutNanoseconds: due.map { $0 - min($0, SystemClock.nanoseconds) })
+      {
+        due = try state.withLock { state in
           for job in jobs { try perform(job, &state, report) }
+          if state.unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try state.flush() }
+          publishFlushing(state)
+          return state.unflushed.dueNanoseconds
         }
-      } catch {
-        if let damage = LedgerDamage(error) { return report(.damaged(damage)) }
-        // The swarm is then closed and its log repaired, instead of failing at it again.
-        if let damage = StorageDamage(error) { return onDamage(damage) }
-        return report(.failed("\(error)"))
       }
+      // Not after a failure, which may have left a block half executed.
+      try state.withLock { try $0.flush() }
+    } catch {
+      if let damage = LedgerDamage(error) { return report(.damaged(damage)) }
+      // The swarm is then closed and its log repaired, instead of failing at it again.
+      if let damage = StorageDamage(error) { return onDamage(damage) }
+      report(.failed("\(error)"))
     }
+  }
+
+  private func publishFlushing(_ state: borrowing ExecutionState) {
+    let (isPending, count) = (state.unflushed.dueNanoseconds != nil, state.flushCount)
+    let waiters = flushing.withLock { flushing in
+      (flushing.isPending, flushing.count) = (isPending, count)
+      return isPending ? [] : exchange(&flushing.waiters, with: [])
+    }
+    for waiter in waiters { waiter() }
   }
 
   private func perform(
@@ -98,10 +149,15 @@ final class ExecutionWorker: Sendable {
       while start < blocks.count, !queue.isClosed {
         let end = start + state.batch(blocks.count - start)
         guard state.contradiction == nil else { return }
+        state.writesThrough = flushing.withLock {
+          !$0.waiters.isEmpty || SystemClock.nanoseconds < $0.writeThroughUntil
+        }
         let executed = try state.execute(blocks[start..<end])
+        publishFlushing(state)
         // First, so that whoever hears that a write is final reads what it led to.
         if let summary = state.takeNewSummary() { report(.summary(summary)) }
         report(.executed(executed, events: state.news.events))
+        if let height = state.candidates.uncertified { report(.rootWanted(height)) }
         if executed.contains(where: { $0.nextValidators != nil }) {
           report(.unconfirmed(try state.unconfirmed()))
         }
@@ -112,9 +168,18 @@ final class ExecutionWorker: Sendable {
       try state.store(handover: certificate)
       report(.unconfirmed(try state.unconfirmed()))
     case .look(let body): body(state)
+    case .flush:
+      try state.flush()
+      publishFlushing(state)
     case .takeUpTree:
       try state.takeUpTree { [weak self] in _ = self?.submit(.takeUpTree) }
       if let summary = state.takeNewSummary() { report(.summary(summary)) }
     }
   }
+}
+
+extension ExecutionWorker: Measured {
+  static let metrics: Metrics<ExecutionWorker> = [
+    "swarmoracle_finality_row_commits_total": Metric("Commits of the ledger's rows.", \.flushCount)
+  ]
 }

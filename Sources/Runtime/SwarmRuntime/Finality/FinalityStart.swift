@@ -43,7 +43,8 @@ enum FinalityStart {
     let snapshots = SnapshotService(
       paths, ledgerDirectory: paths.ledger.own, chain: chain,
       interval: UInt64(setup.configuration.settings.limits.snapshotBlocks),
-      isFirstWanted: try setup.base != nil || storage.makeReader().hasBases, logger)
+      isFirstWanted: try setup.base != nil || storage.makeReader().hasBases, logger
+    ) { try storage.makeReader(cacheBytes: 8 << 20) }
     // A failed attempt must leave no thread that writes: the next one follows in this process.
     var isOpen = false
     defer { if !isOpen { snapshots.stop() } }
@@ -79,7 +80,7 @@ enum FinalityStart {
       journal: journal, gate: gate, executed: (state.ledger.height, state.ledger.root),
       reader: reader, snapshots: snapshots,
       scrubber: LedgerScrubber(
-        directory: paths.ledger.own, chain: chain, tree: state.committedTree,
+        directory: paths.ledger.own, chain: chain, tree: state.committedTree, snapshots: snapshots,
         isUnchecked: state.database.isUnchecked,
         roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
         logger: logger),

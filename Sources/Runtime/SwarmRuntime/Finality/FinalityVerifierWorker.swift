@@ -40,6 +40,9 @@ final class FinalityVerifierWorker: Sendable {
   /// Bytes that each peer has submitted since the thread last emptied the queue.
   private let byteCounts = Mutex<[PeerIndex: Int]>([:])
 
+  /// Own votes that the thread learns when it next wakes.
+  private let ownVotes = Mutex<[Vote]>([])
+
   init(chain: ChainID) {
     self.chain = chain
   }
@@ -54,6 +57,19 @@ final class FinalityVerifierWorker: Sendable {
   /// Lets pass what this node lacks of an earlier epoch, from now on.
   func lack(_ set: ValidatorSet, epoch: UInt64) {
     _ = worker.submit(.lack(set, epoch: epoch), isEssential: true)
+  }
+
+  /// Takes note of a message that this node sends.
+  func noteSent(_ message: FinalityMessage) {
+    let vote: Vote
+    if case .vote(let own) = message {
+      vote = own
+    } else if case .proposal(let proposal) = message {
+      vote = proposal.leaderVote
+    } else {
+      return
+    }
+    ownVotes.withLock { if $0.count < 16, $0.last != vote { $0.append(vote) } }
   }
 
   /// Hands over a frame without its tag; false when too much waits.
@@ -76,12 +92,15 @@ final class FinalityVerifierWorker: Sendable {
       var verifier = FinalityVerifier(chain: chain)
       while let jobs = worker.nextBatch() {
         byteCounts.withLock { $0.removeAll(keepingCapacity: true) }
+        for vote in ownVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
         for job in jobs {
           switch job {
           case .learn(let set, let epoch): verifier.learn(set, epoch: epoch)
           case .lack(let set, let epoch): verifier.lack(set, epoch: epoch)
           case .frame(let bytes, let peer):
-            inbox.post(.finality(Self.judge(bytes, from: peer, &verifier)))
+            for finding in Self.judge(bytes, from: peer, &verifier) {
+              inbox.post(.finality(finding))
+            }
           }
         }
       }
@@ -91,17 +110,19 @@ final class FinalityVerifierWorker: Sendable {
   /// Decodes and checks one frame.
   static func judge(
     _ bytes: [UInt8], from peer: PeerIndex, _ verifier: inout FinalityVerifier
-  ) -> Finding {
+  ) -> [Finding] {
     do throws(WireError) {
       guard bytes.count <= FinalityMessage.bytesMax else { throw .overLimit }
-      let message = try FinalityMessage(decoding: bytes)
-      if let verified = verifier.check(message) { return .message(verified, from: peer) }
-      if let epoch = message.statedEpoch, !verifier.knows(epoch: epoch) {
-        return .unknownEpoch(from: peer)
+      return verifier.screen(try FinalityMessage(decoding: bytes), from: peer).map {
+        message, peer in
+        if let verified = verifier.check(message) { return .message(verified, from: peer) }
+        if let epoch = message.statedEpoch, !verifier.knows(epoch: epoch) {
+          return .unknownEpoch(from: peer)
+        }
+        return .refused(from: peer, reason: "it is not signed by the validators")
       }
-      return .refused(from: peer, reason: "it is not signed by the validators")
     } catch {
-      return .refused(from: peer, reason: "\(error)")
+      return [.refused(from: peer, reason: "\(error)")]
     }
   }
 }

@@ -9,30 +9,20 @@ internal import SwarmState
 struct LedgerEventBuffer {
   /// Everything, in the order of execution.
   private(set) var events: [FinalEvent] = []
-  /// Rows with words that events are to say, by their places in the tree.
-  private var wanted: [(key: Digest, words: WordsWanted, event: Int)] = []
+  /// Rows with words that events are to say.
+  private var wanted: [(words: WordsWanted, event: Int)] = []
 
   mutating func add(_ block: ExecutedBlock) {
     for words in block.wordsWanted {
-      let key = Row.trieKey(table: words.table, words.key)
-      wanted.append((key, words, events.count + words.place))
+      wanted.append((words, events.count + words.place))
     }
     events += block.events
   }
 
-  /// Puts words into events, from the rows of the transaction or those before it; gives what is to
-  /// be stored. `edits` are those of the rows.
-  mutating func complete(
-    with rows: [Row], _ edits: [TrieEdit], _ reads: LedgerReads
-  ) throws -> [BlockEvents] {
-    precondition(rows.count == edits.count, "\(edits.count) edits of \(rows.count) rows")
-    var found: [Digest: Row] = [:]
-    if !wanted.isEmpty {
-      let keys = Set(wanted.map(\.key))
-      for (row, edit) in zip(rows, edits) where keys.contains(edit.key) { found[edit.key] = row }
-    }
-    for (key, words, event) in wanted {
-      guard let row = try found[key] ?? reads.row(table: words.table, key: words.key),
+  /// Puts words into events; gives what is to be stored.
+  mutating func complete(with rows: UnflushedRows, _ reads: LedgerReads) throws -> [BlockEvents] {
+    for (words, event) in wanted {
+      guard let row = try rows.row(table: words.table, key: words.key, over: reads),
         let said = try LiveTables.words(in: row)
       else { continue }
       events[event].say(said)

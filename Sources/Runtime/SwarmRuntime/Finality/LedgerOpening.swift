@@ -10,8 +10,6 @@ internal import Telemetry
 /// Opens a ledger, and restores what was executed on a thread of its own: a node has its live
 /// tables to restore meanwhile.
 struct LedgerOpening {
-  /// Rows that are read at once.
-  private static let rowsPerRead = 4_096
 
   private let chain: ChainID
   private let directory: String
@@ -102,10 +100,8 @@ struct LedgerOpening {
   /// Reads all rows, which lead to the tree over them.
   private static func whole(at moment: LedgerReadView, _ logger: Logger) throws -> Ledger {
     var restoring = StateRestoring(chain: moment.reads.chain)
-    var place = Int64.min
-    while let page = try moment.reads.storedRows(after: place, limit: rowsPerRead) {
-      for row in page.rows { try restoring.add(row) }
-      place = page.last
+    try moment.reads.forEachPage { rows in
+      for row in rows { try restoring.add(row) }
       logger.report(.advanced)
     }
     let ledger = try restoring.finish()

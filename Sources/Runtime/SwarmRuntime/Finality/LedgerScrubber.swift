@@ -22,15 +22,18 @@ final class LedgerScrubber: Sendable {
   private let directory: String
   private let chain: ChainID
   private let tree: CommittedTree
+  private let snapshots: SnapshotService
   private let logger: Logger
 
   /// Makes a scrubber that begins a round every so many nanoseconds, the first one at once when the
   /// ledger was opened unchecked.
   init(
-    directory: String, chain: ChainID, tree: CommittedTree, isUnchecked: Bool,
+    directory: String, chain: ChainID, tree: CommittedTree, snapshots: SnapshotService,
+    isUnchecked: Bool,
     roundNanoseconds: UInt64, logger: Logger
   ) {
     self.tree = tree
+    self.snapshots = snapshots
     schedule = Scrubber(
       firstNanoseconds: isUnchecked ? 0 : roundNanoseconds, intervalNanoseconds: roundNanoseconds)
     self.directory = directory
@@ -91,6 +94,7 @@ final class LedgerScrubber: Sendable {
       }
       guard round.pause(nanoseconds: LedgerScrubber.pauseNanoseconds) else { return nil }
     }
+    snapshots.scrub { round.pause(nanoseconds: LedgerScrubber.pauseNanoseconds) }
     if round.isRequested { logger.log(.info, "ledger scrub found no corruption") }
     return nil
   }

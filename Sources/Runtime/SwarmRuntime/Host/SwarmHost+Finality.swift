@@ -65,6 +65,7 @@ extension SwarmHost {
     // Like any message that is lost: what matters is said again. Until there is room the peer
     // counts as gone, so that nothing more is made for it.
     let bytes = [FinalityVerifierWorker.frameTag] + message.encoded
+    stores?.gate.noteSent(message)
     if !links.agree(bytes, with: peer) { step(.finality(.pathFull(peer))) }
   }
 
@@ -174,6 +175,7 @@ extension SwarmHost {
     case .unconfirmed(let end):
       if let end { stores?.gate.lack(end.validators, epoch: end.epoch) }
       step(.finality(.unconfirmed(end)))
+    case .rootWanted(let height): step(.finality(.wanted(.root(height: height))))
     case .snapshotKept(let cut): step(.snapshotKept(cut))
     case .contradicted(let found):
       step(.finality(.contradicted(found.position, after: found.after)))

@@ -1,3 +1,5 @@
+internal import GossipCore
+internal import Platform
 package import AgentService
 internal import BFTCore
 internal import Configuration
@@ -21,6 +23,8 @@ internal import Wire
 extension SwarmHost: LedgerBackend {
   /// Bytes of bodies beyond which a page of blocks ends.
   private static let pageBytesMax = 1 << 20
+  /// The longest wait of a proof for each of the two blocks that it may need.
+  private static let proofTimeout = TimeSpan.seconds(3)
 
   package var ledgerHead: LedgerHead {
     guard let engine = machine.finality?.engine else {
@@ -103,8 +107,10 @@ extension SwarmHost: LedgerBackend {
         Result<(events: [FinalEvent], through: UInt64, isWhole: Bool), ReadFault>
       ) -> Void
   ) {
-    readLedger(completion) { (reads) throws(LedgerError) in
-      try reads.finalEvents(after: height, limit: limit)
+    readFlushed(completion) { ledger, _ in
+      try ledger.snapshot { (reads) throws(LedgerError) in
+        try reads.finalEvents(after: height, limit: limit)
+      }
     }
   }
 
@@ -142,20 +148,34 @@ extension SwarmHost: LedgerBackend {
   package func finalRows(
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
-    readLedger(completion) { (reads) throws(LedgerError) in
-      let executed = try reads.executedTip()
-      var found: [[Row]] = []
-      for query in queries {
-        switch query {
-        case .row(let table, let key):
-          found.append(try reads.row(table: table, key: key).map { [$0] } ?? [])
-        case .rows(let table, let prefix, let limit, let after):
-          let rows = try reads.rows(table: table, after: prefix + after, limit: limit)
-          found.append(Array(rows.prefix { $0.values.starts(with: prefix) }))
-        }
+    readFlushed(completion) { ledger, texts in
+      let (executed, found) = try ledger.snapshot { (reads) throws(LedgerError) in
+        try (reads.executedTip(), reads.rows(for: queries))
+      }
+      let rows = try zip(queries, found).map { query, rows in
+        if case .row = query { try rows.map(texts.complete) } else { rows }
       }
       return FinalRows(
-        height: executed?.height ?? 0, executedRoot: executed?.root ?? .zero, rows: found)
+        height: executed?.height ?? 0, executedRoot: executed?.root ?? .zero, rows: rows)
+    }
+  }
+
+  /// Reads the ledger once it has the rows and events of every executed block.
+  private func readFlushed<Value: Sendable>(
+    _ completion: @escaping (Result<Value, ReadFault>) -> Void,
+    _ body: @escaping @Sendable (LedgerReader, Reader) throws -> Value
+  ) {
+    let busy = Result<Value, ReadFault>.failure(.busy(retryAfterSeconds: 1))
+    let wait = begin(.reading, late: busy, completion: completion)
+    let end: @Sendable (SwarmHost, Result<Value, ReadFault>) -> Void = {
+      $0.waits.end(wait, with: $1)
+    }
+    guard let stores else { return refuse(end) }
+    let (take, ledger, inbox) = (returning(end), stores.reader, stores.inbox)
+    stores.worker.whenFlushed { [storage = stores.storage] in
+      if storage.read({ try body(ledger, $0) }, completion: take) != .accepted {
+        inbox.call { end($0, busy) }
+      }
     }
   }
 
@@ -189,6 +209,20 @@ extension SwarmHost: LedgerBackend {
       loop.schedule(at: loop.now()) { completion(.success(.unknown)) }
       return
     }
+    prove(operation, links) { [unowned self] result in
+      switch result {
+      case .success(.notFinal), .success(.overtaken):
+        whenCertified([bundle]) { [unowned self] _ in prove(operation, links, completion) }
+      case .success, .failure: completion(result)
+      }
+    }
+  }
+
+  private func prove(
+    _ operation: OperationID, _ links: HandoverLinks,
+    _ completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
+  ) {
+    let bundle = operation.bundle
     look { state -> OperationSeal in
       guard
         let height = try state.database.reads.height(ofLane: bundle.lane, number: bundle.number)
@@ -217,19 +251,55 @@ extension SwarmHost: LedgerBackend {
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
     completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void
   ) {
-    look { state -> LedgerProofAnswer in
-      switch try state.seal(atLeast: 1, links) {
-      case .notFinal: return .notFinal
-      case .overtaken: return .overtaken
-      case .sealed(let seal):
-        guard let path = try state.rowPath(table: table, key: key, of: seal) else {
-          return .overtaken
+    // Another node may have confirmed a write that this one holds and has yet to execute.
+    let held = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
+    whenCertified(held.filter { end in ask { $0.gossip.fault(of: end.lane) == nil } }) {
+      [unowned self] height in
+      look { state -> LedgerProofAnswer in
+        switch try state.seal(atLeast: 1, links) {
+        case .notFinal: return .notFinal
+        case .overtaken: return .overtaken
+        case .sealed(let seal):
+          guard let path = try state.rowPath(table: table, key: key, of: seal) else {
+            return .overtaken
+          }
+          return try seal.roots.height >= height || state.isCurrent(path)
+            ? .proof(seal.proof(.row(path))) : .notFinal
         }
-        return .proof(seal.proof(.row(path)))
+      } completion: {
+        completion($0)
       }
-    } completion: {
-      completion($0)
     }
+  }
+
+  /// Demands that some bundles are executed, and then that a header certifies the resulting state.
+  /// Gives the height of that state once it does, or after a timeout.
+  private func whenCertified(_ bundles: [LanePosition], _ body: @escaping (UInt64) -> Void) {
+    let missing = bundles.filter { end in ask { $0.executed(end.lane) } < end.number }
+    demand(missing.map { .bundle($0) }) { machine in
+      for end in missing where machine.executed(end.lane) < end.number { return false }
+      return true
+    } then: { [unowned self] in
+      let height = ask { $0.finality?.changedHeight ?? 0 }
+      demand([.root(height: height)]) {
+        $0.finality?.certifiedHeight ?? 0 >= height
+      } then: {
+        body(height)
+      }
+    }
+  }
+
+  private func demand(
+    _ demands: [BlockDemand], until isMet: @escaping (borrowing SwarmMachine) -> Bool,
+    then body: @escaping () -> Void
+  ) {
+    guard isOpen, !ask(isMet), finalityHindrance == nil else { return body() }
+    for demand in demands { step(.finality(.wanted(demand))) }
+    wait(
+      for: .receipt, until: now + SwarmHost.proofTimeout,
+      found: { [weak self] in
+        self.map { !$0.isOpen || $0.ask(isMet) } ?? true ? () : nil
+      }, completion: { [weak self] _ in if self != nil { body() } })
   }
 
   /// What the thread that executes knows of an operation.

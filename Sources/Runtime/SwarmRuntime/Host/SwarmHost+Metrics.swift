@@ -62,6 +62,7 @@ extension SwarmHost: Measured {
     text.histogram(finality.delays)
     text.write(stores.journal.statistics)
     text.write(stores.snapshots)
+    text.write(stores.worker)
     text.write(stores.join)
     if let backup { text.write(backup) }
     if let memories {

@@ -67,6 +67,7 @@ extension SwarmHost {
         if case .failure(let error as AnswersMoved) = outcome { error } else { nil }
       let result = outcome.mapError { error -> ReadFault in
         switch error {
+        case is TextMissing: .busy(retryAfterSeconds: 1)
         case is HistoryNotHeld: .notHeld("\(error)")
         // open set: errors of everything that is read
         default: .failed("\(error)")

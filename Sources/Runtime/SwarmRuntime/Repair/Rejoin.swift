@@ -83,7 +83,11 @@ package enum Rejoin {
       if isAlone, try OwnSnapshot.offer(paths, setup) == false {
         book.scope = .all
       }
-      book.stage = .aside(SetAside(directory: setup.paths.root, files: [paths.lanesName]).mark)
+      // Opening may have set corrupt rows aside within the same second.
+      let files = [paths.swarm.own, paths.rows, paths.ledger.own].map {
+        String($0.dropFirst(paths.root.count + 1))
+      }
+      book.stage = .aside(SetAside(directory: paths.root, files: files).mark)
       try write(book, setup)
     }
     guard case .aside(let mark) = book.stage else { return false }

@@ -23,6 +23,9 @@ enum SwarmRepair {
       throw error
     } catch let damage as StorageDamage {
       throw damage
+    } catch let failure as StorageFailure {
+      // Buffered rows could not be committed, which storage reports itself.
+      throw failure
     } catch let moved as AnswersMoved {
       // Only the tables know whether that is damage.
       throw moved

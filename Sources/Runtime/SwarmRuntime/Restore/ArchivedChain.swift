@@ -22,6 +22,8 @@ private final class ArchivedBundles: BundleSource {
   var bundles: [LanePosition: SignedBundle] = [:]
 
   func bundle(at position: LanePosition) -> SignedBundle? { bundles[position] }
+
+  func complete(_ row: Row) -> Row { row }
 }
 
 /// Executes what is final of a chain: a snapshot, or the first validators, and the blocks that
@@ -234,11 +236,7 @@ struct ArchivedChain {
     let reader = try LedgerReadView(
       directory: paths.ledger.made, chain: chain, tables: Ledger.schemas)
     guard let reads = reader?.reads else { throw ArchiveUnusable("it contains no blocks") }
-    var place = Int64.min
-    while let page = try reads.storedRows(after: place, limit: 4_096) {
-      for row in page.rows { try body(row) }
-      place = page.last
-    }
+    try reads.forEachPage { for row in $0 { try body(row) } }
   }
 
   /// Removes the files.

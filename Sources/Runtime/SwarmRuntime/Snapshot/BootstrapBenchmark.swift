@@ -98,15 +98,16 @@ package struct BootstrapBenchmark {
     let reads = try tip(source)
     var handovers = HandoverHistory()
     try handovers.update(from: reads)
-    let height = moment.executed.height
+    let height = moment.height
     guard let proof = try SnapshotProof(height: height, in: reads, handovers, .epochs) else {
       throw SnapshotError("height \(height) is not certified")
     }
-    let manifest = try SnapshotExport.write(moment, proof, to: "\(directory)/snapshot")
+    try SnapshotExport.write(moment, proof, to: "\(directory)/snapshot", texts: nil)
+    let manifest = try StoredSnapshot("\(directory)/snapshot").manifest
     result.exportNanoseconds = clock - start
     result.rows = manifest.rowCount
     result.parts = manifest.parts.count
-    return moment.executed.root
+    return moment.view.executed.root
   }
 
   private func tip(_ source: BootstrapSource) throws -> LedgerReads {
@@ -174,10 +175,8 @@ package struct BootstrapBenchmark {
   private func fetch(
     _ source: BootstrapSource, to paths: SwarmPaths, _ result: inout Result
   ) throws -> (manifest: SnapshotManifest, parts: SnapshotFile) {
-    let served = try SnapshotFile(path: "\(directory)/snapshot/parts", isNew: false)
-    let bytes = try StoredFile.read(
-      "\(directory)/snapshot/manifest", limit: SnapshotLimits.manifestBytesMax)
-    let height = try SnapshotManifest(decoding: bytes).height
+    let served = try StoredSnapshot("\(directory)/snapshot")
+    let (bytes, height) = (served.manifestBytes, served.manifest.height)
     try Files.makeDirectory(paths.incoming)
     let parts = try SnapshotFile(path: "\(paths.incoming)/parts", isNew: true)
     var fetch = SnapshotFetch(
@@ -198,7 +197,7 @@ package struct BootstrapBenchmark {
           switch ask.request {
           case .offer: .offer(height: height)
           case .manifest: .manifest(bytes)
-          case .part(_, let index): served.part(Int(index)).map { .part($0) } ?? .nothing
+          case .part(_, let index): .part(try served.part(Int(index)))
           }
         events.append(.answered(ask.identifier, answer.encoded))
       }

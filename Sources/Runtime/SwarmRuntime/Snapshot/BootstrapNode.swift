@@ -16,7 +16,7 @@ internal import Telemetry
 final class BootstrapNode {
   private var gossip: Gossip
   private var tables = LiveTables()
-  private var state: ExecutionState
+  private(set) var state: ExecutionState
   private let storage: SwarmStorage
   private var effects = GossipEffects()
   private var sequence: UInt64 = 0

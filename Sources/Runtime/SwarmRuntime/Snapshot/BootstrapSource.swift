@@ -81,7 +81,7 @@ struct BootstrapSource {
   // MARK: Making it
 
   /// Makes everything; the ledger's last moment is that of the last block but one.
-  mutating func make() throws -> LedgerReadView {
+  mutating func make() throws -> SnapshotExport.Source {
     let node = try BootstrapNode(self, directory: directory)
     var heads = [LaneHead?](repeating: nil, count: 4)
     var time = HybridTime(milliseconds: BootstrapSource.start, counter: 0)
@@ -108,9 +108,10 @@ struct BootstrapSource {
       let moment = try LedgerReadView(
         directory: "\(directory)/ledger", chain: chain, tables: Ledger.schemas)
     else { throw SnapshotError("no block was made") }
+    let source = SnapshotExport.Source(moment, node.state.ledger)
     try node.execute([certified(after: parent, cut: [], executed: node.executed)])
     try node.flush()
-    return moment
+    return source
   }
 
   private func bundle(

@@ -35,20 +35,11 @@ enum OwnSnapshot {
   private static func copy(
     from own: String, to incoming: String, _ isRight: (SnapshotManifest) -> Bool
   ) throws {
-    let bytes = try StoredFile.read(
-      "\(own)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
-    let manifest = try SnapshotManifest(decoding: bytes)
-    guard isRight(manifest) else { throw SnapshotError("its manifest is not certified") }
-    let parts = try SnapshotFile(path: "\(own)/\(SwarmPaths.partsName)", isNew: false)
+    let stored = try StoredSnapshot(own)
+    guard isRight(stored.manifest) else { throw SnapshotError("its manifest is not certified") }
     try Files.makeDirectory(incoming)
     let copy = try SnapshotFile(path: "\(incoming)/\(SwarmPaths.partsName)", isNew: true)
-    let form = SnapshotRows(Ledger.schemas)
-    for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
-      guard let part = parts.part(index), manifest.rows(part, of: index, form) != nil else {
-        throw SnapshotError("part \(index) is missing or corrupt")
-      }
-      try copy.append(index, part)
-    }
-    try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: bytes)
+    for index in stored.indexes { try copy.append(index, stored.part(index)) }
+    try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: stored.manifestBytes)
   }
 }

@@ -1,3 +1,6 @@
+internal import SwarmState
+internal import ExecutionCore
+internal import LaneStorage
 internal import Journal
 internal import Platform
 internal import LedgerStorage
@@ -93,72 +96,70 @@ enum SnapshotExport {
   /// Nobody wants the snapshot any more.
   struct GivenUp: Error {}
 
-  /// Where one row stands, and where it belongs.
-  private struct Place {
-    let key: Digest
-    let row: Int64
+  /// The state at one commit.
+  struct Source {
+    let view: LedgerReadView
+    let tree: SparseMerkleTrie
+    let rowCount: Int
+
+    init(_ view: LedgerReadView, _ ledger: borrowing Ledger) {
+      precondition(
+        view.executed.rowsRoot == ledger.rowsRoot,
+        "the rows of height \(ledger.height) are not committed")
+      (self.view, tree, rowCount) = (view, ledger.trie, ledger.rowCount)
+    }
+
+    var height: UInt64 { view.executed.height }
   }
 
-  /// Writes the parts and then the manifest into a directory, which is made. Takes about 40 bytes
-  /// of memory for each row.
+  /// Writes a layer and then the manifest into a directory, which is made. The layer has the rows
+  /// that changed since an `earlier` snapshot, or all; returns their number. `texts` completes
+  /// abridged rows.
   ///
-  /// It computes every hash anew, so what a damaged disk gives is refused here, and not by those
-  /// who would take this node for a liar: `LedgerDamage` is thrown.
-  /// On the way it asks whether it `isGivenUp`, and then throws `GivenUp`.
-  static func write(
-    _ moment: LedgerReadView, _ proof: SnapshotProof, to directory: String,
-    unless isGivenUp: () -> Bool = { false }
-  ) throws -> SnapshotManifest {
-    let form = SnapshotRows(moment.reads.tables)
-    var places: [Place] = []
-    var cut = SnapshotCut()
-    try moment.forEachRow { row, bytes in
-      if isGivenUp() { throw GivenUp() }
-      let key = try sound("row \(row)") { () throws(WireError) in try form.key(of: bytes) }
-      cut.add(key, byteCount: bytes.count)
-      places.append(Place(key: key, row: row))
-    }
-    places.sort { $0.key < $1.key }
+  /// Throws `LedgerDamage` if the rows are not those of the tree, and `GivenUp` once it
+  /// `isGivenUp`.
+  @discardableResult static func write(
+    _ source: Source, _ proof: SnapshotProof, to directory: String,
+    after earlier: StoredSnapshot? = nil, texts: Reader?, unless isGivenUp: () -> Bool = { false }
+  ) throws -> Int {
     try Files.makeDirectory(directory)
-    let file = try SnapshotFile(path: "\(directory)/\(SwarmPaths.partsName)", isNew: true)
-    let depth = cut.depth
-    var parts: [SnapshotManifest.Part] = []
-    var next = 0
-    for index in 0..<(1 << depth) {
+    var layer = try SnapshotLayerWriter(in: directory, after: earlier?.layers)
+    try source.view.reads.forEachPage(changedAfter: earlier?.manifest.height) { rows in
       if isGivenUp() { throw GivenUp() }
-      var rows: [[UInt8]] = []
-      while next < places.count, places[next].key.leadingBits(depth) == index {
-        rows.append(try moment.row(at: places[next].row))
-        next += 1
+      for row in try texts?.complete(rows, of: LiveTables.answerSchema) ?? rows {
+        try layer.add(texts?.complete(row) ?? row, at: Ledger.trieKey(of: row))
       }
-      let part = try sound("part \(index)") { () throws(WireError) in
-        try form.part(of: rows, index: index, depth: depth)
-      }
-      parts.append(.init(rowCount: UInt64(rows.count), hash: part.hash))
-      if !rows.isEmpty { try file.append(index, SnapshotRows.encode(rows)) }
     }
-    try file.sync()
-    let manifest = SnapshotManifest(
-      block: proof.block, lanesRoot: moment.executed.lanesRoot, links: proof.links,
-      certificate: proof.certificate, epochs: proof.epochs, form: proof.form,
-      parts: parts)
-    guard manifest.rowsRoot == moment.executed.rowsRoot, manifest.height == moment.executed.height
-    else {
-      throw LedgerDamage(finding: "the rows of height \(manifest.height) do not match their root")
-    }
-    try StoredFile.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
-    return manifest
-  }
-
-  /// What `body` makes of rows that this node has stored itself: they are damaged when it fails.
-  private static func sound<Result>(
-    _ place: @autoclosure () -> String, _ body: () throws(WireError) -> Result
-  ) throws(LedgerDamage) -> Result {
+    var cut = SnapshotCut()
+    var counts = [UInt64](repeating: 0, count: 1 << SnapshotLimits.depthMax)
+    let mismatch = LedgerDamage(
+      finding: "the rows of height \(source.height) do not match their root")
     do {
-      return try body()
-    } catch {
-      throw LedgerDamage(finding: "\(place()) cannot be read: \(error)")
+      try layer.finish(as: source.tree, count: source.rowCount) { key, byteCount in
+        if isGivenUp() { throw GivenUp() }
+        cut.add(key, byteCount: byteCount)
+        counts[key.leadingBits(SnapshotLimits.depthMax)] += 1
+      }
+    } catch is SnapshotLayerWriter.Mismatch {
+      // The leaves were read unchecked, so the tree's file may be at fault.
+      try source.tree.checkFile()
+      throw mismatch
     }
+    let depth = cut.depth
+    let width = counts.count >> depth
+    let parts = try (0..<1 << depth).map { index in
+      SnapshotManifest.Part(
+        rowCount: counts[(index * width)...].prefix(width).reduce(0, +),
+        hash: try source.tree.hash(under: index, depth: depth))
+    }
+    let manifest = SnapshotManifest(
+      block: proof.block, lanesRoot: source.view.executed.lanesRoot, links: proof.links,
+      certificate: proof.certificate, epochs: proof.epochs, form: proof.form, parts: parts)
+    guard manifest.rowsRoot == source.tree.root, manifest.height == source.height,
+      earlier != nil || layer.rowCount == source.rowCount
+    else { throw mismatch }
+    try StoredFile.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
+    return layer.rowCount
   }
 
   /// Removes a snapshot; the manifest first, so that none stands without its parts.

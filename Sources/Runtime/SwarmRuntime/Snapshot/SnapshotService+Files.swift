@@ -11,8 +11,8 @@ extension SnapshotService {
   // MARK: Writing, on a thread of its own
 
   /// Writes a snapshot and serves it; one that fails leaves nothing behind.
-  func write(_ moment: LedgerReadView, _ proof: SnapshotProof) {
-    let height = moment.executed.height
+  func write(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) {
+    let height = moment.height
     do {
       let manifest = try export(moment, proof)
       trim()
@@ -33,25 +33,46 @@ extension SnapshotService {
   }
 
   /// Makes the files and serves them; or removes what there is of them.
-  private func export(_ moment: LedgerReadView, _ proof: SnapshotProof) throws -> SnapshotManifest {
-    let height = moment.executed.height
+  private func export(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) throws
+    -> SnapshotManifest
+  {
+    let height = moment.height
     do {
       try Files.makeDirectory(paths.served)
-      let manifest = try SnapshotExport.write(moment, proof, to: paths.served(height)) {
-        isStopping.load(ordering: .relaxed)
-      }
+      let rowCount = try writeFiles(moment, proof)
       var served = try read(height)
-      served.cut = try moment.reads.cut(at: height)
+      served.cut = try moment.view.reads.cut(at: height)
       state.withLock { state in
         state.served.append(served)
-        state.statistics.noteWritten()
+        state.statistics.noteWritten(rows: rowCount)
+        if served.files.layers.count == 1 { state.isCorrupt = false }
       }
-      return manifest
+      return served.files.manifest
     } catch {
       // What cannot be removed now is when the next one is written.
       try? SnapshotExport.remove(paths.served(height))
       throw error
     }
+  }
+
+  /// Writes a delta on the newest snapshot if that works, and else a base.
+  private func writeFiles(_ moment: SnapshotExport.Source, _ proof: SnapshotProof) throws -> Int {
+    let (directory, texts) = (paths.served(moment.height), try openTexts())
+    func write(after earlier: StoredSnapshot?) throws -> Int {
+      try SnapshotExport.remove(directory)
+      return try SnapshotExport.write(moment, proof, to: directory, after: earlier, texts: texts) {
+        isStopping.load(ordering: .relaxed)
+      }
+    }
+    if let earlier = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }),
+      earlier.layers.takesDelta
+    {
+      do { return try write(after: earlier) } catch  where !(error is SnapshotExport.GivenUp) {
+        logger.log(
+          .warning, "cannot extend the last snapshot; writing a full one", ["reason": "\(error)"])
+      }
+    }
+    return try write(after: nil)
   }
 
   /// Serves no more than the newest ones, and removes all others.
@@ -87,15 +108,11 @@ extension SnapshotService {
 
   /// Opens a snapshot that was written.
   func read(_ height: UInt64) throws -> Served {
-    let bytes = try StoredFile.read(
-      "\(paths.served(height))/\(SwarmPaths.manifestName)",
-      limit: SnapshotLimits.manifestBytesMax)
-    guard try SnapshotManifest(decoding: bytes).height == height else {
+    let files = try StoredSnapshot(paths.served(height))
+    guard files.manifest.height == height else {
       throw SnapshotError("its manifest is for another height")
     }
-    let parts = try SnapshotFile(
-      path: "\(paths.served(height))/\(SwarmPaths.partsName)", isNew: false)
-    return Served(height: height, manifest: bytes, parts: parts)
+    return Served(height: height, files: files)
   }
 
   // MARK: Serving, on any thread
@@ -108,19 +125,36 @@ extension SnapshotService {
 
   /// Answers a request.
   func answer(_ request: SnapshotRequest) -> SnapshotAnswer {
-    state.withLock { state in
-      func served(_ height: UInt64) -> Served? { state.served.first { $0.height == height } }
-      let answer: SnapshotAnswer
+    func served(_ height: UInt64) -> StoredSnapshot? {
+      state.withLock { $0.served.first { $0.height == height }?.files }
+    }
+    let answer: SnapshotAnswer? =
       switch request {
-      case .offer:
-        answer = state.served.last.map { .offer(height: $0.height) } ?? .nothing
-      case .manifest(let height):
-        answer = served(height).map { .manifest($0.manifest) } ?? .nothing
+      case .offer: newest.map { .offer(height: $0) }
+      case .manifest(let height): served(height).map { .manifest($0.manifestBytes) }
       case .part(let height, let index):
-        answer = served(height)?.parts.part(Int(index)).map { .part($0) } ?? .nothing
+        served(height).flatMap { part(Int(index), of: $0) }.map { .part($0) }
       }
-      state.statistics.note(answer)
-      return answer
+    state.withLock { $0.statistics.note(answer ?? .nothing) }
+    return answer ?? .nothing
+  }
+
+  /// Reads the newest snapshot part by part while it may `proceed`, since later ones inherit its
+  /// files.
+  func scrub(while proceed: () -> Bool) {
+    guard let files = state.withLock({ $0.served.last?.files }) else { return }
+    for index in files.indexes { guard part(index, of: files) != nil, proceed() else { return } }
+  }
+
+  private func part(_ index: Int, of files: StoredSnapshot) -> [UInt8]? {
+    guard files.has(part: index) else { return nil }
+    do { return try files.part(index) } catch {
+      if !state.withLock({ exchange(&$0.isCorrupt, with: true) }) {
+        logger.log(
+          .warning, "a snapshot is corrupt; the next one replaces it",
+          ["height": "\(files.manifest.height)", "reason": "\(error)"])
+      }
+      return nil
     }
   }
 }

@@ -1,3 +1,4 @@
+internal import LaneStorage
 internal import ExecutionCore
 internal import LedgerStorage
 internal import Platform
@@ -27,9 +28,9 @@ final class SnapshotService: Sendable {
   ///
   /// Safe: the first hands it over and forgets it; the second takes it once.
   private final class Handover: @unchecked Sendable {
-    var moment: LedgerReadView?
+    var moment: SnapshotExport.Source?
 
-    init(_ moment: LedgerReadView) {
+    init(_ moment: SnapshotExport.Source) {
       self.moment = moment
     }
   }
@@ -37,8 +38,7 @@ final class SnapshotService: Sendable {
   /// A snapshot that is served.
   struct Served {
     let height: UInt64
-    let manifest: [UInt8]
-    let parts: SnapshotFile
+    let files: StoredSnapshot
     /// How far every lane was below its block's cut; nothing while that is not known.
     var cut = Frontier()
   }
@@ -54,6 +54,8 @@ final class SnapshotService: Sendable {
     var isWriting = false
     /// Whether one that was due was not made: the next multiple is due then.
     var hasFailed = false
+    /// Whether a served part was corrupt: the next snapshot is then due, and shares no file.
+    var isCorrupt = false
     var thread: WorkerThread?
     var statistics = SnapshotStatistics()
   }
@@ -66,13 +68,16 @@ final class SnapshotService: Sendable {
   /// Whether a first one is not to wait for the interval.
   private let isFirstWanted: Bool
   let logger: Logger
+  /// Opens the live rows, which have the texts of answers.
+  let openTexts: @Sendable () throws -> Reader
   let state = Mutex(State())
   let isStopping = Atomic(false)
 
   /// Takes over what an earlier run has written; what cannot be read of it is not served.
   init(
     _ paths: SwarmPaths, ledgerDirectory: String, chain: ChainID, interval: UInt64,
-    isFirstWanted: Bool = false, _ logger: Logger
+    isFirstWanted: Bool = false, _ logger: Logger,
+    openTexts: @escaping @Sendable () throws -> Reader
   ) {
     precondition(
       interval >= 2 * SnapshotService.candidatesMax, "a snapshot at every \(interval) blocks")
@@ -82,6 +87,7 @@ final class SnapshotService: Sendable {
     self.ledgerDirectory = ledgerDirectory
     self.chain = chain
     self.logger = logger
+    self.openTexts = openTexts
     let whole = paths.heightsServed
     // A node that was killed leaves what it had of the next one.
     clear { !whole.contains($0) }
@@ -100,12 +106,20 @@ final class SnapshotService: Sendable {
 
   /// The moments that may become the next snapshot.
   struct Candidates {
-    fileprivate var moments: [LedgerReadView] = []
+    fileprivate var moments: [SnapshotExport.Source] = []
     /// The candidate that a header vouches for.
-    fileprivate var chosen: LedgerReadView?
+    fileprivate var chosen: SnapshotExport.Source?
     /// The height below which the next moments may become one.
     fileprivate var end: UInt64 = 0
     fileprivate var rhythm = SnapshotRhythm()
+
+    /// The height whose root a snapshot waits to have certified.
+    var uncertified: UInt64? { moments.first?.height }
+  }
+
+  /// Whether the state at a height may become a snapshot, so that its rows must be committed.
+  func isCandidate(_ height: UInt64, _ candidates: Candidates) -> Bool {
+    height.isMultiple(of: interval) || height < candidates.end || isFirstMissing
   }
 
   /// How many of the blocks after a height may be committed at once.
@@ -141,7 +155,9 @@ final class SnapshotService: Sendable {
         guard height < candidates.end else { continue }
         let moment = try LedgerReadView(
           directory: ledgerDirectory, chain: chain, tables: Ledger.schemas)
-        if let moment, moment.executed.height == height { candidates.moments.append(moment) }
+        if let moment, moment.executed.height == height {
+          candidates.moments.append(.init(moment, ledger))
+        }
       }
       let form: HandoverLinks = ledger.rules > ProtocolVersion.released ? .changes : .epochs
       try write(reads, handovers, form, &candidates)
@@ -158,7 +174,7 @@ final class SnapshotService: Sendable {
     guard candidates.chosen == nil, !isWriting, height > newest ?? 0 else { return }
     let hasFailed = state.withLock { state -> Bool in
       defer { state.hasFailed = false }
-      return state.hasFailed
+      return state.hasFailed || state.isCorrupt
     }
     // What is held still was not vouched for either.
     if hasFailed || !candidates.moments.isEmpty { candidates.rhythm = SnapshotRhythm() }
@@ -180,12 +196,12 @@ final class SnapshotService: Sendable {
   /// Headers lag behind execution by no more than what may stand between a state and its proof.
   private func isOver(_ height: UInt64, _ candidates: Candidates) -> Bool {
     guard let last = candidates.moments.last else { return false }
-    return height > last.executed.height + UInt64(SnapshotLimits.linksMax)
+    return height > last.height + UInt64(SnapshotLimits.linksMax)
   }
 
   private func vouch(_ header: BlockHeader, _ candidates: inout Candidates) throws {
     guard
-      let moment = candidates.moments.first(where: { $0.executed.height == header.executedHeight })
+      let moment = candidates.moments.first(where: { $0.height == header.executedHeight })
     else { return }
     candidates.moments = []
     candidates.end = 0
@@ -198,7 +214,7 @@ final class SnapshotService: Sendable {
     _ candidates: inout Candidates
   ) throws {
     guard let moment = candidates.chosen else { return }
-    let height = moment.executed.height
+    let height = moment.height
     guard let proof = try SnapshotProof(height: height, in: reads, handovers, form) else {
       let tip = try reads.tip()?.height ?? height
       if tip > height + UInt64(SnapshotLimits.linksMax) {
@@ -235,6 +251,8 @@ extension SnapshotService: Measured {
       "Whether a snapshot is being written: 1 or 0."
     ) { $0.isWriting ? 1 : 0 },
     "swarmoracle_snapshots_written_total": Metric("Snapshots written.", \.statistics.written),
+    "swarmoracle_snapshot_rows_written_total": Metric(
+      "Rows written to snapshots.", \.statistics.rowsWritten),
     "swarmoracle_snapshots_failed_total": Metric(
       "Snapshots that could not be created or written.", \.statistics.failures),
     "swarmoracle_snapshot_manifests_served_total": Metric(

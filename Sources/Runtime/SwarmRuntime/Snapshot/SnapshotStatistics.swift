@@ -4,6 +4,8 @@ internal import SnapshotCore
 struct SnapshotStatistics: Hashable, Sendable {
   /// Snapshots that were written.
   private(set) var written: UInt64 = 0
+  /// The rows in their new layers.
+  private(set) var rowsWritten: UInt64 = 0
   /// Snapshots that should have been written and were not.
   private(set) var failures: UInt64 = 0
   /// Why the last one was not written; `nil` when it was.
@@ -18,7 +20,9 @@ struct SnapshotStatistics: Hashable, Sendable {
   private(set) var nothings: UInt64 = 0
 
   /// Counts a snapshot that was written.
-  mutating func noteWritten() {
+  mutating func noteWritten(rows: Int) {
+    rowsWritten += UInt64(rows)
+
     written += 1
     lastFailure = nil
   }

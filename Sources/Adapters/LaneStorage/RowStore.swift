@@ -1,0 +1,146 @@
+internal import Database
+internal import Platform
+internal import Records
+internal import Synchronization
+
+/// The write-behind buffer of `state.db`.
+///
+/// Rows are committed by a thread of their own within the limits of `WriteBehind`, or earlier by a
+/// reader that needs them. So no acknowledgement waits for them, and every read still sees all
+/// acknowledged steps.
+final class RowStore: Sendable {
+  private struct Buffer {
+    var steps: [StateWriter.Step] = []
+    var rowCount = 0
+    var byteCount = 0
+    /// The steps that were committed before these.
+    var storedCount = 0
+    var isTimerSet = false
+    var isShortOfRoom: Bool
+    var commits: UInt64 = 0
+    var failure: StorageFailure?
+    var onFailure: (@Sendable (StorageFailure) -> Void)?
+  }
+
+  private enum Signal { case startTimer, flush }
+
+  let checkpointer: Checkpointer
+  private let options: StorageOptions
+  private let writer: Mutex<StateWriter?>
+  private let buffer: Mutex<Buffer>
+  private let worker = Worker<Signal>(jobsMax: 2)
+
+  init(_ writer: sending StateWriter, in directory: String, _ options: StorageOptions)
+    throws(SQLiteError)
+  {
+    self.options = options
+    self.writer = Mutex(writer)
+    buffer = Mutex(Buffer(isShortOfRoom: WriteBehind.isShortOfRoom(directory)))
+    checkpointer = try Checkpointer(
+      DatabaseFile.state.file(in: directory), pagesMax: options.checkpointPages)
+  }
+
+  /// The number of transactions so far.
+  var commits: UInt64 { buffer.withLock { $0.commits } }
+
+  /// Starts the thread; the owner must call `stop`.
+  func start(onFailure: @escaping @Sendable (StorageFailure) -> Void) {
+    buffer.withLock { $0.onFailure = onFailure }
+    worker.start { [self] worker in
+      while var signals = worker.nextBatch() {
+        let start = SystemClock.nanoseconds
+        while !signals.contains(.flush) {
+          let (due, now) = (
+            start + options.rowDelayNanoseconds(buffer.withLock { $0.rowCount }),
+            SystemClock.nanoseconds
+          )
+          guard now < due else { break }
+          guard let next = worker.nextBatch(timeoutNanoseconds: due - now) else { return }
+          signals = next
+        }
+        buffer.withLock { $0.isTimerSet = false }
+        // `onFailure` has been told.
+        try? flush()
+      }
+    }
+  }
+
+  /// Ends the threads; buffered rows stay uncommitted.
+  func stop() {
+    worker.cancel()
+    checkpointer.stop()
+    buffer.withLock { $0.onFailure = nil }
+  }
+
+  /// Closes the connection.
+  func release() { writer.withLock { $0 = nil } }
+
+  /// Buffers a step whose bundles are durable (S1). Blocks if the thread has fallen behind.
+  func add(_ step: StateWriter.Step) throws(StorageFailure) {
+    let isPrompt =
+      options.reserve?.isReleased == true
+      || step.rows.contains { options.promptTables.contains($0.table) }
+    let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
+      let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
+      buffer.steps.append(step)
+      buffer.rowCount += step.rows.count
+      buffer.byteCount += step.byteCount
+      if isPrompt || buffer.isShortOfRoom
+        || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
+      {
+        return (true, nil)
+      }
+      if !wasFull, WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount) {
+        return (false, .flush)
+      }
+      return (false, exchange(&buffer.isTimerSet, with: true) ? nil : .startTimer)
+    }
+    if isBlocking { try flush() }
+    // A full queue leads to a flush as well.
+    if let signal { _ = worker.submit(signal) }
+  }
+
+  /// Commits every step that was added before the call, on any thread.
+  func flush() throws(StorageFailure) {
+    guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.storedCount + $0.steps.count })
+    else { return }
+    do throws(StorageFailure) {
+      try options.reserve.whenRoom({ $0.underlying?.isDiskFull == true }) {
+        () throws(StorageFailure) in
+        try withWriter { (writer) throws(SQLiteError) in try commit(through: target, &writer) }
+      }
+    } catch {
+      buffer.withLock { $0.onFailure }?(error)
+      throw error
+    }
+  }
+
+  /// Runs `body` on the connection. Nothing runs after a failure other than a full disk.
+  func withWriter(_ body: (inout StateWriter) throws(SQLiteError) -> Void) throws(StorageFailure) {
+    try writer.withLock { (slot) throws(StorageFailure) in
+      if let failure = buffer.withLock({ $0.failure }) { throw failure }
+      guard var writer = slot else { throw StorageFailure(.closed) }
+      defer { slot = writer }
+      do throws(SQLiteError) { try body(&writer) } catch {
+        let failure = StorageFailure(.state, error)
+        if !error.isDiskFull { buffer.withLock { $0.failure = failure } }
+        throw failure
+      }
+    }
+  }
+
+  private func commit(through target: Int, _ writer: inout StateWriter) throws(SQLiteError) {
+    guard let steps = buffer.withLock({ $0.storedCount < target ? $0.steps : nil }) else { return }
+    try writer.commit(steps)
+    let isShortOfRoom = WriteBehind.isShortOfRoom(writer.connection.path)
+    buffer.withLock { buffer in
+      buffer.steps.removeFirst(steps.count)
+      buffer.storedCount += steps.count
+      buffer.rowCount -= steps.reduce(0) { $0 + $1.rows.count }
+      buffer.byteCount -= steps.reduce(0) { $0 + $1.byteCount }
+      buffer.isShortOfRoom = isShortOfRoom
+      buffer.commits += 1
+    }
+    _ = try checkpointer.advance(writer.connection)
+  }
+}

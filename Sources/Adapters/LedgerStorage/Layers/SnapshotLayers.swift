@@ -1,0 +1,150 @@
+package import Primitives
+package import Merkle
+package import Records
+package import Wire
+package import Platform
+
+/// The rows of a snapshot as a base and deltas, one immutable file each, which successive snapshots
+/// share through hard links. Of each key the last run counts.
+///
+/// Record 0 of a layer is the size of the rows that count, with their entries; `SnapshotRun`s
+/// follow.
+package struct SnapshotLayers: Sendable {
+  private static let namePrefix = "layer."
+  private static let layersMax = 64
+
+  let directory: String
+  private(set) var files: [SnapshotFile] = []
+  private(set) var runs: [SnapshotRun] = []
+
+  /// Opens the layers in a snapshot's directory, of which there may be none.
+  package init(reading directory: String) throws(IOError) {
+    self.directory = directory
+    while Files.exists(path(files.count)) {
+      let file = try SnapshotFile(reading: path(files.count))
+      files.append(file)
+      runs += stride(from: 1, to: file.indexes.count, by: SnapshotRun.recordCount).map {
+        SnapshotRun(file: file, first: $0)
+      }
+    }
+  }
+
+  /// The number of layers.
+  package var count: Int { files.count }
+
+  /// Whether another delta is better than a new base: less than half of the files is obsolete.
+  package var takesDelta: Bool {
+    guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8
+    else { return false }
+    return files.reduce(0) { $0 + $1.byteCount } / 2
+      <= size.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+  }
+
+  /// The rows whose trie keys begin with the `depth` bits of `prefix`, in order and unchecked.
+  package func rows(under prefix: Int, depth: Int) throws(WireError) -> [[UInt8]] {
+    var newest: [Digest: [UInt8]] = [:]
+    for run in runs {
+      let entries = try run.entries(under: prefix, depth: depth)
+      for (entry, row) in zip(entries, try run.rows(of: entries)) {
+        newest[entry.key] = row.isEmpty ? nil : row
+      }
+    }
+    return newest.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  func path(_ layer: Int) -> String { "\(directory)/\(SnapshotLayers.namePrefix)\(layer)" }
+}
+
+/// Writes the next layer of a snapshot, with one run in memory at a time.
+package struct SnapshotLayerWriter {
+  /// The finding that the layers lack a row of the trie, or have another version of it.
+  package struct Mismatch: Error {}
+
+  private static let runBytes = 8 << 20
+
+  private let file: SnapshotFile
+  private var runs: [SnapshotRun]
+  private var nextRecord = 1
+  private var pending: [(key: Digest, row: Row?)] = []
+  private var pendingBytes = 0
+  /// The rows that were added.
+  package private(set) var rowCount = 0
+
+  /// Begins in an empty directory: a delta on the layers of an `earlier` snapshot, or a base.
+  package init(in directory: String, after earlier: SnapshotLayers?) throws(IOError) {
+    let own = try SnapshotLayers(reading: directory)
+    if let earlier {
+      for layer in 0..<earlier.count { try Files.link(earlier.path(layer), to: own.path(layer)) }
+    }
+    file = try SnapshotFile(path: own.path(earlier?.count ?? 0), isNew: true)
+    runs = earlier?.runs ?? []
+  }
+
+  /// Adds a whole row under its trie key.
+  package mutating func add(_ row: Row, at key: Digest) throws(IOError) {
+    precondition(!row.isAbridged, "a snapshot takes whole rows")
+    pending.append((key, row))
+    rowCount += 1
+    pendingBytes += row.memoryByteCount
+    if pendingBytes >= SnapshotLayerWriter.runBytes { try endRun() }
+  }
+
+  /// Compares the entries of all layers with a trie of `count` leaves, records the removal of those
+  /// that it lacks, and syncs. `visit` gets each key and the size of its row.
+  package mutating func finish(
+    as tree: SparseMerkleTrie, count: Int, visit: (Digest, Int) throws -> Void
+  ) throws {
+    try endRun()
+    let depth = min(SnapshotRun.depth, Int.bitWidth - (count / 16_384).leadingZeroBitCount)
+    var byteCount = 0
+    for prefix in 0..<1 << depth {
+      let leaves = try tree.leaves(under: prefix, depth: depth)
+      var sizes = [Int](repeating: 0, count: leaves.count)
+      var removed = Set<Digest>()
+      for run in runs {
+        var index = 0
+        for entry in try run.entries(under: prefix, depth: depth) {
+          index = SnapshotLayerWriter.position(of: entry.key, in: leaves, from: index)
+          if index < leaves.count, leaves[index].key == entry.key {
+            sizes[index] = leaves[index].value.words.0 == entry.mark ? entry.bytes.count : 0
+          } else if entry.bytes.isEmpty {
+            removed.remove(entry.key)
+          } else {
+            removed.insert(entry.key)
+          }
+        }
+      }
+      guard !sizes.contains(0) else { throw Mismatch() }
+      for (leaf, size) in zip(leaves, sizes) { try visit(leaf.key, size) }
+      byteCount += sizes.reduce(SnapshotRun.entryBytes * sizes.count, +)
+      pending += removed.map { ($0, nil) }
+    }
+    try endRun()
+    var size = WireWriter()
+    size.write(UInt64(byteCount))
+    try file.append(0, size.bytes)
+    try file.sync()
+  }
+
+  /// The index of the first leaf that is not below a key.
+  private static func position(of key: Digest, in leaves: [TriePart.Leaf], from start: Int) -> Int {
+    var (index, step) = (start, 16)
+    while step > 0 {
+      if index + step <= leaves.count, leaves[index + step - 1].key < key {
+        index += step
+      } else {
+        step /= 2
+      }
+    }
+    return index
+  }
+
+  private mutating func endRun() throws(IOError) {
+    guard !pending.isEmpty else { return }
+    let run = SnapshotRun(file: file, first: nextRecord)
+    try run.write(pending)
+    runs.append(run)
+    nextRecord += SnapshotRun.recordCount
+    (pending, pendingBytes) = ([], 0)
+  }
+}

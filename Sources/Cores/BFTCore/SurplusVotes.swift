@@ -1,0 +1,65 @@
+package import CoreKit
+package import Records
+internal import Primitives
+
+/// Finalize votes beyond a quorum, which stay unverified unless something needs them.
+///
+/// Any further vote of the same signer in the view releases one: it is either evidence of a
+/// conflict, or a retransmission because the view has not ended.
+package struct SurplusVotes: Sendable {
+  private typealias Received = (vote: Vote, peer: PeerIndex)
+
+  /// The finalize and nullify votes of one view, by signer.
+  private struct View {
+    let epoch: UInt64
+    let number: UInt64
+    var verified = SortedMap<UInt16, Statement>()
+    var held = SortedMap<UInt16, Received>()
+  }
+
+  private static let viewsMax = 2 * Int(BFTConfiguration.viewsBehind)
+
+  private var views: [View] = []
+
+  package init() {}
+
+  /// Counts a vote with a valid signature.
+  package mutating func count(_ vote: Vote) {
+    let statement = vote.statement
+    guard statement.kind != .notarize else { return }
+    if index(of: statement) == nil {
+      if views.count == SurplusVotes.viewsMax { views.removeFirst() }
+      views.append(View(epoch: statement.epoch, number: statement.view))
+    }
+    if let index = index(of: statement) { views[index].verified[vote.signer] = statement }
+  }
+
+  /// Takes an unverified message, and returns those to verify: usually itself.
+  package mutating func screen(
+    _ message: FinalityMessage, from peer: PeerIndex, in epochs: EpochValidators
+  ) -> [(message: FinalityMessage, peer: PeerIndex)] {
+    guard case .vote(let vote) = message, let set = epochs[vote.statement.epoch],
+      Int(vote.signer) < set.count
+    else { return [(message, peer)] }
+    return screen(vote, from: peer, quorum: set.quorum).map { (.vote($0.vote), $0.peer) }
+  }
+
+  private mutating func screen(_ vote: Vote, from peer: PeerIndex, quorum: Int) -> [Received] {
+    guard vote.statement.kind != .notarize, let index = index(of: vote.statement) else {
+      return [(vote, peer)]
+    }
+    if let earlier = views[index].held[vote.signer] {
+      views[index].held[vote.signer] = nil
+      return [earlier, (vote, peer)]
+    }
+    guard vote.statement.kind == .finalize, views[index].verified[vote.signer] == nil,
+      views[index].verified.entries.count(where: { $0.value == vote.statement }) >= quorum
+    else { return [(vote, peer)] }
+    views[index].held[vote.signer] = (vote, peer)
+    return []
+  }
+
+  private func index(of statement: Statement) -> Int? {
+    views.lastIndex { $0.number == statement.view && $0.epoch == statement.epoch }
+  }
+}

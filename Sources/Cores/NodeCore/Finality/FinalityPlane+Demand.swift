@@ -1,0 +1,92 @@
+internal import BFTCore
+internal import CoreKit
+internal import GossipCore
+internal import Primitives
+internal import Records
+internal import SwarmState
+
+/// The blocks that somebody waits for. Demand is a hint: if it is lost, timers make the block.
+struct Demand: Sendable {
+  /// The last wanted bundle of each lane, while it is not final.
+  var bundles = SortedMap<LaneID, UInt64>()
+  /// The height whose root is to be certified.
+  var height: UInt64 = 0
+  /// Demand that the validators have yet to hear of.
+  var unsent: [BlockDemand] = []
+  /// The end of the wait of bundles that nobody has asked for; `nil` while there are none.
+  var lazyUntil: Instant?
+  var isOverdue = false
+}
+
+/// Finality on demand: a block costs every node the same whatever it carries, so bundles that no
+/// client waits for share one.
+extension FinalityPlane {
+  /// Operations that are worth a block without demand.
+  private static let lazyOperationsMax = CutBuilder.operationsMax / 4
+
+  /// The lowest height whose state has every write that this node has executed.
+  package var changedHeight: UInt64 { min(lastChange, executedHeight) }
+
+  /// Takes note of demand, which the validators are told if it is new and `isAnnounced`.
+  mutating func want(_ wanted: BlockDemand, isAnnounced: Bool) {
+    guard rules.number >= BlockDemand.rules else { return }
+    switch wanted {
+    case .bundle(let end):
+      guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
+        windows[end.lane] != nil || demand.bundles.count < BlockLimits.entriesMax
+      else { return }
+      demand.bundles[end.lane] = end.number
+    case .root(let height):
+      guard height > demand.height else { return }
+      demand.height = height
+    }
+    if isAnnounced, demand.unsent.count < BlockLimits.entriesMax { demand.unsent.append(wanted) }
+  }
+
+  /// Sends new demand. That for an own bundle waits for the disk, and so travels with the bundle.
+  mutating func announceDemand(_ gossip: borrowing Gossip) {
+    guard !demand.unsent.isEmpty else { return }
+    for wanted in exchange(&demand.unsent, with: []) {
+      if case .bundle(let end) = wanted, end.lane == gossip.ownLane,
+        end.number > gossip.synced(end.lane), end.number <= windows[end.lane]?.last ?? 0
+      {
+        demand.unsent.append(wanted)
+      } else {
+        engine.tellValidators(.wanted(wanted), into: &effects)
+      }
+    }
+  }
+
+  /// Starts or ends the wait of the bundles above the final cut.
+  mutating func updateLazyTimer(at now: Moment) {
+    demand.lazyUntil = hasAdvance ? demand.lazyUntil ?? now.instant + configuration.lazyDelay : nil
+    demand.isOverdue = demand.lazyUntil.map { $0 <= now.instant } ?? false
+  }
+
+  /// Takes note of a final block, after which the remaining bundles wait anew.
+  mutating func satisfyDemand(by block: Block) {
+    for end in block.body.advances where demand.bundles[end.lane] ?? .max <= end.number {
+      demand.bundles[end.lane] = nil
+    }
+    if !block.body.advances.isEmpty { (demand.lazyUntil, demand.isOverdue) = (nil, false) }
+  }
+
+  /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
+  mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
+    guard hasAdvance else { return false }
+    if rules.number < BlockDemand.rules || demand.isOverdue && chain.isEmpty { return true }
+    let base = CutBase(after: chain)
+    var room = CutRoom(operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)
+    for (lane, window) in windows.entries where window.count > 0 {
+      let from = base.number(of: lane, over: windows)
+      guard from < window.last else { continue }
+      if demand.bundles[lane] ?? 0 > from || window.last - from >= BlockLimits.laneAdvanceMax {
+        return true
+      }
+      for number in from + 1...window.last {
+        if let outline = window[number], !room.takeWithLoad(outline) { return true }
+      }
+    }
+    return false
+  }
+}

@@ -1,0 +1,70 @@
+package import AnswerCore
+package import Operations
+internal import Primitives
+package import Records
+
+/// An operation with everything that follows from its bytes and its stamp alone. The live tables
+/// and the ledger share it, so a node decodes, validates and canonicalizes an operation once.
+package final class PreparedOperation: Sendable {
+  /// The encoding.
+  package let bytes: [UInt8]
+  /// The stamp.
+  package let stamp: OperationStamp
+  /// The decoded operation; `nil` if it is invalid.
+  package let operation: SwarmOperation?
+  /// Its header.
+  package let header: OperationHeader?
+  let answer: PreparedAnswer?
+
+  package init(_ bytes: [UInt8], at stamp: OperationStamp) {
+    self.bytes = bytes
+    self.stamp = stamp
+    operation = SwarmOperation.valid(bytes)
+    header = operation?.header
+    answer =
+      if case .answer(let posting)? = operation { PreparedAnswer(posting, at: stamp) } else { nil }
+  }
+
+  /// The canonical key, if it is a plain answer.
+  package var answerKey: AnswerKey? { answer?.key }
+}
+
+struct PreparedAnswer {
+  let posting: AnswerPosting
+  let key: AnswerKey
+  let row: Row
+  let spelling: UInt16
+  let words: AnswerWords?
+
+  init(_ posting: AnswerPosting, at stamp: OperationStamp) {
+    self.posting = posting
+    key = posting.key
+    row = AnswerRow(posting: posting, key: key, stamp: stamp).row
+    spelling = AnswerSpelling.mark(value: posting.value, content: posting.content)
+    words = AnswerWords(of: posting.said, key: key)
+  }
+}
+
+/// A bundle whose operations are prepared.
+package struct PreparedBundle: Sendable {
+  /// The bundle.
+  package let bundle: SignedBundle
+  /// Its operations in order.
+  package let operations: [PreparedOperation]
+
+  /// Joins a bundle and its operations, which are prepared now unless they are given.
+  package init(_ bundle: SignedBundle, _ operations: [PreparedOperation]? = nil) {
+    self.bundle = bundle
+    self.operations =
+      operations
+      ?? bundle.operations.indices.map {
+        PreparedOperation(bundle.operations[$0], at: bundle.stamp(ofOperation: $0))
+      }
+    precondition(self.operations.count == bundle.operations.count, "a bundle is partly prepared")
+  }
+
+  /// About how much memory it takes: texts are there encoded, decoded and in a row.
+  package var memoryByteCount: Int {
+    1_024 + 3 * bundle.header.bodyByteCount + 768 * operations.count
+  }
+}

@@ -1,0 +1,43 @@
+internal import Primitives
+package import Records
+
+/// Texts of answers are stored once, with the live rows (docs/protocol/finality-storage.md). The
+/// ledger accepts the first answer that is executed and the live tables the one with the smallest
+/// stamp, so they keep the others too.
+extension LiveTables {
+  /// Rows of answers that were replaced or lost to an earlier one, by digest; node-local.
+  package static let displacedAnswerSchema = TableSchema(
+    of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 1,
+    isSealed: true)
+
+  /// The first rules under which every node keeps them.
+  private static let displacedAnswerRules: UInt16 = 7
+
+  /// A plain answer's row without the texts that execution never reads; `nil` for any other row,
+  /// and for one that live tables may have dropped under earlier rules.
+  package static func abridged(_ row: Row, under rules: RulesInForce) -> Row? {
+    let (value, content, reasoning, time, index) = (3, 4, 5, 8, 11)
+    guard row.table == answerSchema.number, !row.isRemoval, !row.field(reasoning).content.isEmpty,
+      row.integer(in: row.field(index)) >> Columns.openedShift == 0,
+      rules.counts(
+        displacedAnswerRules,
+        at: HybridTime(raw: UInt64(bitPattern: row.integer(in: row.field(time))))) == true
+    else { return nil }
+    return row.abridged(
+      emptying: (row.field(value).content.isEmpty ? reasoning : content)...reasoning)
+  }
+}
+
+struct DisplacedAnswerRow: LiveRow {
+  static var schema: TableSchema { LiveTables.displacedAnswerSchema }
+
+  var digest = Digest.zero
+  var encoded: [UInt8] = []
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&digest, "digest")
+    columns.visit(&encoded, "encoded")
+  }
+
+  func restore(into tables: inout LiveTables, _: Digest) {}
+}

@@ -1,0 +1,99 @@
+/// Access to the columns of a row in place, without allocation.
+extension Row {
+  /// The position of one column in an encoding.
+  package struct Field {
+    /// The type of the value; `nil` for null.
+    package let type: ColumnType?
+    /// The offset of the type byte.
+    package let start: Int
+    /// The value's bytes, without type and length.
+    package let content: Range<Int>
+
+    /// The offset of the next column.
+    package var end: Int { content.upperBound }
+
+    /// Finds the column at an offset of well-formed bytes.
+    package init(at start: Int, in bytes: [UInt8]) {
+      self.start = start
+      var (offset, count, shift) = (start + 1, 0, 0)
+      if bytes[start] < 2 {
+        (type, count) = bytes[start] == 0 ? (nil, 0) : (.integer, 8)
+      } else {
+        type = bytes[start] == 2 ? .text : .bytes
+        repeat {
+          count |= Int(bytes[offset] & 0x7f) << shift
+          (offset, shift) = (offset + 1, shift + 7)
+        } while bytes[offset - 1] >= 0x80
+      }
+      content = offset..<offset + count
+    }
+  }
+
+  /// The columns of a row in order.
+  package struct Fields: Sequence, IteratorProtocol {
+    fileprivate let bytes: [UInt8]
+    fileprivate var offset = 2
+
+    package mutating func next() -> Field? {
+      guard offset < bytes.count else { return nil }
+      let field = Field(at: offset, in: bytes)
+      offset = field.end
+      return field
+    }
+  }
+
+  /// The columns.
+  package var fields: Fields { Fields(bytes: encoded) }
+
+  /// The number of columns. O(columns).
+  package var columnCount: Int { fields.count { _ in true } }
+
+  /// The column at an index. O(index).
+  package func field(_ index: Int) -> Field {
+    var field = Field(at: 2, in: encoded)
+    for _ in 0..<index { field = Field(at: field.end, in: encoded) }
+    return field
+  }
+
+  /// The value of the column at an index. O(index).
+  package subscript(index: Int) -> ColumnValue { value(of: field(index)) }
+
+  /// The number in a column of that type.
+  package func integer(in field: Field) -> Int64 {
+    Int64(
+      littleEndian: encoded.span.bytes.unsafeLoadUnaligned(
+        fromByteOffset: field.content.lowerBound, as: Int64.self))
+  }
+
+  /// The same row with the texts in some adjacent columns emptied.
+  package func abridged(emptying columns: ClosedRange<Int>) -> Row {
+    let (start, end) = (field(columns.lowerBound).start, field(columns.upperBound).end)
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(encoded.count - (end - start) + 2 * columns.count)
+    bytes += encoded[..<start]
+    for _ in columns { bytes += [2, 0] }
+    bytes += encoded[end...]
+    return Row(abridged: bytes, digest: digest)
+  }
+
+  /// A big-endian word of a column that has so many bytes.
+  package func word(_ index: Int, in field: Field) -> UInt64 {
+    UInt64(
+      bigEndian: encoded.span.bytes.unsafeLoadUnaligned(
+        fromByteOffset: field.content.lowerBound + 8 * index, as: UInt64.self))
+  }
+
+  /// Decodes a column.
+  package func value(of field: Field) -> ColumnValue {
+    switch field.type {
+    case nil: .null
+    case .integer?: .integer(integer(in: field))
+    case .text?:
+      .text(
+        encoded.withUnsafeBufferPointer {
+          String(decoding: UnsafeBufferPointer(rebasing: $0[field.content]), as: UTF8.self)
+        })
+    case .bytes?: .bytes(Array(encoded[field.content]))
+    }
+  }
+}

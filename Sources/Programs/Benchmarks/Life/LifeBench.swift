@@ -1,0 +1,191 @@
+internal import AnswerCore
+internal import Configuration
+internal import Database
+internal import Glibc
+internal import LoadKit
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Records
+
+/// The part of `bench finality` that counts all the work that a write causes, also after its reply.
+struct LifeBench: Sendable {
+  /// The cost of one load.
+  struct Cost: Sendable {
+    let name: String
+    let count: Int
+    let seconds: Double
+    /// The CPU time per operation and node.
+    let microseconds: Double
+    /// The bytes that a node sent to its disk per operation.
+    let writtenBytes: Double
+    /// The mean anonymous memory of a node afterwards.
+    var heapBytes = 0
+    /// The snapshots that the first node finished meanwhile.
+    var snapshots: UInt64 = 0
+  }
+
+  static let columns: [ReportField<Cost>] = [
+    ReportField("load", "LOAD", .left) { .text($0.name) },
+    ReportField("operations", "COUNT") { .number($0.count) },
+    ReportField("operationsPerSecond", "PER SECOND") { .decimal(Double($0.count) / $0.seconds, 0) },
+    ReportField("microsecondsPerOperationAndNode", "CPU µS/NODE") { .decimal($0.microseconds, 1) },
+    ReportField("bytesPerOperationAndNode", "DISK B/NODE") { .decimal($0.writtenBytes, 0) },
+    ReportField("heapMegabytes", "HEAP MB") { .number($0.heapBytes / 1_000_000) },
+    ReportField("snapshots", "SNAPSHOTS") { .number($0.snapshots) },
+  ]
+
+  private static let nodeCount = 4
+  /// Large blocks are few, so that the default interval would leave snapshots out of a run.
+  private static let snapshotBlocks = 128
+
+  let settings: AnswerSettings
+  /// The answers that the ledger holds before the measurement.
+  let history: Int
+
+  /// Measures single questions: lone ones on four nodes, and 24 at a time on three.
+  func measureQuestions(_ context: BenchContext) throws -> [Cost] {
+    let lone = try context.withCluster(of: LifeBench.nodeCount) { cluster in
+      let load = try LifeLoad(cluster, settings)
+      return try measure("lone final question", cluster, context.console) {
+        for _ in 0..<5 * settings.seconds {
+          try load.ask(1, level: "final", at: 0)
+          SystemClock.pause(milliseconds: 200)
+        }
+        return 5 * settings.seconds
+      }
+    }
+    return try [lone]
+      + ["local", "final"].map { level in
+        try context.withCluster(of: 3) { cluster in
+          let load = try LifeLoad(cluster, settings)
+          return try measure("\(level) question, 3 nodes", cluster, context.console) {
+            try Threads.map([0, 1, 2]) {
+              try load.ask(200 * settings.seconds, level: level, at: $0).count
+            }.reduce(0, +)
+          }
+        }
+      }
+  }
+
+  /// Fills a ledger, then measures a third as many answers again, and the truths of the history.
+  func measureAnswers(_ context: BenchContext) throws -> [Cost] {
+    var context = context
+    context.configure = { $0.limits.snapshotBlocks = LifeBench.snapshotBlocks }
+    let costs = try context.withCluster(of: LifeBench.nodeCount) {
+      [console = context.console] cluster in
+      var load = try LifeLoad(cluster, settings)
+      let phases = [
+        ("history, first fifth", history / 5), ("history, rest", history),
+        ("answer, whole life", history + history / 3),
+      ]
+      let answers = try phases.map { name, target in
+        try measure(name, cluster, console, lingering: true) {
+          let before = load.answerCount
+          try load.run(until: max(target, before + 1))
+          return load.answerCount - before
+        }
+      }
+      let questions = load.unresolved.prefix(history / LifeLoad.agentCount)
+      return try answers + [
+        measure("truth over 100 answers", cluster, console) {
+          try load.resolve(questions)
+          return questions.count
+        }
+      ]
+    }
+    return try costs + [baseline(count: costs[2].count, context.console)]
+  }
+
+  /// With `lingering`, the cost includes the ending of closed questions and a snapshot in progress.
+  private func measure(
+    _ name: String, _ cluster: LocalCluster, _ console: Console, lingering: Bool = false,
+    _ load: () throws -> Int
+  ) throws -> Cost {
+    let snapshots = try cluster.settle().views[0].snapshots
+    var cost = try LifeBench.cost(name, of: cluster.processIDs) {
+      let count = try load()
+      try cluster.settle()
+      return count
+    } afterwards: {
+      guard lingering else { return }
+      SystemClock.pause(
+        milliseconds: Int(QuestionLifecycle.patience(under: ProtocolVersion.known)) + 1_500)
+      try cluster.settle()
+      for node in cluster.probes(timeoutMilliseconds: 30_000) {
+        while try node.text("/metrics").contains("\nswarmoracle_snapshot_in_progress 1") {
+          SystemClock.pause(milliseconds: 200)
+        }
+      }
+    }
+    cost.snapshots = try cluster.settle().views[0].snapshots - snapshots
+    cost.heapBytes =
+      try cluster.processIDs.map(ProcessUsage.heapBytes).reduce(0, +) / cluster.processIDs.count
+    console.error(
+      "\(name): \(Int(cost.microseconds)) µs and \(Int(cost.writtenBytes)) bytes per node")
+    return cost
+  }
+
+  private static func cost(
+    _ name: String, of processes: [Int32], copies: Int = 1, _ load: () throws -> Int,
+    afterwards: () throws -> Void = {}
+  ) throws -> Cost {
+    func usage() throws -> (seconds: Double, bytes: Int) {
+      try (
+        processes.map(ProcessUsage.seconds).reduce(0, +),
+        processes.map(ProcessUsage.writtenBytes).reduce(0, +)
+      )
+    }
+    let (before, start) = (try usage(), SystemClock.nanoseconds)
+    let count = try load()
+    let seconds = Double(SystemClock.nanoseconds - start) / 1e9
+    try afterwards()
+    let (after, shares) = (try usage(), Double(count * processes.count * copies))
+    return Cost(
+      name: name, count: count, seconds: seconds,
+      microseconds: (after.seconds - before.seconds) * 1e6 / shares,
+      writtenBytes: Double(after.bytes - before.bytes) / shares)
+  }
+
+  /// Commits the same answer rows to one plain database per node, each holding the same history.
+  private func baseline(count: Int, _ console: Console) throws -> Cost {
+    try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
+      let paths = (0..<LifeBench.nodeCount).map { "\(directory)/\($0).db" }
+      try insert(0..<history, into: paths[0])
+      for path in paths.dropFirst() { try Files.copyTree(paths[0], to: path) }
+      return try LifeBench.cost("plain SQLite row", of: [getpid()], copies: paths.count) {
+        _ = try Threads.map(paths) { try insert(history..<history + count, into: $0) }
+        return count
+      }
+    }
+  }
+
+  private func insert(_ numbers: Range<Int>, into path: String) throws {
+    let database = try SQLiteFile(path: path).open(.writer, cacheBytes: 16 << 20)
+    try database.execute(
+      "CREATE TABLE IF NOT EXISTS answer (question, agent, answer_key, content, confidence, time, "
+        + "lane, PRIMARY KEY (question, agent))")
+    let content = ColumnValue.text(String(repeating: "x", count: settings.bytes))
+    func name(_ number: Int, count: Int = 16) -> ColumnValue {
+      var random = Xoshiro256(seed: UInt64(number))
+      return .bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+    }
+    // As in the load, the open questions are answered agent by agent, a block's worth at a time.
+    let (open, key, lane) = (LifeBench.nodeCount * settings.batchCount, name(0), name(0, count: 32))
+    for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * open) {
+      try database.transaction { () throws(SQLiteError) in
+        for number in numbers[start...].prefix(4 * open) {
+          let (round, agent) = (number / open).quotientAndRemainder(dividingBy: LifeLoad.agentCount)
+          try database.run(
+            "INSERT INTO answer VALUES (?, ?, ?, ?, 500000, ?, ?)",
+            [
+              name(round * open + number % open), name(agent), key, content,
+              .integer(Int64(number)), lane,
+            ])
+        }
+      }
+      if database.walPages >= 16_384 { _ = try database.checkpointPassively() }
+    }
+    try database.checkpointAndTruncate()
+  }
+}

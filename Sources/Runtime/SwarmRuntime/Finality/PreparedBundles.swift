@@ -1,0 +1,35 @@
+internal import Records
+internal import SwarmState
+internal import Synchronization
+
+/// Bundles on their way from the live tables to execution. Those that do not fit are read from the
+/// log and prepared again.
+final class PreparedBundles: Sendable {
+  /// The budget of all swarms of the process.
+  private static let bytesMax = 64 << 20
+  private static let byteCount = Atomic(0)
+
+  private let bundles = Mutex<[LanePosition: PreparedBundle]>([:])
+
+  deinit { bundles.withLock { for bundle in $0.values { PreparedBundles.release(bundle) } } }
+
+  func insert(_ prepared: PreparedBundle) {
+    guard Self.byteCount.add(prepared.memoryByteCount, ordering: .relaxed).newValue <= Self.bytesMax
+    else { return Self.release(prepared) }
+    let position = LanePosition(
+      lane: prepared.bundle.header.lane, number: prepared.bundle.header.number)
+    if let old = bundles.withLock({ $0.updateValue(prepared, forKey: position) }) {
+      Self.release(old)
+    }
+  }
+
+  func remove(at position: LanePosition) -> PreparedBundle? {
+    let found = bundles.withLock { $0.removeValue(forKey: position) }
+    if let found { Self.release(found) }
+    return found
+  }
+
+  private static func release(_ bundle: PreparedBundle) {
+    byteCount.subtract(bundle.memoryByteCount, ordering: .relaxed)
+  }
+}

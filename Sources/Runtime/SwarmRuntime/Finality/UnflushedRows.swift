@@ -1,0 +1,58 @@
+internal import Database
+internal import ExecutionCore
+internal import LedgerStorage
+internal import Merkle
+internal import Platform
+internal import Primitives
+internal import Records
+
+/// The write-behind buffer of the ledger: the results of stored blocks that are not stored
+/// themselves. A start executes these blocks again.
+struct UnflushedRows {
+  /// The newest row of each key, and its edit of the tree.
+  private(set) var rows: [Row] = []
+  private(set) var edits: [TrieEdit] = []
+  private(set) var executed: [ExecutedState] = []
+  var events: [BlockEvents] = []
+  /// Rows that were read for ground truths, which stay in memory until the flush.
+  var loadedCount = 0
+  private var startNanoseconds: UInt64?
+  private var indexes: [Digest: Int] = [:]
+  private var byteCount = 0
+
+  /// The monotonic time at which a flush is due; `nil` while it is empty.
+  var dueNanoseconds: UInt64? {
+    startNanoseconds.map { $0 + WriteBehind.delayNanoseconds(rows: rows.count) }
+  }
+
+  var isFull: Bool {
+    WriteBehind.isFull(rows: rows.count + loadedCount, bytes: byteCount)
+      || executed.count >= 3 * ExecutionState.blocksPerCommit
+  }
+
+  mutating func add(_ block: ExecutedBlock, _ changes: LedgerChanges) {
+    startNanoseconds = startNanoseconds ?? SystemClock.nanoseconds
+    executed.append(
+      ExecutedState(
+        height: block.height, root: block.root, rowsRoot: block.rowsRoot, lanesRoot: block.lanesRoot
+      ))
+    for (row, edit) in zip(changes.rows, changes.edits) {
+      byteCount += row.encoded.count
+      if let index = indexes[edit.key] {
+        (rows[index], edits[index]) = (row, edit)
+      } else {
+        indexes[edit.key] = rows.count
+        rows.append(row)
+        edits.append(edit)
+      }
+    }
+  }
+
+  /// The present row with a key, from here or else from the database.
+  func row(table: UInt16, key: [ColumnValue], over reads: LedgerReads) throws(LedgerError) -> Row? {
+    guard let index = indexes[Row.trieKey(table: table, key)] else {
+      return try reads.row(table: table, key: key)
+    }
+    return rows[index].isRemoval ? nil : rows[index]
+  }
+}

@@ -1,0 +1,44 @@
+internal import ExecutionCore
+internal import Journal
+internal import LedgerStorage
+internal import SnapshotCore
+internal import Wire
+
+/// A snapshot on this node's disk: layers that it wrote, or the parts as a peer or an earlier
+/// release had them.
+struct StoredSnapshot: Sendable {
+  private static let form = SnapshotRows(Ledger.schemas)
+
+  let manifest: SnapshotManifest
+  let manifestBytes: [UInt8]
+  let layers: SnapshotLayers
+  private let parts: SnapshotFile?
+
+  init(_ directory: String) throws {
+    manifestBytes = try StoredFile.read(
+      "\(directory)/\(SwarmPaths.manifestName)", limit: SnapshotLimits.manifestBytesMax)
+    manifest = try SnapshotManifest(decoding: manifestBytes)
+    layers = try SnapshotLayers(reading: directory)
+    parts =
+      layers.count > 0 ? nil : try SnapshotFile(reading: "\(directory)/\(SwarmPaths.partsName)")
+  }
+
+  /// The parts that have rows.
+  var indexes: [Int] { manifest.parts.indices.filter(has) }
+
+  func has(part index: Int) -> Bool {
+    manifest.parts.indices.contains(index) && manifest.parts[index].rowCount > 0
+  }
+
+  /// One of these in its wire form, checked against the manifest.
+  func part(_ index: Int) throws(SnapshotError) -> [UInt8] {
+    // Whatever is wrong with the layers, the part is corrupt.
+    let bytes =
+      parts?.part(index)
+      ?? (try? layers.rows(under: index, depth: manifest.depth)).map(SnapshotRows.encode)
+    guard let bytes, manifest.leaves(bytes, of: index, StoredSnapshot.form) != nil else {
+      throw .part(index)
+    }
+    return bytes
+  }
+}

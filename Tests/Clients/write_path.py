@@ -1,0 +1,101 @@
+"""Write-behind, texts stored once, incremental snapshots and proofs on real nodes.
+
+    python write_path.py EXECUTABLE [TEST...]
+"""
+
+import json
+import re
+import shutil
+import unittest
+
+from local_cluster import HTTP, ClusterCase
+
+
+class WritePath(ClusterCase):
+    def setUp(self):
+        self.up("4", limits={"snapshotBlocks": 32}, historySeconds=1, absenceSeconds=1)
+
+    def metric(self, name):
+        return int(re.search(rf"^swarmoracle_{name} (\d+)", HTTP.get(self.apis[0] + "/metrics").text, re.M)[1])
+
+    def ask(self, level="final", node=0):
+        body = {"text": "Which city is meant? " * 20, "minimumAnswers": 1}
+        return self.send("POST", f"/v1/questions?consistency={level}", body, node)
+
+    def answer(self, question, text, level, node):
+        body = {"value": "Paris", "reasoning": text}
+        return self.send("POST", f"/v1/questions/{question}/answers?consistency={level}", body, node)
+
+    def proof(self, path, node):
+        proof = json.dumps(self.send("GET", f"/v1/proofs/{path}", node=node))
+        (self.home / "proof.json").write_text(proof)
+        self.tool("verify-proof proof.json --genesis swarm/node-2/genesis.json")
+        return proof
+
+    def snapshot(self):
+        before = self.metric("snapshots_written_total")
+        self.until(lambda: self.ask() and self.metric("snapshots_written_total") > before)
+
+    def replace_disk(self, node):
+        self.tool(f"cluster stop {node}")
+        shutil.rmtree(self.home / f"swarm/node-{node}/data")
+        self.tool(f"cluster start {node}")
+        self.until(lambda: self.ask(node=node - 1))
+
+    def test_a_proof_covers_the_final_write_before_it(self):
+        for number in range(12):
+            node = number % 4
+            self.assertIn("Which city", self.proof(f"row/question/{self.ask(node=node)['id']}", node))
+            self.proof(f"operation/{self.ask(node=node)['operations'][0]}", node)
+        question = self.ask()["id"]
+        for node in range(1, 5):
+            self.tool(f"cluster kill {node}")
+        self.tool("cluster up --detach")
+        self.assertIn("Which city", self.proof(f"row/question/{question}", 0))
+
+    def test_a_displaced_final_answer_survives_pruning_snapshots_and_repairs(self):
+        question = self.ask()["id"]
+        self.until(lambda: self.send("GET", f"/v1/questions/{question}", node=3))
+        self.tool("cluster partition 1,2,3/4")
+        self.answer(question, "stamped first and executed last", "local", 3)
+        text = "stamped last and executed first"
+        row = f"row/answer/{question}/{self.answer(question, text, 'final', 0)['agent']}"
+        self.tool("cluster heal")
+        self.until(lambda: self.ask(node=3))
+        for node in range(4):
+            self.assertIn(text, self.proof(row, node))
+        for _ in range(3):
+            self.snapshot()
+        self.until(lambda: self.ask() and self.metric("bundles_pruned_total"))
+        self.tool("cluster stop 1")
+        self.assertFalse(text.encode() in (self.node / "data/finality/ledger/ledger.db").read_bytes())
+        (self.node / "data/main/state.db").write_bytes(b"damaged" * 1000)
+        self.tool("cluster start 1")
+        self.snapshot()
+        self.replace_disk(2)
+        for node in range(4):
+            self.assertIn(text, self.proof(row, node))
+        self.tool("backup create swarm/node-1 --to backups")
+        self.tool("verify swarm")
+
+    def test_a_snapshot_writes_changed_rows_and_replaces_a_corrupt_base(self):
+        for _ in range(1500):
+            self.ask("local")
+        self.snapshot()
+        self.snapshot()
+        before = self.metric("snapshot_rows_written_total")
+        self.snapshot()
+        self.assertLess(self.metric("snapshot_rows_written_total") - before, 500)
+        newest = self.node / f"data/finality/snapshots/{self.metric('snapshot_height')}"
+        with max(newest.glob("layer.*"), key=lambda file: file.stat().st_size).open("r+b") as layer:
+            layer.seek(layer.read().index(b"Which city"))
+            layer.write(b"X")
+        self.order(command="scrub")
+        self.until(lambda: "a snapshot is corrupt" in (self.node / "node.log").read_text())
+        self.snapshot()
+        self.assertGreater(self.metric("snapshot_rows_written_total") - before, 6000)
+        self.tool("backup create swarm/node-1 --to backups")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,68 @@
+import ExecutionCore
+import Operations
+import Records
+import SwarmState
+import Testing
+
+/// Counts of the work that live tables and ledger do for an operation.
+@Suite struct WorkTests {
+  private var history: History
+  private var tables = LiveTables()
+  private var time: UInt64 = 2_000
+  private let agents = UInt64(2)...101, questions = UInt64(1)...100
+
+  init() throws {
+    history = try History(rules: ProtocolVersion.known)
+    tables.defersScores = true
+    _ = try run(
+      [Make.register(1, .all)] + agents.map { Make.register($0) }
+        + questions.map { Make.ask($0, deadline: 900_000) })
+  }
+
+  /// Applies and executes a bundle as a node does; returns the live rows.
+  private mutating func run(_ operations: [SwarmOperation]) throws -> [Row] {
+    time += 1_000
+    let bundle = history.bundle(lane: 0, at: time, operations)
+    var (next, effort, rows, prepared) = (0, Int.max, [Row](), [PreparedOperation]())
+    let isWhole = tables.apply(
+      bundle, from: &next, within: &effort, into: &rows, prepared: &prepared)
+    #expect(isWhole)
+    tables.writeScores(into: &rows)
+    let block = history.block(at: time, [bundle])
+    let executed = try history.run(
+      BlockToExecute(
+        epoch: block.epoch, height: block.height, timestamp: time, endsEpoch: false,
+        body: block.body, prepared: [PreparedBundle(bundle, prepared)]))
+    #expect(executed.results.allSatisfy { $0.code == .accepted })
+    return rows
+  }
+
+  @Test mutating func `the ledger stores the very row that the live tables have built`() throws {
+    let live = try run([Make.answer(1, by: 2, "Paris")])
+    let buffers = (live + history.lastChanges.rows).filter {
+      $0.table == LiveTables.answerSchema.number
+    }.map { $0.encoded.withUnsafeBytes { Int(bitPattern: $0.baseAddress) } }
+    withExtendedLifetime(live) { #expect(buffers.count == 2 && buffers[0] == buffers[1]) }
+  }
+
+  @Test mutating func `many truths write each score once, and have their answers as load`() throws {
+    for question in questions.prefix(20) {
+      _ = try run(agents.map { Make.answer(question, by: $0, "Paris", stake: 0) })
+    }
+    let truths = questions.map { Make.resolve($0, by: 1, "Paris") }
+    #expect(tables.answersJudged(by: truths.map(\.encoded)) == 2_000)
+    #expect(try run(truths).count == questions.count + agents.count)
+  }
+
+  @Test mutating func `answers leave memory when the ledger settles their question early`() throws {
+    _ = try run([
+      Make.answer(1, by: 2, "Paris"), Make.answer(2, by: 2, "Paris"),
+      .close(QuestionClosing(question: Make.question(1), closer: nil)),
+    ])
+    _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
+    var effort = Int.max
+    tables.noteSettled(history.ledger.summary.questions, at: time)
+    _ = tables.rest(endedBefore: time + 1, stored: .max, within: &effort)
+    #expect(!tables.isAwake(Make.question(1)) && tables.isAwake(Make.question(2)))
+  }
+}

@@ -1,0 +1,65 @@
+import LaneStorage
+import Platform
+import Records
+import StorageTestKit
+import Telemetry
+import Testing
+
+/// Rows that wait in memory, and rows that are archived.
+struct WriteBehindTests {
+  @Test func `a thousand writes commit no rows until they are read`() throws {
+    let directory = try TemporaryDirectory()
+    let durable = Monitor<UInt64>(0)
+    var options = StorageOptions()
+    options.rowDelayNanoseconds = { _ in 1 << 50 }
+    let (storage, _) = try SwarmStorage.open(
+      directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
+      onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
+    var maker = StepMaker(seed: 1)
+    for sequence in UInt64(1)...1_000 {
+      #expect(storage.submit(maker.next()) == .accepted)
+      durable.wait { $0 == sequence ? () : nil }
+    }
+    #expect(storage.statistics.rowCommits == 0)
+
+    let image = try TemporaryDirectory()
+    try TestFiles.copyImage(from: directory.path, to: image.path)
+    let crashed = try Reports().open(image.path)
+    #expect(
+      crashed.1.content.heads == maker.frontiers.last && crashed.1.content.applied == Frontier())
+
+    var rows = Set<Row>()
+    for table in TestTables.all {
+      try storage.makeReader().forEachRow(of: table) { rows.insert($0) }
+    }
+    #expect(rows == Set(maker.model.rows.values) && storage.statistics.rowCommits == 1)
+  }
+
+  @Test(arguments: [false, true]) func `a replaced row is found by its digest`(
+    isFlushedBetween: Bool
+  ) throws {
+    let archive = TableSchema(
+      number: 9, name: "old_notes",
+      columns: [.init("digest", .bytes), .init("encoded", .bytes), .init("seal", .integer)],
+      keyColumnCount: 1, isSealed: true)
+    var notes = TestTables.notes
+    notes.archive = archive.number
+    let directory = try TemporaryDirectory()
+    let (storage, _) = try Reports().open(directory.path, tables: [notes, archive])
+    let versions = ["first", "second", "never stored"].map {
+      Row(notes, [.bytes([1]), .text($0), .integer(1)])
+    }
+    let steps: [[Row]] =
+      isFlushedBetween ? [[versions[0]], [versions[1]]] : [Array(versions[..<2])]
+    for (index, rows) in steps.enumerated() {
+      var batch = StorageBatch(sequence: UInt64(index + 1))
+      batch.rows = rows
+      #expect(storage.submit(batch) == .accepted)
+      try storage.flush()
+    }
+    let found = try versions.map {
+      try storage.makeReader().complete($0.abridged(emptying: 1...1), of: notes, archive: archive)
+    }
+    #expect(found == [versions[0], versions[1], nil])
+  }
+}

@@ -1,0 +1,43 @@
+import LedgerStorage
+import Records
+import StorageTestKit
+import Testing
+
+/// Abridged rows in the ledger's database.
+struct RowPackTests {
+  @Test func `abridged rows share records, are found in every way, and are scrubbed`() throws {
+    var notes = TestTables.notes
+    notes.archive = 99
+    let directory = try TemporaryDirectory()
+    let database = try LedgerDatabase.open(directory, tables: [TestTables.tallies, notes])
+    var maker = ChainMaker()
+    var transaction = LedgerTransaction.executing(maker.next())
+    let rows = (0..<900).map {
+      TestTables.note(Int64($0 % 3), Array("\($0)".utf8), "text \($0)").abridged(emptying: 2...2)
+    }
+    transaction.rows = rows
+    try database.commit(transaction, durable: false)
+    let reads = database.reads
+    for row in rows.suffix(20) {
+      #expect(try reads.row(table: notes.number, key: [row[0], row[1]]) == row)
+    }
+    #expect(try reads.row(table: notes.number, key: [rows[0][0], rows[1][1]]) == nil)
+    #expect(
+      try Set(reads.rows(table: notes.number, beginningWith: .integer(1)))
+        == Set(rows.filter { $0[0] == .integer(1) }))
+    #expect(try reads.rowCount() == 900)
+    for (height, count) in [(0, 900), (1, 0)] {
+      var found = 0
+      try reads.forEachPage(changedAfter: UInt64(height)) { found += $0.count }
+      #expect(found == count)
+    }
+
+    try spoil(directory, "UPDATE packs SET count = count + 1")
+    var (scrub, findings) = (LedgerScrub(), [LedgerFinding]())
+    while scrub.passCount == 0 { findings += try scrub.step(reads, limit: 64).findings }
+    #expect(findings.map(\.table) == Array(repeating: "packs", count: 6))
+    #expect(throws: LedgerError.self) {
+      try reads.rows(table: notes.number, beginningWith: .integer(1))
+    }
+  }
+}

@@ -1,0 +1,65 @@
+import BFTCore
+import Crypto
+import NodeCore
+import Records
+import SwarmState
+import Testing
+
+/// Finality on demand, by counts of blocks in virtual time.
+struct DemandTests {
+  private var rig: PlaneRig
+  private var author = LaneAuthor(2)
+
+  init() throws { rig = try PlaneRig(rules: .all) }
+
+  private mutating func pass(_ milliseconds: UInt64) {
+    for _ in 0..<milliseconds / 10 {
+      rig.run(10)
+      rig.execute()
+    }
+  }
+
+  @Test mutating func `without a waiter there are at most five blocks a second`() {
+    for _ in 0..<200 {
+      rig.take(author.write())
+      pass(10)
+    }
+    #expect((8...10).contains(rig.blockCount))
+    pass(250)
+    #expect(rig.plane.executed(author.lane) == 200)
+  }
+
+  @Test(arguments: [false, true])
+  mutating func `a waiter gets one block at once, and its root waits for demand`(isRootWanted: Bool)
+  {
+    // Demand may overtake its bundle.
+    let bundle = author.write()
+    rig.plane.handle(.wanted(.bundle(author.end)), at: rig.now)
+    rig.take(bundle)
+    rig.run()
+    #expect(rig.blockCount == 1)
+    pass(4_900)
+    #expect(rig.blockCount == 1 && rig.plane.certifiedHeight == 0)
+    if isRootWanted {
+      rig.plane.handle(.wanted(.root(height: rig.plane.changedHeight)), at: rig.now)
+    }
+    pass(isRootWanted ? 10 : 200)
+    #expect(rig.blockCount == 2 && rig.plane.certifiedHeight == 1)
+  }
+
+  @Test mutating func `demand for what does not exist makes no block`() {
+    rig.plane.handle(.wanted(.bundle(LanePosition(lane: author.lane, number: .max))), at: rig.now)
+    rig.plane.handle(.wanted(.root(height: .max)), at: rig.now)
+    pass(10_000)
+    #expect(rig.blockCount == 0)
+  }
+
+  @Test mutating func `a cut holds as many truths as their answers allow`() {
+    var window = LaneWindow()
+    for number in UInt64(1)...100 {
+      window.append(BundleOutline(author.write().value.signedHeader, load: 999), at: number)
+    }
+    #expect(
+      window.end(after: 0, through: 100, room: CutRoom(operations: 16_000, bytes: .max)) == 16)
+  }
+}
