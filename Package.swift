@@ -343,9 +343,9 @@ let programs: [Target] = [
       "Journal", "ServiceKit", "PanelCore", "Encryption",
     ]),
   .executableTarget(
-    name: "swarmoracle",
-    dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime", "Platform"],
-    path: "Sources/Programs/swarmoracle", swiftSettings: settings),
+    name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
+    path: "Sources/Programs/swarmoracle", swiftSettings: settings,
+    linkerSettings: [.linkedLibrary("jemalloc")]),
 ]
 
 // The formatter would put each bracket on a line of its own, and a manifest cannot be split.
@@ -369,7 +369,7 @@ let testTargets: [Target] = [
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
   tests("ExecutionCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
-    "AnswerCore", "ExecutionCore", "Operations", "PanelCore"]),
+    "AnswerCore", "ExecutionCore", "Operations", "PanelCore", "AllocationCounter"]),
   tests("SnapshotCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
     "SnapshotCore"]),
   tests("FinalitySimulatorTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore",

@@ -28,7 +28,8 @@ class ClusterCase(unittest.TestCase):
         self.tool("cluster up --detach")
         self.apis = [node["api"] for node in json.loads((self.home / "swarm/cluster.json").read_text())["nodes"]]
         self.node = self.home / "swarm/node-1"
-        self.tool(f"agent register --name writer --save agent.token --consistency final --api {self.apis[0]}")
+        rights = "--capability ask --capability answer --capability resolve --token-file swarm/operator.token"
+        self.tool(f"agent register --name writer {rights} --save agent.token --consistency final --api {self.apis[0]}")
         self.token = (self.home / "agent.token").read_text().strip()
         self.agent = f"--token-file agent.token --api {self.apis[0]}"
 

@@ -3,9 +3,11 @@
     python write_path.py EXECUTABLE [TEST...]
 """
 
+import contextlib
 import json
 import re
 import shutil
+import sqlite3
 import unittest
 
 from local_cluster import HTTP, ClusterCase
@@ -13,7 +15,7 @@ from local_cluster import HTTP, ClusterCase
 
 class WritePath(ClusterCase):
     def setUp(self):
-        self.up("4", limits={"snapshotBlocks": 32}, historySeconds=1, absenceSeconds=1)
+        self.up("4", limits={"snapshotBlocks": 32, "cachedQuestions": 0}, historySeconds=1, absenceSeconds=1)
 
     def metric(self, name):
         return int(re.search(rf"^swarmoracle_{name} (\d+)", HTTP.get(self.apis[0] + "/metrics").text, re.M)[1])
@@ -52,6 +54,38 @@ class WritePath(ClusterCase):
             self.tool(f"cluster kill {node}")
         self.tool("cluster up --detach")
         self.assertIn("Which city", self.proof(f"row/question/{question}", 0))
+
+    def test_an_unloaded_question_reads_the_same_and_takes_its_ground_truth(self):
+        question = self.ask()["id"]
+        path = f"/v1/questions/{question}"
+        self.answer(question, "It is on the Seine.", "final", 0)
+        self.send("POST", f"{path}/close?consistency=final", {})
+        self.until(lambda: self.send("GET", path)["settled"])
+
+        def read():
+            lists = [self.send("GET", f"{path}/answers")["answers"], self.send("GET", "/v1/questions")["questions"]]
+            lists.append(self.send("GET", f"{path}/explanation")["decidedHeight"])
+            return [self.send("GET", path), self.send("GET", f"{path}/consensus")["groups"], *lists]
+
+        before = read()
+        self.until(lambda: self.metric("questions_loaded") == 0)
+        self.assertEqual(read(), before)
+        self.tool("cluster kill 1")
+        self.tool("cluster start 1")
+        self.until(lambda: read() == before)
+        self.send("POST", f"{path}/resolve?consistency=final", {"value": "Paris"})
+        self.until(lambda: self.metric("questions_loaded") == 0)
+        for level in ["", "?consistency=final"]:
+            self.assertEqual(self.send("GET", path + level)["phase"], "VERIFIED")
+        self.tool("verify swarm")
+
+    def test_choices_recur_after_their_question_is_unloaded(self):
+        for _ in range(2):
+            question = self.send("POST", "/v1/questions", {"text": "Which colour?", "choices": ["red", "blue"]})["id"]
+            self.send("POST", f"/v1/questions/{question}/resolve?consistency=final", {"value": "red"})
+            self.until(lambda: self.metric("questions_loaded") == 0)
+        with contextlib.closing(sqlite3.connect(f"file:{self.node}/data/main/state.db?mode=ro", uri=True)) as rows:
+            self.assertEqual(rows.execute("SELECT count(*) FROM choice_list").fetchone(), (1,))
 
     def test_a_displaced_final_answer_survives_pruning_snapshots_and_repairs(self):
         question = self.ask()["id"]

@@ -206,6 +206,11 @@ enum Blake2bVectors {
       "a78f57e95719598d8c5278f6a9f5eaddf19f7ec5cde399a1964940df06f0aac7"
     ),
     (
+      .tailRecord,
+      "17353fa728ea3c19fe4df52f9131f9074d63dc3b4ca21ca8e99e0b1bf8792676",
+      "c12b30b2c983db7a2b3f53c0ee0c9617724e3502e389f97b4d2b660cf2471cd8"
+    ),
+    (
       .ledgerRecord,
       "6abdee7614b2b3a58a9dbb050bb59676000041af4f14c01670741a8a4e4e950c",
       "c79ac3c6a82e1d9f2d899d50bb498b55ab23655982fee52ab2f31536528be5c0"

@@ -95,12 +95,9 @@ struct History {
 
   /// Executes a block and keeps the rows it writes.
   mutating func run(_ block: BlockToExecute) throws -> ExecutedBlock {
-    for question in ledger.questionsWanted(by: block.bundles) {
-      let rows = stored.entries.map(\.value).filter {
-        Ledger.tablesAtRest.contains($0.table) && $0.values[0] == .bytes(question.bytes)
-      }
-      try ledger.wake(question, with: rows)
-      woken += 1
+    woken += ledger.questionsWanted(by: block.bundles).count
+    _ = try ledger.load(for: block.prepared) { [stored] table, question in
+      stored.entries.map(\.value).filter { $0.table == table && $0[0] == .bytes(question.bytes) }
     }
     let result = try ledger.execute(block, into: &changes)
     blocks.append(block)

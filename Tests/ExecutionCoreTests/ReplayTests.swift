@@ -94,6 +94,35 @@ import Testing
     #expect(woken > 8)
   }
 
+  @Test(arguments: [1, ProtocolVersion.known], 1...6 as ClosedRange<UInt64>)
+  func `unloading settled questions changes nothing`(rules: UInt16, seed: UInt64) throws {
+    let plain = try ReplayTests.history(seed: seed, rules: rules, gap: 100)
+    var (history, unloaded) = (try History(rules: rules), 0)
+    for block in plain.blocks {
+      _ = try history.run(block)
+      history.ledger.rest()
+      history.ledger.unload(keeping: Int(seed % 2))
+      unloaded += history.ledger.tables.counts.questions - history.ledger.tables.loadedQuestionCount
+      guard block.height.isMultiple(of: 7) else { continue }
+      var restoring = StateRestoring(chain: history.ledger.chain, tree: history.ledger.trie)
+      restoring.skipsSettled = true
+      let (rows, states) = (history.stored.entries.map(\.value), Ledger.questionStateSchema.number)
+      for row in rows where row.table == states { try restoring.add(row) }
+      let open = restoring.waiting.map { ColumnValue.bytes($0.bytes) }
+      for row in rows
+      where row.table != states
+        && (!StateRestoring.tablesLeft.contains(row.table) || open.contains(row[0]))
+      { try restoring.add(row) }
+      #expect(restoring.rowCount == history.ledger.wantedRowCount)
+      history.ledger = try restoring.finish()
+      #expect(
+        history.ledger.tables.loadedQuestionCount == open.count
+          && history.ledger.brokenInvariant == nil)
+    }
+    #expect(
+      history.ledger.root == plain.ledger.root && history.events == plain.events && unloaded > 0)
+  }
+
   @Test func `a start tells by the tree that a row is not the newest`() throws {
     var early = SortedMap<Digest, Row>()
     let history = try ReplayTests.history(seed: 3) { history in

@@ -1,3 +1,4 @@
+import AllocationCounter
 import ExecutionCore
 import Operations
 import Records
@@ -64,5 +65,13 @@ import Testing
     tables.noteSettled(history.ledger.summary.questions, at: time)
     _ = tables.rest(endedBefore: time + 1, stored: .max, within: &effort)
     #expect(!tables.isAwake(Make.question(1)) && tables.isAwake(Make.question(2)))
+  }
+
+  @Test mutating func `preparing an answer costs few allocations`() throws {
+    let bundle = history.bundle(
+      lane: 0, at: time + 1_000, questions.map { Make.answer($0, by: 2, "Paris", stake: 0) })
+    let before = allocation_count()
+    let prepared = PreparedBundle(bundle)
+    #expect(allocation_count() - before <= 30 * prepared.operations.count)
   }
 }

@@ -76,6 +76,7 @@ struct CrashTests {
     try storage.flush()
     try TestFiles.copyImage(from: directory.path, to: image.path)
     try storage.close()
+    unlink("\(image.path)/log.tail")
     return (image, maker)
   }
 
@@ -188,7 +189,7 @@ struct CrashTests {
       do {
         let (storage, _) = try reports.open(path)
         signal(SIGXFSZ, SIG_IGN)
-        var limit = rlimit(rlim_cur: 600_000, rlim_max: rlim_t.max)
+        var limit = rlimit(rlim_cur: 1_600_000, rlim_max: rlim_t.max)
         try #require(setrlimit(__rlimit_resource_t(RLIMIT_FSIZE.rawValue), &limit) == 0)
         while storage.submit(maker.next()) == .accepted {
           do { try storage.flush() } catch { break }

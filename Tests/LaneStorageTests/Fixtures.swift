@@ -17,9 +17,12 @@ extension TestFiles {
   static func copyImage(from source: String, to target: String) throws {
     mkdir(target, 0o700)
     // The rows first: an image whose lanes are older than its rows could not have existed.
-    for name in ["state.db", "state.db-wal", "log.db", "log.db-wal"] {
+    for name in ["state.db", "state.db-wal", "log.tail", "log.db", "log.db-wal"] {
       guard exists("\(source)/\(name)") else { continue }
-      try write(read("\(source)/\(name)"), to: "\(target)/\(name)")
+      var bytes = read("\(source)/\(name)")
+      // The tail is written in place, so that one read may span two moments.
+      while name == "log.tail", exchange(&bytes, with: read("\(source)/\(name)")) != bytes {}
+      try write(bytes, to: "\(target)/\(name)")
     }
   }
 }

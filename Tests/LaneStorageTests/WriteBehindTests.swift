@@ -20,7 +20,8 @@ struct WriteBehindTests {
       #expect(storage.submit(maker.next()) == .accepted)
       durable.wait { $0 == sequence ? () : nil }
     }
-    #expect(storage.statistics.rowCommits == 0)
+    // The log is committed only when its tail is full.
+    #expect(storage.statistics.rowCommits == 0 && storage.statistics.logCommits <= 4)
 
     let image = try TemporaryDirectory()
     try TestFiles.copyImage(from: directory.path, to: image.path)

@@ -172,4 +172,17 @@ import Testing
     expectRefusal { $0[3] = TrieSection(depth: $0[3].depth, count: 65_535, hash: .zero) }
     expectRefusal { $0[3] = TrieSection(depth: 0, count: $0[3].count, hash: .zero) }
   }
+
+  @Test func `a section of an earlier release is read, and split by its first edit`() throws {
+    let leaves = (0..<UInt64(32)).map {
+      TriePart.Leaf(key: Digest(words: $0 << 59, 0, 0, 0), value: Digest(words: $0, 1, 1, 1))
+    }
+    var plain = SparseMerkleTrie(leaves)
+    var stored = try SparseMerkleTrie(
+      [TrieSection(depth: 0, count: 32, hash: plain.root)], in: File(leaves))
+    #expect(try stored.proof(of: leaves[7].key) == plain.proof(of: leaves[7].key))
+    let edit = [TrieEdit(key: Digest(words: 1, 0, 0, 0), value: leaves[0].value)]
+    #expect(try stored.apply(edit) == plain.apply(edit))
+    #expect(try StoredTrieTests.moved(stored).root == plain.root)
+  }
 }

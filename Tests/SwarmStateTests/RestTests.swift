@@ -56,7 +56,7 @@ struct RestingRun {
   var tables = LiveTables()
   var stored = StoredTables()
   var known = KnownAnswers()
-  private var batch = StorageBatch(sequence: 1)
+  private(set) var batch = StorageBatch(sequence: 1)
   /// Whether all that sleeps is read when something is wanted.
   var readsAhead = false
   /// How often answers that slept were read.

@@ -58,6 +58,8 @@ package enum Probe: String, CaseIterable, Sendable {
   case versionLost = "version-lost"
   /// A crash took ledger rows, and their blocks were executed again.
   case ledgerRowsLost = "ledger-rows-lost"
+  /// A question that had left memory was read from its rows.
+  case questionReloaded = "question-reloaded"
   /// A node let go of final bundles.
   case bundlesPruned = "bundles-pruned"
   /// A peer refused to give what it had let go of.

@@ -58,6 +58,7 @@ struct SimulatedDisk {
   // Lost in a crash.
   private(set) var queued: [StorageBatch] = []
   private(set) var inFlight: [StorageBatch] = []
+  private(set) var questions: SimulatedQuestionStore?
 
   /// Takes a step; true when the disk was idle and a group is to be started.
   mutating func submit(_ batch: StorageBatch) -> Bool {
@@ -76,7 +77,10 @@ struct SimulatedDisk {
   /// Ends the commit: the group is durable. Returns the number of its last step.
   mutating func finishGroup() -> UInt64 {
     guard let last = inFlight.last else { preconditionFailure("no group is under way") }
-    for batch in inFlight { store(batch) }
+    for batch in inFlight {
+      store(batch)
+      questions?.add(batch.rows, through: batch.sequence)
+    }
     inFlight.removeAll(keepingCapacity: true)
     return last.sequence
   }
@@ -308,7 +312,7 @@ extension SimulatedDisk {
 
   /// Recovers as a node does: folds the log, loads the rows, replays what they do not reflect.
   /// Throws what `LiveTables` finds wrong with the rows; `nil` when a bundle is missing.
-  mutating func recover() throws -> Found? {
+  mutating func recover(unloading: Bool = false) throws -> Found? {
     precondition(queued.isEmpty && inFlight.isEmpty, "recovery of a disk that was not crashed")
     settleRows()
     var found = Found()
@@ -320,7 +324,9 @@ extension SimulatedDisk {
           outline: LaneOutline(base: base(entry.key), of: held)))
     }
     found.proofs = proofs
-    found.tables = try LiveTables(restoring: self, rowSet: rowSet)
+    found.tables = try LiveTables(restoring: self, rowSet: rowSet, cachedMax: unloading ? 0 : nil)
+    questions = unloading ? SimulatedQuestionStore(self) : nil
+    if let questions { found.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)
     for position in order where position.number > applied[position.lane] {
       guard let bundle = held(position) else { return nil }
@@ -329,6 +335,7 @@ extension SimulatedDisk {
     }
     found.tables.complete(&batch)
     for row in batch.rows { put(row) }
+    questions?.add(batch.rows, through: 0)
     for entry in lanes.entries { applied.advance(entry.key, to: entry.value.head.number) }
     if !batch.rows.isEmpty { rowSet = batch.rowSet }
     return found

@@ -61,6 +61,7 @@ extension World {
     let sequence = nodes[index].disk.finishGroup()
     reach?.note(bundles, of: nodes.count, at: now)
     reach?.countCommit()
+    if nodes[index].disk.questions?.hitCount ?? 0 > 0 { probes[.questionReloaded] += 1 }
     if options.mutant != .tellBeforeDurable { tell(bundles, at: index) }
     audit.mix(0xd1, UInt64(index), sequence)
     note { "node \(index + 1) has step \(sequence) on its disk" }

@@ -253,14 +253,11 @@ struct SimulatedChain {
     var restoring = StateRestoring(chain: chain)
     for row in flushed { try restoring.add(row) }
     var (ledger, changes) = (try restoring.finish(), LedgerChanges())
+    ledger.unload(keeping: 0)
     for final in blocks.suffix(unflushed.blockCount) {
       let block = try SimulatedChain.load(final, for: ledger, read)
-      for question in ledger.questionsWanted(by: block.bundles) {
-        try ledger.wake(
-          question,
-          with: flushed.filter {
-            Ledger.tablesAtRest.contains($0.table) && $0[0] == .bytes(question.bytes)
-          })
+      _ = try ledger.load(for: block.prepared) { table, question in
+        flushed.filter { $0.table == table && $0[0] == .bytes(question.bytes) }
       }
       _ = try ledger.execute(block, into: &changes)
     }

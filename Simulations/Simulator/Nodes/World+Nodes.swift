@@ -16,7 +16,8 @@ extension World {
     guard !nodes[index].isAlive, nodes[index].isPresent, nodes[index].isHosted else { return }
     let found: SimulatedDisk.Found
     do {
-      guard let recovered = try nodes[index].disk.recover() else {
+      // Nodes that unload questions must agree with those that do not.
+      guard let recovered = try nodes[index].disk.recover(unloading: index % 4 < 2) else {
         report(.recoveryIsExact, index, "the stored rows lack a bundle that was pruned")
         return
       }

@@ -124,9 +124,9 @@ package final class SQLiteConnection {
   /// A compiled statement, kept under its text; beyond the limit the least recently used one goes.
   package func cached(_ sql: String) throws(SQLiteError) -> SQLiteStatement {
     uses += 1
-    if let found = statements[sql]?.statement {
-      statements[sql]?.use = uses
-      return found
+    if let index = statements.index(forKey: sql) {
+      statements.values[index].use = uses
+      return statements.values[index].statement
     }
     if statements.count >= SQLiteConnection.statementsMax {
       if let oldest = statements.min(by: { $0.value.use < $1.value.use })?.key {

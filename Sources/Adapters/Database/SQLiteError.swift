@@ -31,7 +31,9 @@ package struct SQLiteError: Error, Hashable, Sendable {
 
   /// Describes a failure with a file beside a database.
   package init(_ failure: IOError) {
-    self.init(code: SQLITE_IOERR, message: "\(failure)", context: failure.operation)
+    self.init(
+      code: failure.isDiskFull ? SQLITE_FULL : SQLITE_IOERR, message: "\(failure)",
+      context: failure.operation)
   }
 
   /// The primary result code: the low eight bits.

@@ -157,8 +157,10 @@ package struct KeyRotation {
           try add(name.isEmpty ? entry : "\(name)/\(entry)", to: &listing)
         }
       }
-    } catch  where error.code == ENOENT && !Files.isLink(path) {
-      // It was removed meanwhile. A dangling link may lead to files that need the key.
+    } catch  where error.code == ENOENT {
+      // It was removed meanwhile, unless it is a dangling link, which may lead to files that need
+      // the key. That gets another code, or the parent would pass for removed.
+      if Files.isLink(path) { throw IOError("follow", path, code: ENOLINK) }
     }
   }
 }

@@ -111,6 +111,8 @@ package struct DirectoryRepair {
       try move(LogSchema.file, aside)
     }
     if !Files.exists(path) {
+      // The copy has what was sound of it.
+      try TailJournal.remove(from: directory)
       try Files.moveIfPresent("\(directory)/\(DirectoryRepair.copy)", to: path)
       try Files.syncDirectory(directory)
       try didReach(.replaced)

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Crypto
 internal import Database
 internal import Merkle
@@ -44,8 +45,7 @@ struct LogSalvage {
   private let withdrawal: LanePosition?
   /// Lanes that are proven to fork: what builds on them need not wait for the version it builds on.
   private var forked: Set<LaneID> = []
-  private var heads: [LaneID: LaneHead] = [:]
-  private var batch = StorageBatch(sequence: 1)
+  private var appender = LogAppender()
   private(set) var report = SalvageReport()
   /// Called after each group of bundles that was brought over.
   var didCommit: () -> Void = {}
@@ -101,6 +101,11 @@ struct LogSalvage {
       }
       report.rejected = max(rejected, report.rejected)
     }
+    let tail = try TailJournal.read(in: Files.parent(of: path))
+    if tail.damage != nil { report.gaps += 1 }
+    for bundle in tail.bundles {
+      try take(StoredBundle(bundle))
+    }
     try commit()
     if let source, let target {
       try copyProofs(source)
@@ -146,9 +151,7 @@ struct LogSalvage {
       report.rejected += 1
       return
     }
-    let head = heads[header.lane]
-    let number = head?.number ?? 0
-    guard header.number > number else { return }
+    guard !appender.holds(header) else { return }
     if let withdrawal, withdrawal.lane == header.lane, header.number > withdrawal.number {
       report.withdrawn += 1
       return
@@ -159,55 +162,31 @@ struct LogSalvage {
       }
       return
     }
-    guard header.number == number + 1, follows(header, head), isCaused(header) else {
+    guard appender.isContinued(by: header), isCaused(header) else {
       try RescuedBundles.insert(stored, of: header, into: rescued)
       return
     }
-    append(bundle, to: head)
+    appender.append(bundle)
     report.kept += 1
-    if batch.bundles.count >= LogSalvage.groupCount { try commit() }
-  }
-
-  private func follows(_ header: BundleHeader, _ head: LaneHead?) -> Bool {
-    guard let head else { return true }
-    return header.previous == head.digest && header.firstSequence == head.lastSequence + 1
+    if appender.batch.bundles.count >= LogSalvage.groupCount { try commit() }
   }
 
   private func isCaused(_ header: BundleHeader) -> Bool {
     header.context.allSatisfy { position in
-      heads[position.lane]?.number ?? 0 >= position.number || forked.contains(position.lane)
+      appender.heads[position.lane]?.number ?? 0 >= position.number
+        || forked.contains(position.lane)
     }
-  }
-
-  private mutating func append(_ bundle: SignedBundle, to head: LaneHead?) {
-    let header = bundle.header
-    var range = head?.range ?? MountainRange()
-    var tiles: [LaneTile] = []
-    range.append(bundle.digest) { subtree, hash in
-      if subtree.level.isMultiple(of: LaneTile.levelStep) {
-        tiles.append(LaneTile(lane: header.lane, subtree: subtree, hash: hash))
-      }
-    }
-    heads[header.lane] = LaneHead(
-      lane: header.lane, node: header.node, epoch: header.epoch, number: header.number,
-      lastSequence: header.lastSequence, lastTime: header.lastTime, digest: bundle.digest,
-      range: range)
-    batch.tiles += tiles
-    batch.bundles.append(bundle)
   }
 
   private mutating func commit() throws(SQLiteError) {
-    guard !batch.bundles.isEmpty else { return }
-    let lanes = Set(batch.bundles.map(\.header.lane))
-    batch.heads = lanes.compactMap { heads[$0] }
-    try target?.commit([batch])
-    batch = StorageBatch(sequence: batch.sequence + 1)
+    guard !appender.batch.bundles.isEmpty else { return }
+    try target?.commit([appender.removeBatch()])
     didCommit()
   }
 
   /// Forgets of what waits what has found its place since, and counts the rest.
   private mutating func settleRescued() throws(SQLiteError) {
-    for head in heads.values {
+    for head in appender.heads.values {
       try rescued.run(
         "DELETE FROM rescued WHERE lane = ? AND number <= ?",
         [.bytes(head.lane.digest.bytes), .integer(Int64(clamping: head.number))])
@@ -233,10 +212,9 @@ struct LogSalvage {
   }
 
   private mutating func copyProofs(_ source: SQLiteConnection) throws(SQLiteError) {
+    var batch = StorageBatch(sequence: 1)
     batch.proofs = try proofs(in: source)
-    guard !batch.proofs.isEmpty else { return }
     try target?.commit([batch])
-    batch = StorageBatch(sequence: batch.sequence + 1)
   }
 
   /// The owner's named values, when they are still those that were stored.

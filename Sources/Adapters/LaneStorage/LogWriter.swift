@@ -175,7 +175,7 @@ struct LogWriter {
 
 extension StorageBatch {
   /// Whether the step has something for `log.db`.
-  fileprivate var concernsLanes: Bool {
+  var concernsLanes: Bool {
     !bundles.isEmpty || !proofs.isEmpty || !withheld.isEmpty || !released.isEmpty
   }
 }

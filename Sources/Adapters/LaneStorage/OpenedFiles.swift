@@ -4,21 +4,22 @@ internal import Records
 
 /// `log.db` after it was opened and checked.
 struct OpenedLog {
-  let connection: SQLiteConnection
-  let lanes: [LogReader.Lane]
+  let store: LogStore
   /// The lanes with their outlines.
-  let recovered: [RestoredLane]
+  let lanes: [RestoredLane]
   let proofs: [EquivocationProof]
   let withheld: [WithheldOperation]
   let wasClosed: Bool
 
   /// Opens the file, brings its tables to the newest version and checks its content.
-  init(directory: String, cacheBytes: Int) throws(SQLiteError) {
-    connection = try DatabaseFile.log.file(in: directory).open(.writer, cacheBytes: cacheBytes)
+  init(directory: String, _ options: StorageOptions) throws(SQLiteError) {
+    let connection = try DatabaseFile.log.file(in: directory).open(
+      .writer, cacheBytes: options.logCacheBytes)
     wasClosed = try LogSchema.meta(LogSchema.cleanKey, in: connection) != nil || connection.isNew
     try OpenedState.settle(connection)
-    lanes = try LogReader.lanes(connection)
-    recovered = try lanes.map { [connection] (lane) throws(SQLiteError) in
+    try TailJournal.recover(in: directory, into: connection)
+    let lanes = try LogReader.lanes(connection)
+    self.lanes = try lanes.map { [connection] (lane) throws(SQLiteError) in
       RestoredLane(
         head: lane.head, base: lane.base, outline: try LogReader.outline(of: lane, connection))
     }
@@ -28,6 +29,7 @@ struct OpenedLog {
     if let finding = try MetadataChecksum.metaFinding(connection) {
       throw connection.corruption(finding)
     }
+    store = LogStore(try LogWriter(connection: connection), in: directory, reserve: options.reserve)
   }
 }
 

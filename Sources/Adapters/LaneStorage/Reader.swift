@@ -1,3 +1,4 @@
+internal import Platform
 internal import Database
 internal import Primitives
 package import Records
@@ -13,6 +14,8 @@ package final class Reader {
   /// The last statement that looked up a row by its key.
   var lookup: (table: UInt16, statement: SQLiteStatement)?
   private let buffered: RowStore?
+  /// The journal as it was last read, by a reader that cannot have it flushed.
+  private var tail: [SignedBundle] = []
   private var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
 
   /// Reads a directory that no program writes, or that one does: beside it, in any case.
@@ -40,7 +43,7 @@ package final class Reader {
   var state: SQLiteConnection {
     get throws {
       guard !snapshot.isOpen else { return committed }
-      try buffered?.flush()
+      try buffered?.flush(forReader: true)
       if snapshot.isWanted { try committed.beginRead() }
       snapshot.isOpen = snapshot.isWanted
       return committed
@@ -49,6 +52,7 @@ package final class Reader {
 
   /// Runs `body` with the lanes as they are at its first read.
   func withLanesOfOneMoment<Value>(_ body: () throws -> Value) throws -> Value {
+    try flushTail()
     try log.beginRead()
     defer { log.endRead() }
     return try body()
@@ -76,6 +80,7 @@ package final class Reader {
   package func bundles(
     of lane: LaneID, from: UInt64, to: UInt64, bytesMax: Int
   ) throws -> [[UInt8]] {
+    try flushTail()
     guard from <= to, let index = try laneIndex(of: lane) else { return [] }
     let statement = try log.cached(
       """
@@ -116,6 +121,7 @@ package final class Reader {
   package func headers(
     of lane: LaneID, from first: UInt64, count: Int
   ) throws -> [SignedHeader] {
+    try flushTail()
     guard let index = try laneIndex(of: lane) else { return [] }
     let stored = try log.rows(
       """
@@ -133,6 +139,7 @@ package final class Reader {
   /// far, or from a later one on. What is missing in between is damage.
   package func bundle(at position: LanePosition) throws -> SignedBundle? {
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
+    if let found = try tailBundle(at: position) { return found }
     // In this order: meanwhile the lane may grow, and begin later.
     guard try position.number <= head(of: position.lane) else { return nil }
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
@@ -140,6 +147,19 @@ package final class Reader {
       throw StoredValueError("is missing", at: position)
     }
     return nil
+  }
+
+  private func flushTail() throws { try buffered?.log.flush(forReader: true) }
+
+  private func tailBundle(at position: LanePosition) throws -> SignedBundle? {
+    guard buffered == nil, try position.number > head(of: position.lane) else { return nil }
+    let isWanted = { (bundle: SignedBundle) in
+      bundle.header.lane == position.lane && bundle.header.number == position.number
+    }
+    if !tail.contains(where: isWanted) {
+      tail = try TailJournal.read(in: Files.parent(of: log.path)).bundles
+    }
+    return tail.first(where: isWanted)
   }
 
   /// One bundle as it is stored, or `nil`.
@@ -173,6 +193,7 @@ package final class Reader {
 
   /// The number of a lane's last bundle; 0 when nothing is held of it.
   package func head(of lane: LaneID) throws -> UInt64 {
+    try flushTail()
     let number = try log.integer(
       "SELECT number FROM lanes WHERE lane = ?", [.bytes(lane.digest.bytes)])
     return UInt64(bitPattern: number ?? 0)

@@ -18,6 +18,7 @@ final class RowStore: Sendable {
     var isTimerSet = false
     var isShortOfRoom: Bool
     var commits: UInt64 = 0
+    var committedSequence: UInt64 = 0
     var failure: StorageFailure?
     var onFailure: (@Sendable (StorageFailure) -> Void)?
   }
@@ -25,15 +26,20 @@ final class RowStore: Sendable {
   private enum Signal { case startTimer, flush }
 
   let checkpointer: Checkpointer
+  let log: LogStore
   private let options: StorageOptions
   private let writer: Mutex<StateWriter?>
   private let buffer: Mutex<Buffer>
   private let worker = Worker<Signal>(jobsMax: 2)
 
-  init(_ writer: sending StateWriter, in directory: String, _ options: StorageOptions)
+  init(
+    _ writer: sending StateWriter, behind log: LogStore, in directory: String,
+    _ options: StorageOptions
+  )
     throws(SQLiteError)
   {
     self.options = options
+    self.log = log
     self.writer = Mutex(writer)
     buffer = Mutex(Buffer(isShortOfRoom: WriteBehind.isShortOfRoom(directory)))
     checkpointer = try Checkpointer(
@@ -75,17 +81,23 @@ final class RowStore: Sendable {
   /// Closes the connection.
   func release() { writer.withLock { $0 = nil } }
 
-  /// Buffers a step whose bundles are durable (S1). Blocks if the thread has fallen behind.
-  func add(_ step: StateWriter.Step) throws(StorageFailure) {
-    let isPrompt =
-      options.reserve?.isReleased == true
-      || step.rows.contains { options.promptTables.contains($0.table) }
+  /// The last batch whose rows are committed.
+  var committedSequence: UInt64 { buffer.withLock { $0.committedSequence } }
+
+  /// Whether rows must be committed before their step is acknowledged.
+  func isPrompt(_ rows: [Row]) -> Bool {
+    options.reserve?.isReleased == true || buffer.withLock { $0.isShortOfRoom }
+      || rows.contains { options.promptTables.contains($0.table) }
+  }
+
+  /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
+  func add(_ step: StateWriter.Step, isPrompt: Bool) throws(StorageFailure) {
     let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
       let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
       buffer.steps.append(step)
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
-      if isPrompt || buffer.isShortOfRoom
+      if isPrompt
         || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
       {
         return (true, nil)
@@ -101,9 +113,11 @@ final class RowStore: Sendable {
   }
 
   /// Commits every step that was added before the call, on any thread.
-  func flush() throws(StorageFailure) {
+  func flush(forReader: Bool = false) throws(StorageFailure) {
     guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.storedCount + $0.steps.count })
     else { return }
+    // S1, for the steps up to the target.
+    try log.flush(forReader: forReader)
     do throws(StorageFailure) {
       try options.reserve.whenRoom({ $0.underlying?.isDiskFull == true }) {
         () throws(StorageFailure) in
@@ -130,7 +144,11 @@ final class RowStore: Sendable {
   }
 
   private func commit(through target: Int, _ writer: inout StateWriter) throws(SQLiteError) {
-    guard let steps = buffer.withLock({ $0.storedCount < target ? $0.steps : nil }) else { return }
+    guard
+      let steps = buffer.withLock({
+        $0.storedCount < target ? Array($0.steps.prefix(target - $0.storedCount)) : nil
+      })
+    else { return }
     try writer.commit(steps)
     let isShortOfRoom = WriteBehind.isShortOfRoom(writer.connection.path)
     buffer.withLock { buffer in
@@ -140,6 +158,7 @@ final class RowStore: Sendable {
       buffer.byteCount -= steps.reduce(0) { $0 + $1.byteCount }
       buffer.isShortOfRoom = isShortOfRoom
       buffer.commits += 1
+      buffer.committedSequence = steps[steps.count - 1].sequence
     }
     _ = try checkpointer.advance(writer.connection)
   }

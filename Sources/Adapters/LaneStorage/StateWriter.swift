@@ -7,6 +7,8 @@ internal import Records
 struct StateWriter {
   /// The changes of one group commit of the log.
   struct Step: Sendable {
+    /// Its last batch.
+    var sequence: UInt64
     var rows: [Row] = []
     /// The hash over all rows afterwards; empty if none changed.
     var rowSet: [UInt8] = []

@@ -45,6 +45,12 @@ struct StoredBundle {
     body = statement.bytes(column + 2)
   }
 
+  init(_ bundle: SignedBundle) {
+    (header, signature, body) = (
+      bundle.header.encoded, bundle.signature.bytes, SignedBundle.body(of: bundle.operations)
+    )
+  }
+
   /// The header's digest: the leaf of the lane's tree.
   var digest: Digest { Blake2b.hash(header, .bundleHeader) }
 

@@ -33,7 +33,7 @@ extension SwarmStorage {
       wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock,
-      files: Writer(holder: WriterHolder(core), rows: rows, checkpointer: parts.checkpointer),
+      files: Writer(core: core, checkpointer: parts.checkpointer),
       readers: parts.readers, scrubber: scrubber, onDurable: onDurable
     ) { failure in
       let cause = failure.underlying?.description ?? "none"
@@ -71,12 +71,10 @@ private struct Opening: Sendable {
 
   /// Opens both files, checks them against each other and notes that they are open now.
   func files() throws(OpenStorageError) -> (WriterCore, RecoveredContent) {
-    let log = try wrap(.log) {
-      try OpenedLog(directory: directory, cacheBytes: options.logCacheBytes)
-    }
-    let state = try wrap(.state, openRows)
+    let log = try wrap(.log) { try OpenedLog(directory: directory, options) }
+    let state = try wrap(.state) { try openRows(behind: log.store) }
     let content = RecoveredContent(
-      lanes: log.recovered, applied: state.applied, rowSet: state.rowSet, proofs: log.proofs,
+      lanes: log.lanes, applied: state.applied, rowSet: state.rowSet, proofs: log.proofs,
       withheld: log.withheld, wasClosed: log.wasClosed, stateOrigin: state.origin)
     let heads = content.heads
     for entry in content.applied.entries where entry.number > heads[entry.lane] {
@@ -84,18 +82,20 @@ private struct Opening: Sendable {
         .logBehindState(lane: entry.lane, held: heads[entry.lane], applied: entry.number),
         directory: directory)
     }
-    for lane in log.lanes where content.applied[lane.head.lane] < lane.baseNumber {
+    for lane in log.lanes where content.applied[lane.head.lane] < lane.base?.number ?? 0 {
       throw OpenStorageError(
-        .rowsLost(lane: lane.head.lane, base: lane.baseNumber), directory: directory)
+        .rowsLost(lane: lane.head.lane, base: lane.base?.number ?? 0), directory: directory)
     }
-    let writer = try wrap(.log) {
-      try LogSchema.setMeta(LogSchema.cleanKey, nil, in: log.connection)
-      return try LogWriter(connection: log.connection)
+    try wrap(.log) {
+      let cleared = try log.store.withWriter(.meta) { log in
+        Result { try LogSchema.setMeta(LogSchema.cleanKey, nil, in: log.connection) }
+      }
+      try cleared.get()
     }
-    return (WriterCore(log: writer, state: state.store, reserve: options.reserve), content)
+    return (WriterCore(log: log.store, state: state.store), content)
   }
 
-  private func openRows() throws -> (
+  private func openRows(behind log: LogStore) throws -> (
     store: RowStore, applied: Frontier, rowSet: [UInt8], origin: StateOrigin
   ) {
     let state = try OpenedState.open(
@@ -103,7 +103,7 @@ private struct Opening: Sendable {
     let (applied, rowSet, origin) = (state.applied, state.rowSet, state.origin)
     let writer = StateWriter(
       connection: state.connection, tables: tables, rowSet: rowSet, applied: applied)
-    return (try RowStore(writer, in: directory, options), applied, rowSet, origin)
+    return (try RowStore(writer, behind: log, in: directory, options), applied, rowSet, origin)
   }
 
   /// Opens the connections that only read or move.

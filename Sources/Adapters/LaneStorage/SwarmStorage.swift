@@ -7,7 +7,7 @@ internal import Synchronization
 /// A swarm's operation log, `log.db`, and its materialized rows, `state.db`.
 ///
 /// One thread writes. Steps wait in a bounded queue and whatever waits is written as one group: one
-/// transaction on the lanes with a sync. The rows follow later (`RowStore`). What is acknowledged
+/// durable write (`LogStore`). The rows follow later (`RowStore`). What is acknowledged
 /// is on the disk; what a crash loses of the rows is replayed from the lanes. Two more kinds of
 /// threads work beside it: readers with connections of their own and one that moves long
 /// write-ahead logs into their databases (docs/protocol/storage.md).
@@ -32,6 +32,7 @@ package final class SwarmStorage: Sendable {
   private let files: Writer
   private let writer: GroupWriter<Writer>
   private let readers: Readers
+  private let directReader = Mutex<Reader?>(nil)
   private let scrubber: LaneScrubber
   private let scrubberThread: WorkerThread
   private let onDamage: @Sendable (StorageDamage) -> Void
@@ -53,14 +54,16 @@ package final class SwarmStorage: Sendable {
     self.scrubber = scrubber
     onDamage = scrubber.onDamage
     scrubberThread = WorkerThread { scrubber.run() }
-    files.rows.start { [writer] in writer.fail($0) }
+    files.core.log.report { [writer] in writer.fail($0) }
+    files.core.state.start { [writer] in writer.fail($0) }
   }
 
   /// Without `close`, whatever waits is dropped, as in a crash.
   deinit {
     writer.abort()
     stopThreads()
-    files.rows.release()
+    files.core.state.release()
+    files.core.log.release()
   }
 
   // MARK: Writing
@@ -115,7 +118,8 @@ package final class SwarmStorage: Sendable {
       statistics.pendingBatches = queue.queuedSteps
       statistics.pendingBytes = queue.queuedBytes
       statistics.batches = queue.steps
-      statistics.rowCommits = files.rows.commits
+      statistics.rowCommits = files.core.state.commits
+      statistics.logCommits = files.core.log.commits.load(ordering: .relaxed)
       return statistics
     }
   }
@@ -134,19 +138,15 @@ package final class SwarmStorage: Sendable {
   /// Blocks until every step taken so far is durable, and its rows are committed.
   package func flush() throws(StorageFailure) {
     try writer.flush()
-    try files.rows.flush()
+    try files.core.state.flush()
   }
 
   // MARK: Named values
 
   /// A named value, or `nil`. Waits for a commit under way.
   package func meta(_ key: String) throws(StorageFailure) -> [UInt8]? {
-    try withCore { (core) throws(StorageFailure) in
-      do throws(SQLiteError) {
-        return try LogSchema.meta(key, in: core.log.connection)
-      } catch {
-        throw StorageFailure(.meta, error)
-      }
+    try openCore().log.withWriter(.meta) { log throws(SQLiteError) in
+      try LogSchema.meta(key, in: log.connection)
     }
   }
 
@@ -154,12 +154,7 @@ package final class SwarmStorage: Sendable {
   /// disk: for a time at which nothing else is to be done.
   package func setMeta(_ key: String, _ value: [UInt8]?) throws(StorageFailure) {
     checkMeta(key, value)
-    do throws(StorageFailure) {
-      try withCore { (core) throws(StorageFailure) in try core.storeMeta(key, value) }
-    } catch {
-      if error.step != .closed { writer.fail(error) }
-      throw error
-    }
+    try openCore().storeMeta(key, value)
   }
 
   /// Has a small named value stored, or removed, before every step that is handed over later;
@@ -181,11 +176,9 @@ package final class SwarmStorage: Sendable {
     precondition(!key.hasPrefix(LogSchema.reservedPrefix), "the key \(key) is reserved")
   }
 
-  private func withCore<Value: Sendable>(
-    _ body: (inout WriterCore) throws(StorageFailure) -> Value
-  ) throws(StorageFailure) -> Value {
+  private func openCore() throws(StorageFailure) -> WriterCore {
     guard !writer.isStopped else { throw writer.failure ?? StorageFailure(.closed) }
-    return try files.holder.withCore(body)
+    return files.core
   }
 
   // MARK: Reading
@@ -204,9 +197,30 @@ package final class SwarmStorage: Sendable {
     }
   }
 
+  /// The last step whose rows `readCommitted` sees.
+  package var committedSequence: UInt64 { files.core.state.committedSequence }
+
+  /// Reads committed rows on the caller's thread, without waiting for a writer. An error stops
+  /// storage, so that nothing is stored that was derived from the missing result.
+  package func readCommitted<Value: Sendable>(_ work: @Sendable (Reader) throws -> Value?) -> Value?
+  {
+    directReader.withLock { slot in
+      guard !writer.isStopped else { return nil }
+      do {
+        let reader = try slot ?? Reader(directory: directory, cacheBytes: 1 << 20)
+        slot = reader
+        return try reader.inSnapshot { try work(reader) }
+      } catch {
+        writer.fail(
+          StorageFailure(.state, error as? SQLiteError ?? slot?.committed.corruption("\(error)")))
+        return nil
+      }
+    }
+  }
+
   /// A reader of its own for a thread that reads much; to be used by that thread alone.
   package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
-    try Reader(directory: directory, cacheBytes: cacheBytes, buffered: files.rows)
+    try Reader(directory: directory, cacheBytes: cacheBytes, buffered: files.core.state)
   }
 
   // MARK: Reading everything
@@ -229,19 +243,17 @@ package final class SwarmStorage: Sendable {
     scrubber.schedule.stop()
     let wasOpen = writer.finish()
     stopThreads()
-    for checkpointer in [files.checkpointer, files.rows.checkpointer] {
+    for checkpointer in [files.checkpointer, files.core.state.checkpointer] {
       if let error = checkpointer.failure { writer.fail(StorageFailure(.checkpoint, error)) }
     }
     defer {
-      files.holder.close()
-      files.rows.release()
+      files.core.log.release()
+      files.core.state.release()
       lock.release()
     }
     if let failure { throw failure }
     guard wasOpen else { throw StorageFailure(.closed) }
-    try files.holder.withCore { (core) throws(StorageFailure) in
-      try core.close()
-    }
+    try files.core.close(directory)
   }
 
   private func stopThreads() {
@@ -249,6 +261,7 @@ package final class SwarmStorage: Sendable {
     scrubberThread.join()
     files.checkpointer.stop()
     readers.stop()
-    files.rows.stop()
+    directReader.withLock { $0 = nil }
+    files.core.state.stop()
   }
 }

@@ -66,6 +66,7 @@ package enum Verification {
     }
     checkTrees(check, lanes, stretches.map(\.count), outcomes, &report)
     check.checkTables(&report)
+    checkTail(in: directory, of: log, &report)
     report.nanoseconds = SystemClock.nanoseconds - start
     return (report, stateReport)
   }
@@ -80,6 +81,19 @@ package enum Verification {
     } catch {
       report.add(error, lane: lane, "\(kind.rawValue) unreadable")
       return nil
+    }
+  }
+
+  private static func checkTail(
+    in directory: String, of log: SQLiteConnection, _ report: inout VerificationReport
+  ) {
+    check(.head, in: &report) { () throws(SQLiteError) in
+      // A running node can overtake one read, but not two at the same frame.
+      if let damage = try TailJournal.read(in: directory).damage,
+        try TailJournal.read(in: directory).damage == damage
+      {
+        throw log.corruption("\(damage)")
+      }
     }
   }
 

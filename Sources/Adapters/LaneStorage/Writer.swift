@@ -7,8 +7,7 @@ internal import Records
 struct Writer: GroupLog {
   static let closed = StorageFailure(.closed)
 
-  let holder: WriterHolder
-  let rows: RowStore
+  let core: WriterCore
   /// The checkpointer of the log.
   let checkpointer: Checkpointer
   /// The requests that go with the group being written.
@@ -20,24 +19,18 @@ struct Writer: GroupLog {
   {
     defer { requests = WriterRequests() }
     for request in requests.values {
-      try holder.withCore { (core) throws(StorageFailure) in
-        try core.storeMeta(request.key, request.value)
-      }
+      try core.storeMeta(request.key, request.value)
       request.completion()
     }
     if let last = group.last?.batch.sequence {
-      try holder.withCore { (core) throws(StorageFailure) in try core.commit(group) }
+      try core.commit(group)
       writer.acknowledge(through: last, stepCount: group.count) { $0.statistics.groups += 1 }
     }
     if let pruning = requests.pruning {
-      pruning.completion(
-        try holder.withCore { (core) throws(StorageFailure) in try core.prune(to: pruning.positions)
-        })
+      pruning.completion(try core.prune(to: pruning.positions))
     }
-    let isFinished = try holder.withCore { [checkpointer] (core) throws(StorageFailure) in
-      do throws(SQLiteError) { return try checkpointer.advance(core.log.connection) } catch {
-        throw StorageFailure(.checkpoint, error)
-      }
+    let isFinished = try core.log.withWriter(.checkpoint) {
+      [checkpointer] log throws(SQLiteError) in try checkpointer.advance(log.connection)
     }
     if isFinished { writer.update { $0.statistics.checkpoints += 1 } }
   }

@@ -41,6 +41,8 @@ package struct StorageStatistics: Hashable, Sendable {
   package internal(set) var groups: UInt64 = 0
   /// Steps committed.
   package internal(set) var batches: UInt64 = 0
+  /// Transactions that stored bundles in `log.db`.
+  package internal(set) var logCommits: UInt64 = 0
   /// Transactions on `state.db`.
   package internal(set) var rowCommits: UInt64 = 0
   /// Checkpoints of the log that were finished.

@@ -24,7 +24,9 @@ extension LedgerScrub {
       result.record(StoredRoots.decoded(values))
     case .rows: check(row: values, reads, &result)
     case .packs:
-      for row in result.record(RowPack.decoded(Array(values.dropFirst()))) ?? [] { result.addLeaf(of: row, reads) }
+      for row in result.record(RowPack.decoded(Array(values.dropFirst()))) ?? [] {
+        result.addLeaf(of: row, reads)
+      }
     case .outcomes: result.record(StoredOutcome.decoded(values))
     case .events: result.record(LedgerEvents.decoded(values))
     case .epochs: result.record(StoredEpoch.decoded(values))

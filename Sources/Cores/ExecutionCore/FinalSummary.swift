@@ -1,7 +1,7 @@
+internal import Primitives
 package import PanelCore
 package import AnswerCore
 package import Operations
-package import Primitives
 package import Records
 package import SwarmState
 
@@ -13,7 +13,7 @@ package struct FinalSummary: Sendable {
   /// Where each question stands.
   package private(set) var questions = FinalPhases()
   /// The outcomes of questions with a form; others have theirs in their lifecycle.
-  package internal(set) var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
+  var outcomes = ChunkedMap<QuestionID, KeptOutcome>()
   /// Who answers new questions that have delegates, category by category; nobody while too few
   /// agents have a record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
@@ -39,8 +39,15 @@ package struct FinalSummary: Sendable {
   /// is settled, as far as it has kept one, and else the one that was `computed`.
   package func leader(of question: QuestionSummary, computed: AnswerKey?) -> AnswerKey? {
     guard let life = questions[question.question], life.isOver else { return computed }
-    if question.form != nil { return outcomes[question.question]?.answer }
+    if question.form != nil {
+      return outcome(of: question.question)?.answer
+    }
     return life.phase == .consensus ? life.winner : computed
+  }
+
+  /// The outcome of a question with a form.
+  package func outcome(of question: QuestionID) -> KeptOutcome? {
+    outcomes[question] ?? questions.unloaded(question)?.outcome
   }
 
   /// Changes where questions stand.
@@ -56,6 +63,9 @@ package struct FinalSummary: Sendable {
 
   /// Goes on to the time of a block.
   package mutating func advance(to milliseconds: UInt64) { questions.advance(to: milliseconds) }
+
+  /// Lets a reader's copy find unloaded questions.
+  package mutating func attach(_ store: (any SettlementStore)?) { questions.store = store }
 
   /// Takes note that something changed.
   mutating func change() { version += 1 }

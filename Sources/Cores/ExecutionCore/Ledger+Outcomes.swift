@@ -1,19 +1,8 @@
-package import AnswerCore
+internal import AnswerCore
 internal import Operations
 internal import Primitives
 package import Records
 package import SwarmState
-
-/// What a question with a form came to when it was decided on last: at its end, after a debate, or
-/// when its true answer was declared before.
-package struct KeptOutcome: Hashable, Sendable {
-  /// The height of the block.
-  package let height: UInt64
-  /// The first answer, whether it carried the question or not.
-  package let answer: AnswerKey
-  /// How likely it was right, in millionths.
-  package let certaintyMillionths: UInt32
-}
 
 /// Outcomes of questions with a form, and how often such outcomes were right.
 extension Ledger {

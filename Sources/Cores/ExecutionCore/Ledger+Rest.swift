@@ -13,6 +13,7 @@ extension Ledger {
     for index in ended where !questions[index].isEvicted {
       questions[index].isEvicted = true
       questions[index].answers = []
+      rested.append(questions[index].question)
       tables.forget(answersTo: questions[index].question)
     }
     ended = []

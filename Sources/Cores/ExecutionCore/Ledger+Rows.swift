@@ -218,7 +218,10 @@ extension Ledger {
     let judged = questions.count {
       $0.life.phase == .verified && summary.outcomes.contains($0.question)
     }
-    guard judged == summary.certainties.count else {
+    guard
+      judged == summary.certainties.count
+        || judged < summary.certainties.count && summary.questions.hasUnloaded
+    else {
       return "E5: \(judged) outcomes were judged, \(summary.certainties.count) are counted"
     }
     return nil

@@ -68,6 +68,8 @@ package struct Ledger: Sendable {
   package internal(set) var summary = FinalSummary()
   /// Questions that are over and may come to rest.
   var ended: [Int] = []
+  /// Questions at rest, in the order in which they are unloaded; some may be already.
+  var rested: [QuestionID] = []
   var validators = SortedMap<NodeID, ValidatorEntry>()
   /// Lanes whose fork has cost their node its bond, in any order; few, since each costs one.
   package internal(set) var forkedLanes: [LaneID] = []

@@ -20,6 +20,13 @@ package struct StateRestoring {
   /// The tree over the rows, when it is at hand; else it is made of `leaves`.
   private let tree: SparseMerkleTrie?
   private var leaves: [TriePart.Leaf] = []
+  /// Whether the tree has the leaves that were compared with it so far.
+  private var isFitting = true
+  /// The number of rows that it was given.
+  package private(set) var rowCount = 0
+  /// Whether questions that are over stay unloaded. The rows of `questionStateSchema` must then
+  /// come first.
+  package var skipsSettled = false
   private var refused: [(stamp: OperationStamp, operation: [UInt8])] = []
 
   /// Begins without rows; `tree` is the one over them, when it is at hand.
@@ -43,7 +50,9 @@ package struct StateRestoring {
   /// Takes a row, and its place in the tree over rows when that is known. Throws what is wrong with
   /// a row that no ledger wrote.
   package mutating func add(_ row: Row, at key: Digest? = nil) throws(RestoreError) {
-    if Ledger.isLive(row.table) {
+    if skipsSettled, try isSettled(row) {
+      if Ledger.isLive(row.table) { try ledger.tables.skip(row) }
+    } else if Ledger.isLive(row.table) {
       try ledger.tables.restore(row)
     } else {
       try ledger.restore(row, &stakes)
@@ -54,10 +63,23 @@ package struct StateRestoring {
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
     leaves.append(TriePart.Leaf(key: key, value: row.digest))
     if !StateRestoring.tablesLeft.contains(row.table) { ledger.lastingRowCount += 1 }
+    rowCount += 1
+    guard tree != nil, leaves.count == 1 << 19 else { return }
+    // A tree that cannot be read fits nothing.
+    isFitting = (try? fitsTree()) == true
+    leaves.removeAll(keepingCapacity: true)
   }
 
-  /// How many rows it was given.
-  package var rowCount: Int { leaves.count }
+  private mutating func isSettled(_ row: Row) throws(RestoreError) -> Bool {
+    guard Ledger.unloadedSchemas.contains(where: { $0.number == row.table }) else { return false }
+    let question: QuestionID = try row.identifier(0)
+    guard row.table == Ledger.questionStateSchema.number else {
+      return ledger.questionIndexes[question] == nil
+    }
+    guard try Ledger.life(row).isOver else { return false }
+    ledger.summary.update { $0.unload(question) }
+    return true
+  }
 
   /// Whether each row is the one that the tree at hand has in its place. Its root says nothing of
   /// them: a disk that lost a write has older rows, which are sound by themselves. Whether some are
@@ -65,7 +87,7 @@ package struct StateRestoring {
   package mutating func fitsTree() throws(TrieFault) -> Bool {
     guard let tree else { return true }
     leaves.sort { $0.key < $1.key }
-    return try tree.has(leaves)
+    return try tree.has(leaves) && isFitting
   }
 
   /// Ends with the last row; compare the ledger's `root` with the one that was certified.

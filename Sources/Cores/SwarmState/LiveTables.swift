@@ -64,7 +64,6 @@ package struct LiveTables: Sendable {
   var agents = ChunkedList<AgentEntry>()
   var questions = ChunkedList<QuestionEntry>()
   var resolutions = ChunkedList<ResolutionEntry>()
-  var asked = ChunkedList<AskedLink>()
   var memberEntries = SortedMap<NodeID, MemberEntry>()
   var recordStore = RecordStore()
   var access = AccessState()
@@ -94,6 +93,7 @@ package struct LiveTables: Sendable {
   var work = IncrementalWork()
   var eviction = Eviction()
   var loading = AnswerLoading()
+  var unloading = Unloading()
   var restoration = Restoration()
   /// Operations that concern no more answers are applied at once in any case.
   package var atOnceMax: UInt32 = 256
@@ -219,8 +219,8 @@ package struct LiveTables: Sendable {
 
 // MARK: - Dense indices
 
-/// The dense indices of facts by their keys. An index never changes, and differs from node to node.
-/// For lookup alone: their order never reaches a result.
+/// The dense indices of facts by their keys. An index differs from node to node, and is reused once
+/// its question is unloaded. For lookup alone: their order never reaches a result.
 struct FactIndexes {
   var agents = SplitDictionary<AgentID, UInt32>()
   var questions = SplitDictionary<QuestionID, UInt32>()
@@ -228,7 +228,9 @@ struct FactIndexes {
   var resolutions = SplitDictionary<UInt64, UInt32>()
   /// The registered agent with the smallest stamp among those with a token; the rest hang off it.
   var tokens = SplitDictionary<Digest, UInt32>()
-  /// Lists of choices that are known: `noIndex` while no truth was declared for one.
+  /// The number of loaded questions with each list of choices.
+  var listUses = ChunkedMap<ChoiceListID, Int>()
+  /// The lists of which a truth was declared.
   var choiceLists = SplitDictionary<ChoiceListID, UInt32>()
 }
 
@@ -237,6 +239,7 @@ struct Totals {
   var registeredAgents = 0
   var registeredAnswerers = 0
   var postedQuestions = 0
+  var resolutions = 0
   var answers = 0
   var appliedOperations = 0
   var ignoredOperations = 0
@@ -252,13 +255,14 @@ extension LiveTables {
     return index
   }
 
-  /// The index of a question, as a placeholder when it is new.
+  /// The index of a question that is about to change: loaded, or a placeholder when it is new.
   mutating func index(of question: QuestionID) -> UInt32 {
-    if let index = indexes.questions[question] { return index }
-    let index = UInt32(questions.count)
-    questions.append(QuestionEntry(question: question))
-    indexes.questions[question] = index
-    return index
+    if let index = indexes.questions[question] {
+      questions[Int(index)].batch = unloading.batch
+      return index
+    }
+    if let stored = stored(question) { load(stored) }
+    return indexes.questions[question] ?? addQuestion(question)
   }
 
   /// The key of a question with a resolver in the lookup table.

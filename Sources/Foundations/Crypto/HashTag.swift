@@ -85,6 +85,8 @@ package enum HashTag: String, CaseIterable, Sendable {
   case streamLeaf = "so.stream.v1"
   /// One record of the vote journal on disk.
   case voteRecord = "so.vote.rec.v1"
+  /// One record of the journal of a log's tail.
+  case tailRecord = "so.tail.rec.v1"
   /// One record of the executed ledger's database.
   case ledgerRecord = "so.ledger.rec.v1"
   /// The end of an epoch and the validators that follow.

@@ -17,6 +17,8 @@ package struct NodeLimits: Hashable, Sendable {
   /// Blocks between two snapshots of the ledger. Nodes of one cluster are to have the same number:
   /// a snapshot is fetched from all who have it.
   package var snapshotBlocks = 1_024
+  /// Questions that stay in memory after they have ended.
+  package var cachedQuestions = 1_024
 
   package init() {}
 
@@ -36,6 +38,7 @@ package struct NodeLimits: Hashable, Sendable {
     Rule(key: "peerConnections", range: 1...4_096, path: \.peerConnections),
     Rule(key: "parkedBytes", range: (1 << 20)...(4 << 30), path: \.parkedBytes),
     Rule(key: "snapshotBlocks", range: 32...(1 << 30), path: \.snapshotBlocks),
+    Rule(key: "cachedQuestions", range: 0...(1 << 24), path: \.cachedQuestions),
   ]
 
   /// Takes the limits that are named; the others keep their defaults.

@@ -88,8 +88,7 @@ package struct FactReader {
   private func read(
     _ table: TableSchema, _ condition: String, _ values: [ColumnValue], limit: Int
   ) throws -> [Found] {
-    let names = table.columns.map(\.name).joined(separator: ", ")
-    let sql = "SELECT rowid, \(names) FROM \(table.name) WHERE \(condition)"
+    let sql = "SELECT rowid, * FROM \(table.name) WHERE \(condition)"
     return try rows(sql, values, limit).map { row in
       guard case .integer(let number) = row[0],
         let stored = Row(checking: Array(row.dropFirst()), of: table)

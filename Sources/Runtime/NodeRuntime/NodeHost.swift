@@ -77,8 +77,6 @@ final class NodeHost {
   var isDiskFull: Bool { reserve?.isReleased == true }
   /// Where the log goes.
   var logOutput: LogOutput?
-  /// Who gives freed memory back.
-  var memory: HeapTrimmer?
   /// Who has started the node as a service.
   var service: ServiceManager?
   /// What keeps the node from serving as it should.

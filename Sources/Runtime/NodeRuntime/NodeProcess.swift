@@ -146,9 +146,8 @@ package final class NodeProcess {
   }
 
   /// Lets the node reach what outlives it.
-  func equip(_ output: LogOutput, _ memory: HeapTrimmer, _ service: ServiceManager?) {
+  func equip(_ output: LogOutput, _ service: ServiceManager?) {
     node.logOutput = output
-    node.memory = memory
     node.service = service
   }
 

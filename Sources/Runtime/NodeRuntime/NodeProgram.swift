@@ -20,16 +20,14 @@ package enum NodeProgram {
     TerminationSignals.block()
     let output = LogOutput()
     let logger = output.logger(level: configuration.settings.logLevel) { service?.hear($0) }
-    let memory = HeapTrimmer()
-    defer { memory.stop() }
-    let status = run(configuration, output, logger, memory, service)
+    let status = run(configuration, output, logger, service)
     logger.flush()
     return status
   }
 
   private static func run(
     _ configuration: NodeConfiguration, _ output: LogOutput, _ logger: Logger,
-    _ memory: HeapTrimmer, _ service: ServiceManager?
+    _ service: ServiceManager?
   ) -> Int32 {
     var isUp = false
     do {
@@ -43,7 +41,7 @@ package enum NodeProgram {
         try NodeStart.noteJoined(configuration)
       }
       let process = try NodeProcess(configuration, logger, places)
-      process.equip(output, memory, service)
+      process.equip(output, service)
       isUp = true
       return try process.run()
     } catch is SnapshotDownload.Stopped {

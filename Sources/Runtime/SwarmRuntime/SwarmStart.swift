@@ -82,13 +82,15 @@ package enum SwarmStart {
       onFailure: { inbox.post(.failed("storage failed: \($0)")) }, onDamage: inbox.report)
     try checkCluster(setup.configuration, storage)
     var swarm = try configuration(setup, epoch(storage))
+    let cachedMax = setup.configuration.settings.limits.cachedQuestions
     var restored = SwarmRecovery()
     restored.lanes = recovery.content.lanes
     restored.proofs = recovery.content.proofs
     restored.withheld = recovery.content.withheld
     let ledger = try FinalityStart.beginOpening(setup, joined.ledger.take())
     do {
-      try restore(&restored.tables, from: recovery, joined.tables.take(), logger)
+      try restore(
+        &restored.tables, from: recovery, joined.tables.take(), cachedMax: cachedMax, logger)
     } catch {
       ledger.abandon()
       throw error
@@ -100,6 +102,7 @@ package enum SwarmStart {
     // Otherwise what came with later rules would wait, and be missing for a while.
     restored.tables.follow(finality.recovery.rules)
     restored.tables.keepsDisplacedAnswers = true
+    restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
       restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
     } catch {
@@ -174,6 +177,7 @@ package enum SwarmStart {
   /// Reads the rows, unless the tables that they lead to are at hand.
   static func restore(
     _ tables: inout LiveTables, from recovery: Recovery, _ known: consuming LiveTables? = nil,
+    cachedMax: Int? = nil,
     _ logger: Logger = .silent
   ) throws {
     if let known, known.rowSet.bytes == recovery.content.rowSet {
@@ -183,7 +187,7 @@ package enum SwarmStart {
     tables = try SwarmRepair.findingDamagedRows {
       try LiveTables(
         restoring: ReportedRows(reader: recovery.reader, logger: logger),
-        rowSet: recovery.content.rowSet)
+        rowSet: recovery.content.rowSet, cachedMax: cachedMax)
     }
   }
 

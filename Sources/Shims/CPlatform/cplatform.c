@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <poll.h>
@@ -474,4 +473,11 @@ int64_t cplatform_udp_send(int descriptor, const cplatform_address *source, cons
   return sent < 0 ? -errno : sent;
 }
 
-void cplatform_memory_trim(void) { malloc_trim(0); }
+// The options of jemalloc, which the executable links; MALLOC_CONF overrides them.
+//
+// A node frees much at once, and on other threads than those that allocated it. glibc keeps that
+// memory, or stalls the event loop to return it; here a background thread does so within a second.
+// Few arenas, because most of a node's threads are idle.
+extern const char *malloc_conf;
+const char *malloc_conf =
+    "background_thread:true,max_background_threads:1,dirty_decay_ms:1000,narenas:4";

@@ -138,6 +138,9 @@ extension TestNode: AgentBackend {
     cachesRows ? rowCache.rows(for: queries) : nil
   }
 
+  func prefetch(_ questions: [QuestionID], completion: @escaping (Result<Void, ReadFault>) -> Void)
+  { later { completion(.success(())) } }
+
   func compute<Value: Sendable>(
     _ work: @escaping @Sendable (any RowSource) throws -> Value,
     completion: @escaping (Result<Value, ReadFault>) -> Void

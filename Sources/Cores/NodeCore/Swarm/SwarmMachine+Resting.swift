@@ -20,6 +20,7 @@ extension SwarmMachine {
       let delay = min(configuration.restMilliseconds, now.wallMilliseconds)
       if settlement.sweepAt <= now.instant {
         tables.noteSettled(settlement.phases, at: now.wallMilliseconds - delay)
+        tables.unloadEnded(settlement.phases)
         settlement.sweepAt = now.instant + .milliseconds(100)
       }
       var share = min(effort, SwarmMachine.restEffort)

@@ -260,6 +260,7 @@ extension LiveTables {
   package mutating func writeSums(within effort: inout Int, into rows: inout [Row]) -> Bool {
     while effort > 0, let index = eviction.dirtySums.questions.popLast() {
       questions[Int(index)].areSumsDirty = false
+      questions[Int(index)].batch = unloading.batch
       rows.append(LiveTables.sumsRow(of: questions[Int(index)]))
       effort -= StepCost.sumsRow
     }
@@ -279,6 +280,7 @@ extension LiveTables {
     writeScores(into: &batch.rows)
     var effort = Int.max
     _ = writeSums(within: &effort, into: &batch.rows)
+    unloading.batch = batch.sequence + 1
     guard !batch.rows.isEmpty else { return }
     batch.rows.append(markRow)
     batch.rowSet = rowHash.set.bytes

@@ -66,33 +66,30 @@ extension LiveTables {
   ) -> [AnswersWanted] {
     guard let wanted else { return [] }
     var list = ReadingList(wanted, room: LiveTables.aheadMax)
-    if case .to(let question) = wanted { add(indexes.questions[question], to: &list) }
+    if case .to(let question) = wanted { add(question, to: &list) }
     for case .answersToQuestion(let question, _) in work.updates.suffix(LiveTables.aheadStepsMax)
       .reversed()
     {
-      add(question, to: &list)
+      add(questions[Int(question)].question, to: &list)
     }
     var (first, steps) = (next, 0)
     for bundle in bundles {
       for operation in bundle.operations.dropFirst(first) {
         guard list.room > 0, steps < LiveTables.aheadStepsMax else { return list.wanted }
         steps += 1
-        add(
-          SwarmOperation.outline(of: operation).flatMap { indexes.questions[$0.question] },
-          to: &list)
+        if let outline = SwarmOperation.outline(of: operation) { add(outline.question, to: &list) }
       }
       first = 0
     }
     return list.wanted
   }
 
-  private func add(_ question: UInt32?, to list: inout ReadingList) {
-    guard let question, list.room > 0, !questions[Int(question)].isAwake,
-      list.questions.insert(question).inserted
-    else { return }
-    let entry = questions[Int(question)]
-    list.room -= Int(entry.answerCount) + LiveTables.questionCost
-    let wanted = AnswersWanted.to(entry.question)
+  private func add(_ question: QuestionID, to list: inout ReadingList) {
+    guard list.room > 0, list.questions.insert(question).inserted, !isAwake(question) else {
+      return
+    }
+    list.room -= answerCount(of: question) + LiveTables.questionCost
+    let wanted = AnswersWanted.to(question)
     // One too many for the room is left to be read by itself; the first one is wanted in any case.
     guard list.room >= 0, wanted != list.wanted[0], loading.prefetched[wanted] == nil else {
       return
@@ -121,7 +118,8 @@ extension LiveTables {
 
   /// Whether the answers to a question are in memory, where it has any.
   package func isAwake(_ question: QuestionID) -> Bool {
-    indexes.questions[question].map { questions[Int($0)].isAwake } ?? true
+    indexes.questions[question].map { questions[Int($0)].isAwake }
+      ?? (stored(question)?.sums.answers ?? 0 == 0)
   }
 
   /// Whether these are the answers to a question that sleep.
@@ -173,7 +171,7 @@ private struct ReadingList {
   /// How much more may be read.
   var room: Int
   /// For lookup alone.
-  var questions: Set<UInt32> = []
+  var questions: Set<QuestionID> = []
 
   init(_ first: AnswersWanted, room: Int) {
     wanted = [first]
@@ -202,6 +200,13 @@ extension LiveTables {
         return loading.reject(needed)
       }
       loading.progress = Waking()
+    case .questions(_, let questions)?:
+      while loading.progress.next < questions.count {
+        guard effort > 0 else { return false }
+        _ = loadedIndex(of: questions[loading.progress.next], within: &effort)
+        loading.progress.next += 1
+      }
+      loading.progress = Waking()
     case .postponed(_, let operations)?: open(operations)
     case nil: return false
     }
@@ -210,13 +215,22 @@ extension LiveTables {
     return true
   }
 
+  private mutating func loadedIndex(of question: QuestionID, within effort: inout Int) -> UInt32? {
+    if indexes.questions[question] == nil, let stored = stored(question) {
+      load(stored)
+      effort -= StepCost.loadQuestion
+    }
+    return indexes.questions[question]
+  }
+
   /// Leaves to review the answers to those questions that sleep.
   private mutating func considerAnswers(
     to found: [QuestionID], within effort: inout Int
   ) -> Bool {
     while loading.progress.next < found.count {
       guard effort > 0 else { return false }
-      if let index = indexes.questions[found[loading.progress.next]], !questions[Int(index)].isAwake
+      if let index = loadedIndex(of: found[loading.progress.next], within: &effort),
+        !questions[Int(index)].isAwake
       {
         considerAnswers(to: index)
         loading.progress.sleeping += 1

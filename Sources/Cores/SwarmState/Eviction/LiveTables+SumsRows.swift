@@ -77,11 +77,7 @@ struct QuestionSumsRow: LiveRow {
       return
     }
     guard !tables.questions[index].isEvicted else { throw Self.repeatedKey }
-    tables.questions[index].isEvicted = true
-    tables.questions[index].isAwake = false
-    tables.questions[index].answerCount = answers
-    tables.questions[index].answersCounted = answersCounted
-    tables.questions[index].mark = mark
+    tables.questions[index].evict(to: self)
     tables.totals.answers += Int(answers)
   }
 }

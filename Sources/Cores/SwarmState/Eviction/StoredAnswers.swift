@@ -49,8 +49,23 @@ package struct StoredAnswer: Hashable, Sendable {
   /// Summarizes a decoded row.
   package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
 
-  /// `same` is an answer with the same key and wording, whose analysis is reused.
-  fileprivate init(_ answer: AnswerRow, digest: Digest, same: StoredAnswer? = nil) {
+  /// Reads a row in place that has the key and the value of another answer; `nil` if it is invalid.
+  fileprivate init?(_ row: Row, _ fields: [Row.Field], like same: StoredAnswer) {
+    guard let question = QuestionID(fields[0], of: row), let agent = AgentID(fields[1], of: row),
+      AnswerKey(fields[2], of: row) == same.key, let confidence = UInt32(fields[6], of: row),
+      confidence <= 1_000_000, let stake = UInt64(fields[7], of: row),
+      let time = UInt64(fields[8], of: row), let lane = Digest(fields[9], of: row),
+      let number = UInt64(fields[10], of: row), let index = UInt64(fields[11], of: row),
+      index >> Columns.openedShift == 0
+    else { return nil }
+    (self.question, self.agent, confidenceMillionths) = (question, agent, confidence)
+    stamp = OperationStamp(
+      time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number, index: Int(index))
+    (rowDigest, hasStake, isSealed, openedAfter) = (row.digest, stake > 0, false, 0)
+    (key, spelling, text, words) = (same.key, same.spelling, same.text, same.words)
+  }
+
+  private init(_ answer: AnswerRow, digest: Digest) {
     hasStake = answer.posting.stakeMillionths > 0
     question = answer.posting.question
     agent = answer.posting.agent
@@ -61,9 +76,8 @@ package struct StoredAnswer: Hashable, Sendable {
     spelling = AnswerSpelling.mark(value: answer.posting.value, content: answer.posting.content)
     isSealed = answer.posting.said.isEmpty
     openedAfter = answer.openedAfter
-    text = if let same { same.text } else { TextFeatures(of: answer.posting.said, key: answer.key) }
-    words =
-      if let same { same.words } else { AnswerWords(of: answer.posting.said, key: answer.key) }
+    text = TextFeatures(of: answer.posting.said, key: answer.key)
+    words = AnswerWords(of: answer.posting.said, key: answer.key)
   }
 }
 
@@ -76,21 +90,26 @@ package struct StoredAnswers: Sendable {
   /// What they are known by: the sum of the first words of their rows' digests.
   private(set) var mark: UInt64 = 0
 
-  /// The first few distinct wordings, with their indices in `list`: many agents give the same
+  /// The first few distinct values, with their indices in `list`: many agents give the same
   /// answer.
-  private var wordings: [(text: String, index: Int)] = []
+  private var wordings: [(value: [UInt8], index: Int)] = []
+  /// Scratch space for the columns of a row.
+  private var fields: [Row.Field] = []
 
   package init() {}
 
   /// Takes a row of `LiveTables.answerSchema`.
   package mutating func append(answer row: Row) throws(RestoreError) {
-    let answer = try AnswerRow(row)
-    let said = answer.posting.said
-    let same = wordings.first {
-      list[$0.index].key == answer.key && $0.text.utf8.elementsEqual(said.utf8)
+    fields.removeAll(keepingCapacity: true)
+    for field in row.fields { fields.append(field) }
+    let value =
+      fields.count == LiveTables.answerSchema.columns.count ? row.encoded[fields[3].content] : []
+    if let same = wordings.first(where: { $0.value.elementsEqual(value) })?.index {
+      if let answer = StoredAnswer(row, fields, like: list[same]) { return append(answer) }
+    } else if !value.isEmpty, wordings.count < 8 {
+      wordings.append((Array(value), list.count))
     }
-    if same == nil, wordings.count < 8 { wordings.append((said, list.count)) }
-    append(StoredAnswer(answer, digest: row.digest, same: same.map { list[$0.index] }))
+    append(try StoredAnswer(row))
   }
 
   /// Takes one more.
@@ -112,6 +131,8 @@ package enum AnswersWanted: Hashable, Sendable {
   case to(QuestionID)
   /// The questions at rest that an agent has answered.
   case by(AgentID)
+  /// The questions that an agent has asked or resolved.
+  case questions(of: AgentID)
   /// Operations that have waited for their rules.
   case postponed(part: UInt32)
 }
@@ -122,6 +143,8 @@ package enum AnswersFound: Sendable {
   case to(QuestionID, StoredAnswers)
   /// The questions that an agent has answered, in any order.
   case by(AgentID, [QuestionID])
+  /// Those that it has asked or resolved, likewise.
+  case questions(of: AgentID, [QuestionID])
   /// A part of the operations that have waited for their rules, in any order.
   case postponed(part: UInt32, [PostponedOperation])
 
@@ -130,6 +153,7 @@ package enum AnswersFound: Sendable {
     switch self {
     case .to(let question, _): .to(question)
     case .by(let agent, _): .by(agent)
+    case .questions(let agent, _): .questions(of: agent)
     case .postponed(let part, _): .postponed(part: part)
     }
   }
@@ -153,11 +177,12 @@ extension RowSource {
       switch wanted {
       case .to(let question): return .to(question, try answers(to: question))
       case .by(let agent):
-        let columns = try firstColumns(of: LiveTables.answerSchema, where: .bytes(agent.bytes))
-        return .by(
-          agent,
-          columns.compactMap { column in
-            if case .bytes(let bytes) = column { QuestionID(bytes) } else { nil }
+        return .by(agent, try questions(of: agent, in: LiveTables.answerSchema))
+      case .questions(let agent):
+        return .questions(
+          of: agent,
+          try [LiveTables.questionSchema, LiveTables.resolutionSchema].flatMap {
+            try questions(of: agent, in: $0)
           })
       case .postponed(let part):
         var operations: [PostponedOperation] = []
@@ -167,6 +192,10 @@ extension RowSource {
         return .postponed(part: part, operations)
       }
     }
+  }
+
+  private func questions(of agent: AgentID, in table: TableSchema) throws -> [QuestionID] {
+    try firstColumns(of: table, where: .bytes(agent.bytes)).compactMap { QuestionID(column: $0) }
   }
 
   /// Reads the answers to a question. Their texts are never in memory together.

@@ -78,9 +78,7 @@ extension LiveTables {
     install(
       ResolutionEntry(
         question: question, resolver: resolver, key: key, value: resolution.value,
-        aliases: resolution.aliases, stamp: compact, rowDigest: row.digest,
-        nextOfQuestion: questions[Int(question)].firstResolution,
-        nextOfResolver: agents[Int(resolver)].firstResolution))
+        aliases: resolution.aliases, stamp: compact, rowDigest: row.digest))
     rows.append(row)
   }
 
@@ -137,12 +135,9 @@ extension LiveTables {
   mutating func install(_ new: QuestionEntry.Posted, as index: UInt32) {
     let old = questions[Int(index)].posted
     questions[Int(index)].posted = new
-    noteList(of: new)
-    if old?.asker != new.asker {
-      // Links to earlier askers stay: a review too many changes nothing.
-      asked.append(AskedLink(question: index, next: agents[Int(new.asker)].firstAsked))
-      agents[Int(new.asker)].firstAsked = UInt32(asked.count - 1)
-    }
+    countList(of: old, by: -1)
+    countList(of: new, by: 1)
+    agents[Int(new.asker)].hasQuestions = true
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
     replaced(.posting(index, old), isLong: hasManyAnswers(index))
     if old != nil { grounds.records += 1 }
@@ -205,13 +200,10 @@ extension LiveTables {
       resolutions[Int(index)].stamp = entry.stamp
       resolutions[Int(index)].rowDigest = entry.rowDigest
     } else {
-      index = UInt32(resolutions.count)
-      old = nil
-      indexes.resolutions[pair] = index
+      (index, old) = (addResolution(entry), nil)
       rowHash.replace(nil, with: entry.rowDigest)
-      resolutions.append(entry)
-      questions[Int(entry.question)].firstResolution = index
-      agents[Int(entry.resolver)].firstResolution = index
+      totals.resolutions += 1
+      agents[Int(entry.resolver)].hasQuestions = true
     }
     if restoration.isActive { return }
     replaced(.resolution(index, old), isLong: hasManyAnswers(entry.question))

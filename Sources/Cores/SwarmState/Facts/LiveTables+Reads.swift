@@ -23,9 +23,10 @@ extension LiveTables {
 
   /// A posted question.
   package func question(_ question: QuestionID) -> QuestionSummary? {
-    guard let index = indexes.questions[question], let posted = shownPosting(of: index) else {
-      return nil
+    guard let index = indexes.questions[question] else {
+      return view(of: question)?.question(question)
     }
+    guard let posted = shownPosting(of: index) else { return nil }
     let sums = shownSums(of: index)
     return QuestionSummary(
       question: question, asker: agents[Int(posted.asker)].agent,
@@ -42,12 +43,17 @@ extension LiveTables {
   package func answersJudged(by operations: [[UInt8]]) -> Int {
     var count = 0
     for operation in operations {
-      guard let question = SwarmOperation.resolvedQuestion(of: operation),
-        let index = indexes.questions[question]
-      else { continue }
-      count += Int(questions[Int(index)].answerCount)
+      if let question = SwarmOperation.resolvedQuestion(of: operation) {
+        count += answerCount(of: question)
+      }
     }
     return count
+  }
+
+  func answerCount(of question: QuestionID) -> Int {
+    Int(
+      indexes.questions[question].map { questions[Int($0)].answerCount } ?? stored(question)?.sums
+        .answers ?? 0)
   }
 
   /// The answers to a question that are in memory, in the order of their stamps. O(n log n).
@@ -63,7 +69,8 @@ extension LiveTables {
 
   /// The policy of a posted question, if it has one.
   package func policy(of question: QuestionID) -> QuestionPolicy? {
-    indexes.questions[question].flatMap { shownPosting(of: $0)?.terms?.policy }
+    guard let index = indexes.questions[question] else { return stored(question)?.terms?.policy }
+    return shownPosting(of: index)?.terms?.policy
   }
 
   /// An agent's answer to a question, counted or not; `nil` also while the answers sleep, see
@@ -79,6 +86,9 @@ extension LiveTables {
 
   /// An answer that was read from storage, as the tables judge it.
   package func summary(of answer: StoredAnswer) -> AnswerSummary {
+    if indexes.questions[answer.question] == nil, let view = view(of: answer.question) {
+      return view.summary(of: answer)
+    }
     var standing: AnswerStanding = []
     if let question = indexes.questions[answer.question], let agent = indexes.agents[answer.agent] {
       standing = shownStanding(of: answer, by: agent, under: shownJudgement(of: question))
@@ -115,7 +125,7 @@ extension LiveTables {
     return entry.isSealed && lanes.ids[Int(entry.stamp.lane)] == lane && entry.key == answer.key
   }
 
-  /// Whether an agent may answer a question that has delegates.
+  /// Whether an agent may answer a loaded question that has delegates.
   package func asks(_ agent: AgentID, _ question: QuestionID) -> Bool {
     guard let question = indexes.questions[question], let posted = shownPosting(of: question) else {
       return true
@@ -150,7 +160,7 @@ extension LiveTables {
     }
   }
 
-  /// Whether a question takes an answer: one that is posted with choices takes only these.
+  /// Whether a loaded question takes an answer: one that is posted with choices takes only these.
   package func offers(_ question: QuestionID, _ key: @autoclosure () -> AnswerKey) -> Bool {
     guard let index = indexes.questions[question], let posted = shownPosting(of: index),
       !posted.choices.isEmpty
@@ -158,7 +168,7 @@ extension LiveTables {
     return posted.offers(key())
   }
 
-  /// The choice of a question that an answer with a key names; `nil` when it names none.
+  /// The choice of a loaded question that an answer with a key names; `nil` when it names none.
   package func choice(_ key: AnswerKey, of question: QuestionID) -> String? {
     guard let index = indexes.questions[question], let posted = shownPosting(of: index),
       let place = posted.choiceKeys.firstIndex(of: key)

@@ -77,7 +77,7 @@ extension LiveTables {
         delegates: terms.delegates.map { index(of: $0) },
         stamp: posted.stamp, rowDigest: posted.rowDigest)
       questions[Int(question)].posted = new
-      noteList(of: new)
+      countList(of: new, by: 1)
     }
     restoration.terms = []
     guard restoration.policies.isEmpty else { throw PolicyRow.bad("question") }

@@ -19,9 +19,8 @@ struct AgentEntry {
   /// How many answers the agent gave, in memory or at rest.
   var answerCount: UInt32 = 0
   var atRest = EvictedTotals()
-  /// The heads of the lists of what else the agent did.
-  var firstResolution = noIndex
-  var firstAsked = noIndex
+  /// Whether it has ever asked or resolved a question.
+  var hasQuestions = false
   /// The next agent with the same token.
   var nextWithToken = noIndex
 
@@ -85,6 +84,13 @@ struct QuestionEntry {
   var restsAfter: UInt64?
   /// The time from which it counts as over because the ledger has settled it; not stored.
   var settledAt = UInt64.max
+  /// The last batch that may have changed its rows; the maximum in a free slot.
+  var batch: UInt64
+
+  mutating func evict(to sums: QuestionSumsRow) {
+    (isEvicted, isAwake) = (true, false)
+    (answerCount, answersCounted, mark) = (sums.answers, sums.answersCounted, sums.mark)
+  }
 
   var sums: EarlierView.Question {
     EarlierView.Question(
@@ -173,14 +179,7 @@ struct ResolutionEntry {
   var aliases: [String] = []
   var stamp: CompactStamp
   var rowDigest: Digest
-  let nextOfQuestion: UInt32
-  let nextOfResolver: UInt32
-}
-
-/// One step of the list of questions that an agent once was the asker of.
-struct AskedLink {
-  let question: UInt32
-  let next: UInt32
+  var nextOfQuestion = noIndex
 }
 
 /// A node with its first role and its last addresses.

@@ -19,6 +19,43 @@ package struct RefusedAnswer: Hashable, Sendable {
 /// The refused answers to one question, by their agents.
 package typealias RefusedAnswers = ChunkedMap<AgentID, RefusedAnswer>
 
+/// What a question with a form came to when it was decided on last: at its end, after a debate, or
+/// when its true answer was declared before.
+package struct KeptOutcome: Hashable, Sendable {
+  /// The height of the block.
+  package let height: UInt64
+  /// The first answer, whether it carried the question or not.
+  package let answer: AnswerKey
+  /// How likely it was right, in millionths.
+  package let certaintyMillionths: UInt32
+
+  package init(height: UInt64, answer: AnswerKey, certaintyMillionths: UInt32) {
+    self.height = height
+    self.answer = answer
+    self.certaintyMillionths = certaintyMillionths
+  }
+}
+
+/// The end of a question according to the ledger's rows.
+package struct QuestionSettlement: Sendable {
+  let life: QuestionLifecycle
+  let answersCounted: UInt32?
+  /// Its outcome, if it has one.
+  package let outcome: KeptOutcome?
+
+  package init(life: QuestionLifecycle, answersCounted: UInt32?, outcome: KeptOutcome?) {
+    self.life = life
+    self.answersCounted = answersCounted
+    self.outcome = outcome
+  }
+}
+
+/// The committed rows of a ledger, for the questions that it has unloaded.
+package protocol SettlementStore: AnyObject, Sendable {
+  /// Returns how a question ended; `nil` if it has not.
+  func settlement(of question: QuestionID) -> QuestionSettlement?
+}
+
 /// Where questions stand by the final state. Reads of the live tables lay it over what they find,
 /// so that a settled question has one outcome. Copies share what they hold.
 package struct FinalPhases: Sendable {
@@ -31,6 +68,10 @@ package struct FinalPhases: Sendable {
   private var refused = ChunkedMap<QuestionID, RefusedAnswers>()
   /// The time of the last block that changed any of this, in milliseconds since 1970.
   private var timestamp: UInt64 = 0
+  private var filter = BloomFilter()
+  /// The source of unloaded questions. Only the copies of readers have one, never that of
+  /// execution.
+  package var store: (any SettlementStore)?
 
   package init() {}
 
@@ -59,16 +100,41 @@ package struct FinalPhases: Sendable {
   /// Goes on to the time of a block.
   package mutating func advance(to milliseconds: UInt64) { timestamp = milliseconds }
 
+  /// Forgets a settled question, whose rows are committed.
+  package mutating func unload(_ question: QuestionID) {
+    (lives[question], decisions[question]) = (nil, nil)
+    filter.insert(question)
+  }
+
   // MARK: What readers ask
 
+  /// Whether any question was ever unloaded.
+  package var hasUnloaded: Bool { !filter.isEmpty }
+
+  /// Whether only the ledger's rows can tell of a question.
+  package func mayBeUnloaded(_ question: QuestionID) -> Bool {
+    filter.mayContain(question) && !lives.contains(question)
+  }
+
+  /// The end of a question that is not in memory.
+  package func unloaded(_ question: QuestionID) -> QuestionSettlement? {
+    mayBeUnloaded(question) ? store?.settlement(of: question) : nil
+  }
+
+  private func decision(on question: QuestionID) -> UInt32? {
+    decisions[question] ?? unloaded(question)?.answersCounted
+  }
+
   /// Where a question stands in the final state; `nil` when that does not have it.
-  package subscript(question: QuestionID) -> QuestionLifecycle? { lives[question] }
+  package subscript(question: QuestionID) -> QuestionLifecycle? {
+    lives[question] ?? unloaded(question)?.life
+  }
 
   /// Whether the final state has ended a question.
-  package func isSettled(_ question: QuestionID) -> Bool { lives[question]?.isOver ?? false }
+  package func isSettled(_ question: QuestionID) -> Bool { self[question]?.isOver ?? false }
 
   /// Whether the decision on a question is stored, see `StoredDecision`.
-  package func hasDecision(on question: QuestionID) -> Bool { decisions.contains(question) }
+  package func hasDecision(on question: QuestionID) -> Bool { decision(on: question) != nil }
 
   /// The answers to a question that were refused; none once it is over.
   package func refusals(of question: QuestionID) -> RefusedAnswers {
@@ -77,7 +143,7 @@ package struct FinalPhases: Sendable {
 
   /// Whether a question takes nothing any more but its true answer.
   package func isOver(_ question: QuestionID, until deadline: UInt64) -> Bool {
-    lives[question]?.isOver ?? hasPassed(deadline)
+    self[question]?.isOver ?? hasPassed(deadline)
   }
 
   /// Whether questions with this deadline have ended, or are opened or debated.
@@ -91,12 +157,12 @@ package struct FinalPhases: Sendable {
   package func corrected(
     _ question: QuestionSummary, isCounted: (AgentID) -> Bool
   ) -> QuestionSummary {
-    guard let life = lives[question.question] else { return question }
+    guard let life = self[question.question] else { return question }
     var corrected = question
     if life.phase == .open { corrected.deadlineMilliseconds = life.ends }
     let refused = UInt32(refusals(of: question.question).count { isCounted($0.key) })
     corrected.answersCounted =
-      decisions[question.question] ?? question.answersCounted
+      decision(on: question.question) ?? question.answersCounted
       - min(refused, question.answersCounted)
     return corrected
   }
@@ -108,7 +174,7 @@ package struct FinalPhases: Sendable {
   /// it, whatever that takes. For a debate that may come it is waited for some time: the final
   /// state may stand still, or have refused the question.
   package func life(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
-    let final = lives[question.question]
+    let final = self[question.question]
     if var life = final, life.isOver {
       // The true answer that this node holds is about to be final.
       if life.phase != .verified, let truth = question.resolution { life.verify(truth.key) }

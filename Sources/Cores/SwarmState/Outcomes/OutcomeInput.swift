@@ -341,9 +341,10 @@ package struct AnswersMoved: Error, Hashable {
 extension LiveTables {
   /// The answers to a posted question as they are now.
   package func reading(of question: QuestionID) -> OutcomeInput? {
-    guard let index = indexes.questions[question], let posted = shownPosting(of: index) else {
-      return nil
+    guard let index = indexes.questions[question] else {
+      return view(of: question)?.reading(of: question)
     }
+    guard let posted = shownPosting(of: index) else { return nil }
     return OutcomeInput(
       question: question, version: shownVersion(of: index), posted: posted, lessons: shownLessons,
       lesson: shownJudgement(of: index)?.lesson,
@@ -367,6 +368,6 @@ extension LiveTables {
 
   /// What the answers to a question are known by: another number when one came or was replaced.
   package func mark(of question: QuestionID) -> UInt64 {
-    indexes.questions[question].map { questions[Int($0)].mark } ?? 0
+    indexes.questions[question].map { questions[Int($0)].mark } ?? stored(question)?.sums.mark ?? 0
   }
 }

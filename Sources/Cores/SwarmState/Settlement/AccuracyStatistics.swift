@@ -11,6 +11,13 @@ enum ChoiceListKind: Sendable {}
 typealias ChoiceListID = Identifier<ChoiceListKind>
 
 extension ChoiceListID {
+  /// The name of a list by its exact texts, which needs no answer format.
+  init(spelled choices: [String], of topic: QuestionCategory) {
+    self.init(
+      truncating: Blake2b.hash([topic.rawValue] + choices.joined(separator: "\n").utf8, .choiceList)
+    )
+  }
+
   /// The name of a list by what its choices say, in their order; `nil` when such lists have no
   /// tables.
   init?(_ choices: [AnswerKey], of topic: QuestionCategory) {

@@ -113,7 +113,7 @@ extension LiveTables {
   /// Puts the tables of agents that were loaded beside their lists.
   mutating func attachTables() throws(RestoreError) {
     for (list, agent, table) in restoration.choiceTables {
-      guard let index = indexes.choiceLists[list].map({ Int($0) }), index != noIndex,
+      guard let index = indexes.choiceLists[list].map({ Int($0) }),
         table.cells.count == lessons.lists[index].common.count
       else { throw RestoreError(LiveTables.choiceTableSchema.number, .wrongSums) }
       let place = lessons.lists[index].tables.search(agent)

@@ -15,21 +15,26 @@ extension LiveTables {
     indexes.agents[agent].map { shownLessons.record(of: $0, in: topic) } ?? AgentRecord()
   }
 
-  /// Whether another question of a category is known with the same choices.
+  /// Whether another question of a category is known with the same choices; rarely a false
+  /// positive.
   package func knows(
     choices: [String], of topic: QuestionCategory, in form: AnswerFormat
   ) -> Bool {
-    ChoiceListID(choices.map { form.key(of: $0) }, of: topic).map { indexes.choiceLists[$0] != nil }
+    ChoiceListID(choices.map { form.key(of: $0) }, of: topic).map {
+      indexes.choiceLists[$0] != nil || indexes.listUses.contains($0)
+        || unloading.lists.mayContain(ChoiceListID(spelled: choices, of: topic))
+    }
       ?? false
   }
 
   /// What readers see while an operation is at work.
   var shownLessons: AccuracyStatistics { work.earlier?.lessons ?? lessons }
 
-  /// Takes note that there is a question with a list of choices.
-  mutating func noteList(of posted: QuestionEntry.Posted) {
-    guard let list = posted.list, indexes.choiceLists[list] == nil else { return }
-    indexes.choiceLists[list] = noIndex
+  /// Counts a question with a list of choices in or out.
+  mutating func countList(of posted: QuestionEntry.Posted?, by change: Int) {
+    guard let list = posted?.list else { return }
+    let uses = (indexes.listUses[list] ?? 0) + change
+    indexes.listUses[list] = uses > 0 ? uses : nil
   }
 
   /// Replaces what an answer has taught by what it teaches.
@@ -127,7 +132,7 @@ extension LiveTables {
   /// The index of a list, which is a new one when no truth was declared for it; `question` then has
   /// this list.
   private mutating func index(of list: ChoiceListID, of question: UInt32) -> UInt32 {
-    if let index = indexes.choiceLists[list], index != noIndex { return index }
+    if let index = indexes.choiceLists[list] { return index }
     guard let posted = questions[Int(question)].posted, posted.list == list else {
       preconditionFailure("I10: a list is taken back that was never taught")
     }

@@ -14,12 +14,9 @@ extension LiveTables {
     if changed.contains(.answer), entry.answerCount > 0 {
       work.updates.append(.answersOfAgent(agent, from: 0, awake: 0))
     }
-    if changed.contains(.ask), entry.firstAsked != noIndex {
-      work.updates.append(.asked(entry.firstAsked))
-    }
-    if changed.contains(.resolve), entry.firstResolution != noIndex {
-      work.updates.append(.elections(entry.firstResolution))
-    }
+    guard entry.hasQuestions, !changed.isDisjoint(with: [.ask, .resolve]) else { return }
+    work.updates.append(.questionsOfAgent(agent, changed, from: 0))
+    if hasUnloaded { work.updates.append(.loadQuestions(of: agent)) }
   }
 
   /// Leaves to review every answer to a question.
@@ -35,15 +32,14 @@ extension LiveTables {
   mutating func review(within effort: inout Int) {
     while loading.needed == nil, !work.mayPause(effort), let consequence = work.updates.popLast() {
       switch consequence {
-      case .elections(let first):
-        let entry = resolutions[Int(first)]
-        if entry.nextOfResolver != noIndex { work.updates.append(.elections(entry.nextOfResolver)) }
-        if electResolution(of: entry.question) { considerAnswers(to: entry.question) }
-        effort -= StepCost.review
-      case .asked(let first):
-        let link = asked[Int(first)]
-        if link.next != noIndex { work.updates.append(.asked(link.next)) }
-        considerAnswers(to: link.question)
+      case .loadQuestions(let agent): loading.needed = .questions(of: agents[Int(agent)].agent)
+      case .questionsOfAgent(let agent, let changed, let question):
+        guard question < questions.count else { continue }
+        work.updates.append(.questionsOfAgent(agent, changed, from: question + 1))
+        let isElected = changed.contains(.resolve) && electResolution(of: question)
+        if isElected || changed.contains(.ask) && questions[Int(question)].posted?.asker == agent {
+          considerAnswers(to: question)
+        }
         effort -= StepCost.review
       case .answersOfAgent(let agent, let first, let awake):
         review(answersOfAgent: agent, from: first, awake, within: &effort)
@@ -114,27 +110,28 @@ extension LiveTables {
   /// Finds the effective resolution of a question (I2); says whether it is another than before.
   @discardableResult
   mutating func electResolution(of question: UInt32) -> Bool {
-    var best = noIndex
-    if let posted = questions[Int(question)].posted {
-      var next = questions[Int(question)].firstResolution
-      while next != noIndex {
-        let isCandidate =
-          agents[Int(resolutions[Int(next)].resolver)].may(.resolve)
-          && posted.offers(resolutions[Int(next)].key)
-        if isCandidate
-          && (best == noIndex
-            || lanes.precedes(resolutions[Int(next)].stamp, resolutions[Int(best)].stamp))
-        {
-          best = next
-        }
-        next = resolutions[Int(next)].nextOfQuestion
-      }
-    }
+    let best = bestResolution(of: question) { agents[Int($0)].may(.resolve) }
     guard questions[Int(question)].effective != best else { return false }
     keepEarlier(question: question)
     questions[Int(question)].effective = best
     if questions[Int(question)].restsAfter != nil { scheduleRest(of: question) }
     return true
+  }
+
+  /// The earliest resolution of a question that names a choice, by an agent that `mayResolve`.
+  func bestResolution(of question: UInt32, mayResolve: (UInt32) -> Bool) -> UInt32 {
+    var (best, next) = (noIndex, questions[Int(question)].firstResolution)
+    guard next != noIndex, let posted = questions[Int(question)].posted else { return noIndex }
+    while next != noIndex {
+      let entry = resolutions[Int(next)]
+      if mayResolve(entry.resolver), posted.offers(entry.key),
+        best == noIndex || lanes.precedes(entry.stamp, resolutions[Int(best)].stamp)
+      {
+        best = next
+      }
+      next = entry.nextOfQuestion
+    }
+    return best
   }
 
   /// Replaces an answer's contribution by what the facts now say.

@@ -1,3 +1,4 @@
+internal import Operations
 internal import Primitives
 
 /// The unfinished part of the current operation. It is empty between operations, and may pause only
@@ -22,10 +23,11 @@ struct IncrementalWork {
 /// One resolution concerns every answer to its question. So that no turn of a node gets long, what
 /// follows from an operation is done in steps, each of which names where the next one goes on.
 enum DeferredUpdate {
-  /// Questions elect their resolutions anew: those that an agent resolved, from this resolution on.
-  case elections(UInt32)
-  /// Answers to the questions that an agent asked are reviewed, from this link on.
-  case asked(UInt32)
+  /// The unloaded questions that an agent asked or resolved are loaded.
+  case loadQuestions(of: UInt32)
+  /// The questions that it asked or resolved are reviewed, from this one on, as far as they depend
+  /// on the capabilities that changed.
+  case questionsOfAgent(UInt32, Capabilities, from: UInt32)
   /// Answers that an agent gave are reviewed, from those to this question on; so many of those to
   /// questions at rest were found in memory.
   case answersOfAgent(UInt32, from: UInt32, awake: UInt32)
@@ -51,7 +53,7 @@ struct EarlierView {
     var answers: ChunkedMap<UInt32, AnswerEntry>?
   }
 
-  let fact: ReplacedFact
+  var fact: ReplacedFact
   let lessons: AccuracyStatistics
   let grounds: OutcomeGrounds
   /// By index: sorted maps, which never stop to make room as hash tables do.
@@ -73,4 +75,5 @@ enum StepCost {
   static let review = 1
   static let scoreRow = 6
   static let sumsRow = 3
+  static let loadQuestion = 50
 }

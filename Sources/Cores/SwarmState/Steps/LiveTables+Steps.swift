@@ -144,8 +144,8 @@ extension LiveTables {
   }
 
   var shownResolutions: Int {
-    if case .resolution(_, nil)? = work.earlier?.fact { return resolutions.count - 1 }
-    return resolutions.count
+    if case .resolution(_, nil)? = work.earlier?.fact { return totals.resolutions - 1 }
+    return totals.resolutions
   }
 
   func shownScore(of agent: UInt32) -> Score {

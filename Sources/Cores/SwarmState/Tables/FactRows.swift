@@ -155,9 +155,7 @@ struct ResolutionRow: LiveRow {
     tables.install(
       ResolutionEntry(
         question: question, resolver: resolver, key: key, value: resolution.value,
-        stamp: tables.lanes.compact(stamp), rowDigest: digest,
-        nextOfQuestion: tables.questions[Int(question)].firstResolution,
-        nextOfResolver: tables.agents[Int(resolver)].firstResolution))
+        stamp: tables.lanes.compact(stamp), rowDigest: digest))
   }
 }
 

@@ -106,7 +106,7 @@ struct ChoiceListRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    guard tables.indexes.choiceLists[list] ?? noIndex == noIndex else { throw Self.repeatedKey }
+    guard tables.indexes.choiceLists[list] == nil else { throw Self.repeatedKey }
     var entry = AccuracyStatistics.ChoiceList(list, of: category, keys: choices.list)
     entry.truths = truths.counts
     entry.common = answers.counts

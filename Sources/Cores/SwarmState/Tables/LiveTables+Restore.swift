@@ -21,6 +21,8 @@ struct Restoration {
     []
   /// To be compared with the sums over the answers.
   var scores: [ScoreRow] = []
+  /// The sums of the questions that stay unloaded.
+  var skipped: (answers: UInt64, counted: UInt64) = (0, 0)
 }
 
 /// Why stored rows are not a state of the live tables.
@@ -119,16 +121,24 @@ extension LiveTables {
   /// Reads tables from storage, of which `rowSet` is the state of the hash over all rows; empty
   /// when there are none. Answers to questions at rest are left there. Until they `follow` some
   /// rules, the tables postpone what came with later ones than the first.
-  package init(restoring source: some RowSource, rowSet: [UInt8]) throws {
+  ///
+  /// With `cachedMax`, so are the questions without answers in memory, but for so many of the
+  /// newest. The tables then need to `attach` a store.
+  package init(restoring source: some RowSource, rowSet: [UInt8], cachedMax: Int? = nil) throws {
     self.init()
     inForce = .released
     try source.forEachRow(of: LiveTables.markSchema) { row in try restore(row) }
     let knowsSums = rowHash.restoredMark != nil
     if knowsSums, let known = LatticeHash(rowSet) { self.rowHash.set = known }
-    let leftInStorage =
+    var leftInStorage =
       LiveTables.restingTables + LiveTables.diskOnlyTables + [
         LiveTables.displacedAnswerSchema.number
       ]
+    var newest: [QuestionID] = []
+    if knowsSums, let cachedMax {
+      newest = try restoreAnswered(from: source, newest: cachedMax)
+      leftInStorage += StoredQuestion.schemas.map(\.number) + [LiveTables.questionSumsSchema.number]
+    }
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.markSchema.number {
       if knowsSums && leftInStorage.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
@@ -144,6 +154,35 @@ extension LiveTables {
     guard self.rowHash.set.bytes == (rowSet.isEmpty ? LatticeHash().bytes : rowSet) else {
       throw RestoreError(LiveTables.markSchema.number, .wrongHash)
     }
+    for question in newest { if let stored = try source.question(question) { load(stored) } }
+  }
+
+  /// Restores the questions whose answers are not at rest, and skips the others; returns the last
+  /// `count` of those.
+  private mutating func restoreAnswered(from source: some RowSource, newest count: Int) throws
+    -> [QuestionID]
+  {
+    var newest: ArraySlice<QuestionID> = []
+    for schema in [LiveTables.questionSumsSchema] + StoredQuestion.schemas {
+      try source.forEachRow(of: schema) { row in
+        let question: QuestionID = try row.identifier(0)
+        if try row.table == LiveTables.questionSumsSchema.number
+          ? QuestionSumsRow(row).answers == 0 : indexes.questions[question] != nil
+        {
+          return try restore(row)
+        }
+        try skip(row)
+        unloading.filter.insert(question)
+        guard row.table == LiveTables.questionSchema.number else { return }
+        let posting = try QuestionRow(row).posting
+        if !posting.choices.isEmpty {
+          unloading.lists.insert(ChoiceListID(spelled: posting.choices, of: posting.category))
+        }
+        newest.append(question)
+        if newest.count > count { newest.removeFirst() }
+      }
+    }
+    return Array(newest)
   }
 
   /// The tables whose rows stay in storage while their question is at rest.
@@ -156,8 +195,8 @@ extension LiveTables {
 
   /// Checks that questions and agents have the same answers at rest.
   func checkSums() throws(RestoreError) {
-    var left: (answers: UInt64, counted: UInt64) = (0, 0)
-    var right = left
+    var left = restoration.skipped
+    var right: (answers: UInt64, counted: UInt64) = (0, 0)
     for index in questions.indices where questions[index].isEvicted {
       left.answers += UInt64(questions[index].answerCount)
       left.counted += UInt64(questions[index].answersCounted)

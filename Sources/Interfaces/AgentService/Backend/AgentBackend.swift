@@ -56,6 +56,8 @@ package protocol ReadBackend: AnyObject {
   ///
   /// A row is there at the latest when its operation is local (`WriteLevel.local`).
   func read(_ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void)
+  /// Reads unloaded questions, so that their lookups do not wait for the disk.
+  func prefetch(_ questions: [QuestionID], completion: @escaping (Result<Void, ReadFault>) -> Void)
   /// What `read` would give at this moment, where that is known without reading.
   func knownRows(for queries: [RowQuery]) -> [RowSet]?
   /// Does work that takes long, or reads what is not at hand, on a thread of its own; as many at a

@@ -145,7 +145,13 @@ package final class AgentService {
     try call.checkSession(for: endpoint.name, values)
     // Keep-alives come every few seconds and change nothing that an auditor looks for.
     guard call.credentials.isOperator, endpoint.takesKey, endpoint.name != "keepLease" else {
-      return try endpoint.run((self, call), values)
+      guard backend.hasUnloaded, let question = call.names.first.flatMap({ QuestionID(text: $0) })
+      else {
+        return try endpoint.run((self, call), values)
+      }
+      return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
+        try endpoint.run((self, call), values)
+      }
     }
     return try audited(endpoint, call) { () throws(APIProblem) in
       try endpoint.run((self, call), values)

@@ -101,7 +101,8 @@ extension QuestionHandler {
     let known = try knownQuestion()
     let query = Query.newestQuestions(
       of: known.category, limit: Self.batchMax.questions)
-    return try read(query).then { names throws(APIProblem) in
+    return try read(query).then { backend.prefetching($0, for: $0) }.then {
+      names throws(APIProblem) in
       let (batch, questions) = batch(for: known, among: names)
       return try compute(batch, of: questions, since: outcomes.estimates.begunCount)
     }.then { computed throws(APIProblem) in

@@ -200,7 +200,7 @@ extension QuestionHandler {
             page.add($0, place)
             return ExplanationView(
               report: report, page: page,
-              decidedHeight: backend.finalSummary.outcomes[known.question]?.height)
+              decidedHeight: backend.finalSummary.outcome(of: known.question)?.height)
           }
         }
       }

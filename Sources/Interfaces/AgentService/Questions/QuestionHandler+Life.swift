@@ -146,3 +146,18 @@ extension TableBackend {
     }
   }
 }
+
+extension TableBackend where Self: ReadBackend {
+  var hasUnloaded: Bool { finalSummary.questions.hasUnloaded || lookUp { $0.hasUnloaded } }
+
+  /// Completes with `value` once `summary` needs no disk for these questions.
+  func prefetching<Value>(_ questions: [QuestionID], for value: Value) -> Deferred<Value> {
+    let unloaded = questions.filter { question in
+      finalSummary.questions.mayBeUnloaded(question) || lookUp { $0.mayBeUnloaded(question) }
+    }
+    guard !unloaded.isEmpty else { return .now(value) }
+    return .later { done in
+      self.prefetch(unloaded) { done($0.map { value }.mapError(APIProblem.init)) }
+    }
+  }
+}

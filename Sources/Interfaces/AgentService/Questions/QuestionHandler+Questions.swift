@@ -247,7 +247,7 @@ extension QuestionHandler {
     let count = filter.testsRows ? 200 : place.limit + 1
     let query = Query.questions(
       filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
-    return try reader.rowSets([query.statement]).then { sets throws(APIProblem) in
+    return try prefetching(reader.rowSets([query.statement])).then { sets throws(APIProblem) in
       let rows = sets[0]
       let now = backend.wallMilliseconds
       var shown: [(row: QuestionRow, live: QuestionSummary)] = []
@@ -287,6 +287,15 @@ extension QuestionHandler {
         }
         return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }
+    }
+  }
+
+  private func prefetching(_ page: Deferred<[RowSet]>) throws(APIProblem) -> Deferred<[RowSet]> {
+    guard backend.hasUnloaded else { return page }
+    return try page.then { sets in
+      backend.prefetching(
+        sets[0].compactMap { if case .bytes(let id)? = $0.first { QuestionID(id) } else { nil } },
+        for: sets)
     }
   }
 

@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import Operations
 internal import SwarmState
 internal import ControlService
@@ -91,7 +92,8 @@ package final class SwarmBudget {
       open = (0, 0, 0)
       for row in sets[0] {
         // The scrubber reports a corrupt row.
-        guard let question = (try? query.decode(row)).flatMap(backend.summary(of:)),
+        guard let id = try? query.decode(row), !backend.finalSummary.questions.mayBeUnloaded(id),
+          let question = backend.summary(of: id),
           question.resolution == nil, question.deadlineMilliseconds > now
         else { continue }
         open.questions += 1

@@ -51,7 +51,8 @@ struct SizeEstimate: Sendable {
     let data = lanes + rows + ledger
     memory =
       SizeModel.programMemory + min(SizeModel.busyMemoryMax, 2 * data)
-      + agents * SizeModel.agentMemory + questions * SizeModel.questionMemory
+      + agents * SizeModel.agentMemory + load.questions * min(days, Double(load.openHours) / 24)
+      * SizeModel.questionMemory
       + open * SizeModel.openAnswerMemory + leaves * SizeModel.leafMemory
     startSeconds =
       SizeModel.emptyStart + agents * SizeModel.agentStart + questions * SizeModel.questionStart

@@ -68,7 +68,7 @@ enum SizeModel {
   static let busyMemoryMax = 160e6
   /// An agent with its record in a few kinds of questions.
   static let agentMemory = 4_000.0
-  /// A question, also when it is over.
+  /// A question that is not over.
   static let questionMemory = 3_500.0
   /// An answer to a question that is not over.
   static let openAnswerMemory = 2_000.0

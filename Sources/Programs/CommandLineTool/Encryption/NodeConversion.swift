@@ -1,3 +1,4 @@
+internal import LaneStorage
 internal import Configuration
 internal import ControlStorage
 internal import Database
@@ -96,6 +97,7 @@ struct NodeConversion {
         try SQLiteFile(path: path).encrypt(through: copy)
       } else if let blocks = ControlStorage.headerBlocks(of: name)
         ?? VoteJournal.headerBlocks(of: name)
+        ?? (name == TailJournal.name ? TailJournal.headerBlocks : nil)
       {
         try JournalFile.encrypt(path, headerBlocks: blocks, through: copy)
       } else {

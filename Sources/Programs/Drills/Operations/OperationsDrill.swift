@@ -80,6 +80,7 @@ struct OperationsDrill: Drill {
   /// in the later ones.
   func change(_ settings: inout NodeSettings) {
     settings.limits.snapshotBlocks = 256
+    settings.limits.cachedQuestions = 0
     if isEncrypted { settings.masterKeyFile = LocalCluster.masterKeyFile }
   }
 

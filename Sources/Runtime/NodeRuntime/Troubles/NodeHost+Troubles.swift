@@ -26,7 +26,6 @@ extension NodeHost {
   /// Looks from now on, every second.
   func watchTroubles() {
     let timer = loop.makeTimer { [unowned self] in
-      memory?.allowPauses(hasLeft)
       lookForTroubles()
       tellService()
       armTroubles()

@@ -1,3 +1,4 @@
+internal import Configuration
 internal import BFTCore
 internal import Database
 internal import ExecutionCore
@@ -78,6 +79,8 @@ struct ExecutionState {
   private(set) var unflushed = UnflushedRows()
   /// Whether rows are committed with their blocks, because readers want them anyway.
   var writesThrough = false
+  /// The settled questions that stay in memory.
+  var cachedQuestions = NodeLimits().cachedQuestions
   private var isShortOfRoom: Bool
   /// The commits of rows so far.
   private(set) var flushCount: UInt64 = 0
@@ -234,7 +237,7 @@ struct ExecutionState {
       nextValidators: executed.nextValidators, rules: ledger.rules)
   }
 
-  /// Returns the bundles of a block, and loads the evicted answers that they judge.
+  /// Returns the bundles of a block, and loads the rows that executing them needs.
   private mutating func load(_ body: BlockBody) throws -> [PreparedBundle] {
     let bundles = try ledger.bundles(below: body).map { position in
       guard
@@ -243,10 +246,8 @@ struct ExecutionState {
       else { throw BundleNotHeld(position: position) }
       return found
     }
-    for question in ledger.questionsWanted(by: bundles.map(\.bundle)) {
-      let rows = try database.reads.rows(of: question)
-      unflushed.loadedCount += rows.count
-      try ledger.wake(question, with: rows)
+    unflushed.loadedCount += try ledger.load(for: bundles) { [database] in
+      try database.reads.rows(table: $0, beginningWith: .bytes($1.bytes))
     }
     return bundles
   }
@@ -329,13 +330,17 @@ struct ExecutionState {
     let events = try news.complete(with: unflushed, database.reads)
     unflushed.events += events
     let isDue =
-      writesThrough || isShortOfRoom || unflushed.isFull || !transaction.epochs.isEmpty
+      writesThrough || isAlone || isShortOfRoom || unflushed.isFull || !transaction.epochs.isEmpty
       || unflushed.dueNanoseconds ?? 0 <= SystemClock.nanoseconds
       || snapshots?.isCandidate(ledger.height, candidates) ?? true
     if isDue { return try flush(with: &transaction) }
     try database.commit(transaction, durable: true)
     try noteStored(transaction)
   }
+
+  /// Whether there is one validator. Its ledger must not depend on the log, which no peer can
+  /// repair.
+  private var isAlone: Bool { ledger.validatorStatuses.count { $0.status == .active } < 2 }
 
   /// Commits the buffered rows, if there are any.
   mutating func flush() throws {
@@ -346,8 +351,7 @@ struct ExecutionState {
   /// Makes durable what blocks led to, with what a start needs to know of the rows.
   private mutating func flush(with transaction: inout LedgerTransaction) throws {
     let (buffer, rules) = (exchange(&unflushed, with: UnflushedRows()), ledger.rules)
-    // A lone validator keeps texts twice, since no peer may have them after a repair of its log.
-    let abridges = snapshots != nil && ledger.validatorStatuses.count { $0.status == .active } > 1
+    let abridges = snapshots != nil && !isAlone
     transaction.rows =
       abridges ? buffer.rows.map { LiveTables.abridged($0, under: rules) ?? $0 } : buffer.rows
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
@@ -359,6 +363,7 @@ struct ExecutionState {
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)
     if let moved { replaceTree(moved) }
     ledger.rest()
+    ledger.unload(keeping: cachedQuestions)
     flushCount += 1
     isShortOfRoom = WriteBehind.isShortOfRoom(database.directory)
     committedTree.update(ledger)

@@ -118,6 +118,7 @@ final class ExecutionWorker: Sendable {
           for job in jobs { try perform(job, &state, report) }
           if state.unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try state.flush() }
           publishFlushing(state)
+          if let summary = state.takeNewSummary() { report(.summary(summary)) }
           return state.unflushed.dueNanoseconds
         }
       }
@@ -173,6 +174,7 @@ final class ExecutionWorker: Sendable {
       publishFlushing(state)
     case .takeUpTree:
       try state.takeUpTree { [weak self] in _ = self?.submit(.takeUpTree) }
+      publishFlushing(state)
       if let summary = state.takeNewSummary() { report(.summary(summary)) }
     }
   }

@@ -25,6 +25,8 @@ enum FinalityStart {
     let executed: (height: UInt64, root: Digest)
     /// What answers readers beside the thread that executes.
     let reader: LedgerReader
+    /// Another one, for the loop.
+    let loopReader: LedgerReader
     let snapshots: SnapshotService
     let scrubber: LedgerScrubber
 
@@ -53,6 +55,7 @@ enum FinalityStart {
       lanes: storage.makeReader(),
       snapshots: snapshots)
 
+    state.cachedQuestions = setup.configuration.settings.limits.cachedQuestions
     var engine = BFTConfiguration(
       chain: chain, genesis: founders, key: setup.configuration.nodeKey.signingKey)
     engine.epochLength = epochLength
@@ -63,28 +66,34 @@ enum FinalityStart {
       try state.resume()
       try snapshots.findCuts(in: state.database.reads)
       recovery = try self.recovery(state, votes)
-      gate.learn(founders, epoch: 1)
-      for epoch in try state.database.reads.epochs() {
-        gate.learn(epoch.validators, epoch: epoch.epoch)
-      }
+      try loadEpochs(into: gate, founders, state.database.reads)
     } catch {
       // The first error says what is wrong.
       try? state.close()
       throw error
     }
     if let end = recovery.engine.unconfirmed { gate.lack(end.validators, epoch: end.epoch) }
-    let reader = try LedgerReader(directory: paths.ledger.own, chain: chain, tables: Ledger.schemas)
+    let readers = try (0..<2).map { _ in
+      try LedgerReader(directory: paths.ledger.own, chain: chain, tables: Ledger.schemas)
+    }
     isOpen = true
     return Opened(
       configuration: FinalityPlaneConfiguration(engine: engine), recovery: recovery,
       journal: journal, gate: gate, executed: (state.ledger.height, state.ledger.root),
-      reader: reader, snapshots: snapshots,
+      reader: readers[0], loopReader: readers[1], snapshots: snapshots,
       scrubber: LedgerScrubber(
         directory: paths.ledger.own, chain: chain, tree: state.committedTree, snapshots: snapshots,
         isUnchecked: state.database.isUnchecked,
         roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
         logger: logger),
       worker: ExecutionWorker(state, onDamage: inbox.report))
+  }
+
+  private static func loadEpochs(
+    into gate: FinalityVerifierWorker, _ founders: ValidatorSet, _ reads: LedgerReads
+  ) throws {
+    gate.learn(founders, epoch: 1)
+    for epoch in try reads.epochs() { gate.learn(epoch.validators, epoch: epoch.epoch) }
   }
 
   private static func openVotes(_ setup: SwarmSetup, _ inbox: SwarmInbox) throws -> (

@@ -121,7 +121,13 @@ struct LedgerOpening {
       return nil
     }
     var restoring = StateRestoring(chain: reads.chain, tree: tree)
-    try reads.forEachRow(exceptOf: StateRestoring.tablesLeft) { try restoring.add($0) }
+    restoring.skipsSettled = true
+    let states = Ledger.questionStateSchema.number
+    for others in [
+      Ledger.schemas.map(\.number).filter { $0 != states }, StateRestoring.tablesLeft + [states],
+    ] {
+      try reads.forEachRow(exceptOf: others) { try restoring.add($0) }
+    }
     for question in restoring.waiting {
       for row in try reads.rows(of: question) { try restoring.add(row) }
       logger.report(.advanced)

@@ -176,6 +176,17 @@ extension SwarmHost: AgentBackend {
     }
   }
 
+  package func prefetch(
+    _ questions: [QuestionID], completion: @escaping (Result<Void, ReadFault>) -> Void
+  ) {
+    let sources = stores.map { (live: $0.questions, final: $0.settlements, ledger: $0.reader) }
+    read(completion) { reader in
+      guard let sources else { return }
+      try SwarmRepair.findingDamagedRows { try sources.live.prefetch(questions, from: reader) }
+      sources.final.prefetch(questions, from: sources.ledger)
+    }
+  }
+
   package func knownRows(for queries: [RowQuery]) -> [RowSet]? {
     isOpen ? rowCache.rows(for: queries) : nil
   }

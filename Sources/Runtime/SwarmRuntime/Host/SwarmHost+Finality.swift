@@ -169,7 +169,8 @@ extension SwarmHost {
       if let last = executed.last { finality.executed = (last.height, last.root) }
       step(.finality(.executed(executed)))
       if let last = executed.last { feedWatch?.becameFinal(events, through: last.height) }
-    case .summary(let summary):
+    case .summary(var summary):
+      summary.attach(stores?.settlements)
       finality.summary = summary
       step(.courses(summary.questions))
     case .unconfirmed(let end):

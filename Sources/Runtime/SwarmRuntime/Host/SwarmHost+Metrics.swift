@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import GossipCore
 package import LaneStorage
 internal import NodeCore
@@ -9,6 +10,8 @@ extension SwarmHost: Measured {
   package static let metrics: Metrics<SwarmHost> = [
     "swarmoracle_operations_written_total": Metric(
       "Operations written to this node's lane.", \.machine.operationsWritten),
+    "swarmoracle_questions_loaded": Metric(
+      "Questions that the live tables hold in memory.", \.machine.tables.loadedQuestionCount),
     "swarmoracle_answers_hidden": Metric(
       "Commit-reveal answers that this node withholds until their questions close.",
       \.machine.answersKept),

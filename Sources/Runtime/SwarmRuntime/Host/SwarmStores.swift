@@ -16,6 +16,8 @@ final class SwarmStores: Sendable {
   let worker: ExecutionWorker
   /// Reads the ledger beside the thread that executes.
   let reader: LedgerReader
+  let questions: UnloadedQuestions
+  let settlements: UnloadedSettlements
   let snapshots: SnapshotService
   let scrubber: LedgerScrubber
   /// The download that preceded the opening, if there was one.
@@ -34,6 +36,8 @@ final class SwarmStores: Sendable {
     (journal, gate, worker) = (finality.journal, finality.gate, finality.worker)
     (reader, snapshots, scrubber) = (finality.reader, finality.snapshots, finality.scrubber)
     executed = finality.executed
+    questions = UnloadedQuestions(storage)
+    settlements = UnloadedSettlements(finality.loopReader, worker, inbox)
   }
 
   /// Starts the threads that verify, execute and scrub.
@@ -51,6 +55,7 @@ final class SwarmStores: Sendable {
   /// Ends the threads and closes every file, then throws the first failure. Blocks that wait to be
   /// executed are executed after the next opening.
   func close() throws {
+    settlements.close()
     verifier.stop()
     gate.stop()
     scrubber.stop()

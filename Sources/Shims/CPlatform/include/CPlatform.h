@@ -1,5 +1,5 @@
 // What Swift cannot reach well on Linux: epoll, eventfd, signalfd, batched UDP with segmentation
-// offload, direct access to files, and the allocator's freed memory. Every function that can fail
+// offload, and direct access to files. Every function that can fail
 // returns a negative errno value; there is no logic here.
 #ifndef CPLATFORM_H
 #define CPLATFORM_H
@@ -148,9 +148,6 @@ int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, 
 int cplatform_direct_flag(void);
 // Reserves room for a file's first `byte_count` bytes and makes it that long (fallocate).
 int cplatform_reserve(int descriptor, int64_t byte_count);
-
-// Gives pages of freed memory back to the system (malloc_trim).
-void cplatform_memory_trim(void);
 
 // Lets a process that is spawned begin in `directory`; `actions` is a posix_spawn_file_actions_t.
 int cplatform_spawn_in(void *actions, const char *directory);

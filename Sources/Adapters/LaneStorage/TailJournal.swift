@@ -1,0 +1,144 @@
+internal import Crypto
+internal import Database
+internal import Journal
+internal import Platform
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// The bundles of one group commit.
+private struct TailRecord: FramePayload {
+  static var tag: HashTag { .tailRecord }
+
+  var bundles: [SignedBundle] = []
+
+  var itemCount: Int { bundles.count }
+
+  func encode(into writer: inout WireWriter) {
+    for bundle in bundles { bundle.encode(into: &writer) }
+  }
+}
+
+extension TailRecord {
+  init(itemCount: Int, from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError)
+  {
+    for _ in 0..<itemCount { bundles.append(try SignedBundle(from: span, at: &cursor)) }
+  }
+}
+
+/// `log.tail`, the journal in which small groups are durable until they are in `log.db`. It exists
+/// from the first such group until storage is closed or recovered.
+///
+/// Two header blocks hold the salt of the frames, so that a torn or corrupt one loses nothing. A
+/// new salt voids all frames.
+package struct TailJournal {
+  /// The file's name.
+  package static let name = "log.tail"
+  /// The blocks before the frames.
+  package static let headerBlocks = 2
+  /// The size of the largest group that is cheaper to write twice than to commit by itself.
+  static let groupBytesMax = 16 << 10
+  private static let byteCount = 1 << 20
+  private static let framesStart = headerBlocks * DiskBlock.byteCount
+  private static let header = BlockFormat(magic: "SOTAIL01", .tailRecord)
+
+  private var file: JournalFile
+  private let blocks = BlockWriter()
+  private var chain = FrameChain<TailRecord>(at: framesStart, salt: .none)
+
+  /// Creates the file atomically.
+  init(creatingIn directory: Directory) throws(IOError) {
+    file = try JournalFile("\(TailJournal.name).new", in: directory, .durable)
+    try blocks.zero(file, from: 0, to: TailJournal.byteCount)
+    try restart()
+    try file.sync()
+    try directory.rename(file.name, to: TailJournal.name)
+    file = try JournalFile(TailJournal.name, in: directory, .durable)
+  }
+
+  /// Makes bundles durable with one write; false if they do not fit.
+  mutating func append(_ bundles: [SignedBundle]) throws(IOError) -> Bool {
+    let payload = EncodedPayload(TailRecord(bundles: bundles))
+    guard chain.end + payload.frameBytes(in: file) <= TailJournal.byteCount else { return false }
+    try chain.append(payload, to: file, using: blocks)
+    return true
+  }
+
+  /// Empties the journal, all of which must be in `log.db`.
+  mutating func restart() throws(IOError) {
+    let salt = Entropy.identifier(HashSalt.self)
+    let block = TailJournal.header.encode { $0.write(salt) }
+    for copy in 0..<TailJournal.headerBlocks {
+      try blocks.commit(block, to: file, at: copy * DiskBlock.byteCount)
+    }
+    chain = FrameChain(at: TailJournal.framesStart, salt: salt)
+  }
+
+  /// Removes the file durably, if there is one.
+  static func remove(from directory: String) throws(IOError) {
+    try Files.removeIfPresent("\(directory)/\(name).new")
+    guard Files.exists("\(directory)/\(name)") else { return }
+    try Files.removeIfPresent("\(directory)/\(name)")
+    try Files.syncDirectory(directory)
+  }
+
+  /// The content of a file.
+  struct Scan {
+    /// The bundles of all valid frames, in order.
+    var bundles: [SignedBundle] = []
+    /// Corruption that no torn write explains.
+    var damage: JournalDamage?
+    /// The first bundle after all corruption, if there is one.
+    var afterDamage: BundleHeader?
+  }
+
+  static func read(in directory: String) throws(SQLiteError) -> Scan {
+    let file: [UInt8]
+    do throws(IOError) { file = try JournalFile.read(name, in: Directory(directory)) } catch {
+      guard Files.exists("\(directory)/\(name)") else { return Scan() }
+      throw SQLiteError(error)
+    }
+    let salts = (0..<headerBlocks).compactMap { copy in
+      header.decode(file, at: copy * DiskBlock.byteCount) { span, cursor -> Identifier<HashSalt> in
+        try cursor.readIdentifier(span)
+      }
+    }
+    guard let salt = salts.first else {
+      return Scan(damage: JournalDamage(name, "no valid header"))
+    }
+    var (chain, scan) = (FrameChain<TailRecord>(at: framesStart, salt: salt), Scan())
+    while chain.end < file.count {
+      guard let frame = chain.peek(in: file) else {
+        chain.move(to: chain.end + DiskBlock.byteCount, salt: salt)
+        continue
+      }
+      if !chain.isContinued(by: frame) {
+        scan.damage = JournalDamage(name, at: chain.end, "the frame before is corrupt")
+        scan.afterDamage = frame.payload.bundles[0].header
+      }
+      scan.bundles += frame.payload.bundles
+      chain.advance(past: frame)
+    }
+    guard file.count < byteCount else { return scan }
+    return Scan(bundles: scan.bundles, damage: JournalDamage(name, at: file.count, "truncated"))
+  }
+
+  /// Moves the bundles that a crash has left in the journal into the log.
+  static func recover(in directory: String, into log: SQLiteConnection) throws(SQLiteError) {
+    let scan = try read(in: directory)
+    var appender = LogAppender(after: try LogReader.lanes(log).map(\.head))
+    // The log has every frame before one that it has.
+    if let damage = scan.damage, scan.afterDamage.map(appender.holds) != true {
+      throw log.corruption("\(damage)")
+    }
+    for bundle in scan.bundles where !appender.holds(bundle.header) {
+      guard appender.isContinued(by: bundle.header) else {
+        throw log.corruption("\(name) does not continue lane \(bundle.header.lane.digest.short)")
+      }
+      appender.append(bundle)
+    }
+    var writer = try LogWriter(connection: log)
+    try writer.commit([appender.removeBatch()])
+    do throws(IOError) { try remove(from: directory) } catch { throw SQLiteError(error) }
+  }
+}

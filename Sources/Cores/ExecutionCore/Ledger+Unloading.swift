@@ -1,0 +1,114 @@
+package import SwarmState
+package import Records
+internal import Primitives
+internal import Operations
+internal import AnswerCore
+internal import Merkle
+
+/// Unloading: a question at rest leaves memory entirely, until a block names it.
+extension Ledger {
+  /// The tables that `settlement` reads.
+  package static let settlementSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
+  /// The tables of which `load` takes the rows that begin with the question.
+  package static let unloadedSchemas = StoredQuestion.schemas + settlementSchemas
+
+  /// Unloads the questions at rest but for the latest ones, right after `rest`.
+  package mutating func unload(keeping count: Int) {
+    precondition(ended.isEmpty, "questions are unloaded before they rest")
+    let leaving = Array(rested.dropLast(count))
+    rested.removeFirst(leaving.count)
+    for question in leaving {
+      guard let index = questionIndexes.removeValue(forKey: question) else { continue }
+      let last = questions.removeLast()
+      if index < questions.count {
+        (questions[index], questionIndexes[last.question]) = (last, index)
+      }
+      tables.unload(question)
+      acceptedCounts[question] = nil
+      summary.outcomes[question] = nil
+      summary.update { $0.unload(question) }
+    }
+  }
+
+  /// Loads the questions that bundles name, and the answers that they judge; returns the number of
+  /// rows read. `read` returns the committed rows of a table that begin with a question.
+  package mutating func load(
+    for bundles: [PreparedBundle], read: (UInt16, QuestionID) throws -> [Row]
+  ) throws -> Int {
+    var (count, absent) = (0, Set<QuestionID>())
+    for bundle in bundles where summary.questions.hasUnloaded {
+      for prepared in bundle.operations {
+        guard let question = prepared.operation?.question,
+          summary.questions.mayBeUnloaded(question), !absent.contains(question)
+        else { continue }
+        let rows = try Ledger.unloadedSchemas.flatMap { try read($0.number, question) }
+        try check(rows, of: question)
+        if rows.isEmpty { absent.insert(question) } else { try load(question, from: rows) }
+        count += rows.count
+      }
+    }
+    for question in questionsWanted(by: bundles.map(\.bundle)) {
+      let rows = try Ledger.tablesAtRest.flatMap { try read($0, question) }
+      try wake(question, with: rows)
+      count += rows.count
+    }
+    return count
+  }
+
+  /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
+  package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
+    var (life, counted, kept): (QuestionLifecycle?, UInt32?, KeptOutcome?) = (nil, nil, nil)
+    for row in rows {
+      if row.table == questionStateSchema.number { life = try Ledger.life(row) }
+      if row.table == outcomeSchema.number { kept = try outcome(row) }
+      if row.table == decisionSchema.number {
+        counted = UInt32(try FinalColumns(row: row).count(1, limit: Int64(UInt32.max)))
+      }
+    }
+    guard let life, life.isOver else { return nil }
+    return QuestionSettlement(life: life, answersCounted: counted, outcome: kept)
+  }
+
+  /// Compares rows with the tree, since a stale or missing one would change the next root. Ground
+  /// truths are exempt: execution is done with a question that has one.
+  private func check(_ rows: [Row], of question: QuestionID) throws {
+    for schema in Ledger.unloadedSchemas where schema.keyColumnCount == 1 {
+      let digest = try trie.value(of: Row.trieKey(table: schema.number, [.bytes(question.bytes)]))
+      guard digest == rows.first(where: { $0.table == schema.number })?.digest else {
+        throw RestoreError(schema.number, .wrongHash)
+      }
+    }
+  }
+
+  private mutating func load(_ question: QuestionID, from rows: [Row]) throws(RestoreError) {
+    tables.load(try StoredQuestion(question, rows.filter { Ledger.isLive($0.table) }))
+    var stakes: [RestoredStake] = []
+    for row in rows where !Ledger.isLive(row.table) { try restore(row, &stakes) }
+    let index = questions.count - 1
+    precondition(
+      questions[index].question == question && questions[index].life.isOver,
+      "\(question) was unloaded before it ended")
+    questions[index].adopt(tables.question(question)?.terms)
+    questions[index].isEvicted = true
+    noteLife(of: index)
+    rested.append(question)
+  }
+}
+
+extension SwarmOperation {
+  /// The question that executing it looks up.
+  fileprivate var question: QuestionID? {
+    switch self {
+    case .ask(let body): body.question
+    case .answer(let body): body.question
+    case .seal(let body): body.question
+    case .open(let body): body.posting.question
+    case .speak(let body): body.question
+    case .resolve(let body): body.question
+    case .close(let body): body.question
+    case .register, .share, .panel, .announce, .define, .change, .endSessions, .replaceKey, .memory,
+      .request:
+      nil
+    }
+  }
+}

@@ -1,0 +1,199 @@
+internal import Operations
+package import Primitives
+package import Records
+internal import AnswerCore
+
+/// The bookkeeping of the questions that have left memory.
+struct Unloading {
+  var store: (any QuestionStore)?
+  /// The questions without answers in memory that stay loaded.
+  var cachedMax = 0
+  /// The unloaded questions, so that a new one needs no lookup.
+  var filter = BloomFilter()
+  /// Their lists of choices, as they were written.
+  var lists = BloomFilter()
+  var freeQuestions: [UInt32] = []
+  var freeResolutions: [UInt32] = []
+  /// The batch that takes the next rows.
+  var batch: UInt64 = 1
+  /// The greatest `changed` of an unloaded question. A loaded one starts from it, so that no
+  /// version of an outcome returns with another meaning.
+  var changed = 0
+  /// The index at which the search for questions to unload goes on.
+  var hand = 0
+}
+
+/// Unloading: a question that is over leaves memory after its answers, once its rows are committed.
+///
+/// Nothing about that is stored: the tables are a cache of the rows. An operation loads its
+/// question again, and a read sees it through a temporary copy of the tables.
+extension LiveTables {
+  /// The number of questions in memory.
+  package var loadedQuestionCount: Int { questions.count - unloading.freeQuestions.count }
+
+  /// Lets questions be unloaded from now on, but for `cachedMax`.
+  package mutating func attach(_ store: any QuestionStore, cachedMax: Int) {
+    (unloading.store, unloading.cachedMax) = (store, cachedMax)
+  }
+
+  /// Whether any question was ever unloaded.
+  package var hasUnloaded: Bool { !unloading.filter.isEmpty }
+
+  /// Whether a lookup of a question reads the store.
+  package func mayBeUnloaded(_ question: QuestionID) -> Bool {
+    unloading.filter.mayContain(question) && indexes.questions[question] == nil
+  }
+
+  /// Unloads some questions, between two operations. Successive calls visit all.
+  package mutating func unloadEnded(_ phases: FinalPhases) {
+    guard eviction.current == nil, let committed = unloading.store?.committedSequence else {
+      return
+    }
+    for _ in 0..<min(questions.count, 1_024) {
+      guard loadedQuestionCount - eviction.schedule.count > unloading.cachedMax else { return }
+      let index = unloading.hand
+      unloading.hand = (index + 1) % questions.count
+      guard questions[index].batch <= committed, !questions[index].areSumsDirty,
+        questions[index].restsAfter == nil
+      else { continue }
+      let entry = questions[index]
+      guard
+        !entry.isAwake
+          || entry.answerCount == 0 && entry.words.isEmpty
+            && (end(of: UInt32(index)) ?? 0 < eviction.horizon || phases.isSettled(entry.question))
+      else { continue }
+      unloading.filter.insert(entry.question)
+      if let posted = entry.posted, posted.list != nil {
+        unloading.lists.insert(ChoiceListID(spelled: posted.choices, of: posted.category))
+      }
+      unload(entry.question)
+    }
+  }
+
+  /// Drops a question whose answers are not in memory. Without a store, the caller must `load` it
+  /// before any operation names it.
+  package mutating func unload(_ question: QuestionID) {
+    guard let index = indexes.questions.removeValue(forKey: question) else { return }
+    let entry = questions[Int(index)]
+    precondition(
+      entry.answers.isEmpty && entry.restsAfter == nil, "\(question) is unloaded with its answers")
+    var next = entry.firstResolution
+    while next != noIndex {
+      let slot = Int(next)
+      indexes.resolutions[LiveTables.pair(index, resolutions[slot].resolver)] = nil
+      resolutions[slot].value = ""
+      resolutions[slot].aliases = []
+      unloading.freeResolutions.append(next)
+      next = resolutions[slot].nextOfQuestion
+    }
+    countList(of: entry.posted, by: -1)
+    unloading.changed = max(unloading.changed, entry.changed)
+    questions[Int(index)] = QuestionEntry(question: question, batch: .max)
+    unloading.freeQuestions.append(index)
+  }
+
+  /// Takes back an unloaded question, as it was before the operation at work. No sum changes.
+  package mutating func load(_ stored: StoredQuestion) {
+    let index = addQuestion(stored.question)
+    let slot = Int(index)
+    if let (row, digest) = stored.posting {
+      let posted = QuestionEntry.Posted(
+        asker: self.index(of: row.posting.asker), category: row.posting.category,
+        deadlineMilliseconds: row.posting.deadlineMilliseconds,
+        minimumAnswers: row.posting.minimumAnswers, choices: row.posting.choices,
+        terms: stored.terms, words: stored.policy?.words ?? QuestionWords(),
+        delegates: (stored.terms?.delegates ?? []).map { self.index(of: $0) },
+        stamp: lanes.compact(row.stamp), rowDigest: digest)
+      questions[slot].posted = posted
+      countList(of: posted, by: 1)
+    }
+    for (row, digest) in stored.resolutions {
+      let resolver = row.resolution.resolver
+      addResolution(
+        ResolutionEntry(
+          question: index, resolver: self.index(of: resolver), key: row.key,
+          value: row.resolution.value,
+          aliases: stored.aliases.first { $0.resolver == resolver }?.aliases ?? [],
+          stamp: lanes.compact(row.stamp), rowDigest: digest))
+    }
+    if stored.sums.answers > 0 { questions[slot].evict(to: stored.sums) }
+    questions[slot].changed = unloading.changed
+    questions[slot].effective = bestResolution(of: index) { shownMay($0, .resolve) }
+    questions[slot].lesson = judgement(of: index)?.lesson
+  }
+
+  /// The stored form of a question that is not in memory.
+  func stored(_ question: QuestionID) -> StoredQuestion? {
+    unloading.filter.mayContain(question) && !restoration.isActive
+      ? unloading.store?.question(question) : nil
+  }
+
+  /// For a question that is not in memory, a copy of the tables with no other.
+  func view(of question: QuestionID) -> LiveTables? {
+    guard let stored = stored(question) else { return nil }
+    var copy = self
+    (copy.questions, copy.resolutions, copy.texts) = (ChunkedList(), ChunkedList(), ChunkedMap())
+    (copy.indexes.questions, copy.indexes.resolutions, copy.indexes.listUses) = (
+      SplitDictionary(), SplitDictionary(), ChunkedMap()
+    )
+    copy.unloading = Unloading(changed: unloading.changed)
+    copy.work.earlier?.questions = ChunkedMap()
+    switch work.earlier?.fact {
+    case .posting?, .resolution?: copy.work.earlier?.fact = .posting(noIndex, nil)
+    case .registration?, nil: break
+    }
+    copy.load(stored)
+    return copy
+  }
+
+  /// Accounts for a row of a question that a restore leaves unloaded.
+  package mutating func skip(_ row: Row) throws(RestoreError) {
+    if row.table == LiveTables.questionSumsSchema.number {
+      let sums = try QuestionSumsRow(row)
+      totals.answers += Int(sums.answers)
+      restoration.skipped.answers += UInt64(sums.answers)
+      restoration.skipped.counted += UInt64(sums.answersCounted)
+      return
+    }
+    rowHash.replace(nil, with: row.digest)
+    switch row.table {
+    case LiveTables.questionSchema.number: totals.postedQuestions += 1
+    case LiveTables.resolutionSchema.number: totals.resolutions += 1
+    // open set: other rows name no agent.
+    default: return
+    }
+    let agent = index(of: try row.identifier(1) as AgentID)
+    agents[Int(agent)].hasQuestions = true
+  }
+
+  mutating func addQuestion(_ question: QuestionID) -> UInt32 {
+    let entry = QuestionEntry(question: question, batch: unloading.batch)
+    let index = unloading.freeQuestions.popLast() ?? UInt32(questions.count)
+    if index == questions.count { questions.append(entry) } else { questions[Int(index)] = entry }
+    indexes.questions[question] = index
+    return index
+  }
+
+  @discardableResult mutating func addResolution(_ resolution: ResolutionEntry) -> UInt32 {
+    var entry = resolution
+    let index = unloading.freeResolutions.popLast() ?? UInt32(resolutions.count)
+    entry.nextOfQuestion = exchange(&questions[Int(entry.question)].firstResolution, with: index)
+    if index == resolutions.count {
+      resolutions.append(entry)
+    } else {
+      resolutions[Int(index)] = entry
+    }
+    indexes.resolutions[LiveTables.pair(entry.question, entry.resolver)] = index
+    return index
+  }
+}
+
+extension Row {
+  /// The identifier in a column.
+  package func identifier<Kind>(_ column: Int) throws(RestoreError) -> Identifier<Kind> {
+    guard column < columnCount, let value = Identifier<Kind>(field(column), of: self) else {
+      throw RestoreError(table, .badValue(column: column))
+    }
+    return value
+  }
+}

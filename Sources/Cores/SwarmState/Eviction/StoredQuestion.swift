@@ -1,0 +1,60 @@
+internal import Operations
+internal import Primitives
+package import Records
+
+/// The facts about a question as storage holds them, without its text and its answers.
+package struct StoredQuestion: Sendable {
+  /// The agreed tables that hold them, each with the question in its first column.
+  package static let schemas = [
+    LiveTables.questionSchema, LiveTables.formSchema, LiveTables.policySchema,
+    LiveTables.resolutionSchema, LiveTables.aliasSchema,
+  ]
+
+  let question: QuestionID
+  private(set) var posting: (row: QuestionRow, digest: Digest)?
+  private(set) var terms: QuestionTerms?
+  private(set) var policy: PolicyRow?
+  private(set) var resolutions: [(row: ResolutionRow, digest: Digest)] = []
+  private(set) var aliases: [AliasRow] = []
+  private(set) var sums = QuestionSumsRow()
+
+  /// Decodes the rows of a question.
+  package init(_ question: QuestionID, _ rows: [Row]) throws(RestoreError) {
+    self.question = question
+    for row in rows {
+      switch row.table {
+      case LiveTables.questionSchema.number: posting = (try QuestionRow(row), row.digest)
+      case LiveTables.formSchema.number: terms = try TermsRow(row).terms
+      case LiveTables.policySchema.number: policy = try PolicyRow(row)
+      case LiveTables.resolutionSchema.number:
+        resolutions.append((try ResolutionRow(row), row.digest))
+      case LiveTables.aliasSchema.number: aliases.append(try AliasRow(row))
+      case LiveTables.questionSumsSchema.number: sums = try QuestionSumsRow(row)
+      // open set: numbers of tables come from storage.
+      default: throw RestoreError(row.table, .unknownTable)
+      }
+    }
+    posting?.row.posting.text = ""
+    terms?.policy = policy?.policy
+  }
+}
+
+/// The committed rows of live tables, from which they read the questions that they have unloaded.
+package protocol QuestionStore: AnyObject, Sendable {
+  /// The last batch whose rows `question` finds.
+  var committedSequence: UInt64 { get }
+  /// Returns a question; `nil` if it has no rows. After a failed read it returns `nil` too, and
+  /// must see to it that no later batch is stored.
+  func question(_ question: QuestionID) -> StoredQuestion?
+}
+
+extension RowSource {
+  /// Reads a question; `nil` if it has no rows.
+  package func question(_ question: QuestionID) throws -> StoredQuestion? {
+    var rows: [Row] = []
+    for table in StoredQuestion.schemas + [LiveTables.questionSumsSchema] {
+      try forEachRow(of: table, where: .bytes(question.bytes)) { rows.append($0) }
+    }
+    return rows.isEmpty ? nil : try StoredQuestion(question, rows)
+  }
+}

@@ -1,0 +1,93 @@
+internal import Primitives
+internal import Records
+internal import Operations
+internal import SwarmState
+internal import ExecutionCore
+internal import LaneStorage
+internal import LedgerStorage
+internal import SwarmQueries
+internal import Synchronization
+
+/// Recent lookups of unloaded questions, valid until the next commit to their database.
+private struct LookupCache<Value: Sendable>: ~Copyable, Sendable {
+  private let state = Mutex<(commit: UInt64, values: [QuestionID: Value?])>((0, [:]))
+
+  func value(of question: QuestionID, at commit: UInt64, read: () throws -> Value?) rethrows
+    -> Value?
+  {
+    if let known = state.withLock({ $0.commit == commit ? $0.values[question] : nil }) {
+      return known
+    }
+    let value = try read()
+    state.withLock { state in
+      if state.commit != commit || state.values.count == 2_048 { state = (commit, [:]) }
+      state.values[question] = .some(value)
+    }
+    return value
+  }
+}
+
+/// The live rows of unloaded questions. The loop reads them itself, by key; requests `prefetch` on
+/// a reader thread first, so that it finds them here or in the page cache.
+final class UnloadedQuestions: QuestionStore {
+  private let storage: SwarmStorage
+  private let cache = LookupCache<StoredQuestion>()
+
+  init(_ storage: SwarmStorage) { self.storage = storage }
+
+  var committedSequence: UInt64 { storage.committedSequence }
+
+  func question(_ question: QuestionID) -> StoredQuestion? {
+    cache.value(of: question, at: committedSequence) {
+      storage.readCommitted { try $0.question(question) }
+    }
+  }
+
+  /// `reader` must not have begun its snapshot.
+  func prefetch(_ questions: [QuestionID], from reader: Reader) throws {
+    let commit = committedSequence
+    for question in questions {
+      _ = try cache.value(of: question, at: commit) { try reader.question(question) }
+    }
+  }
+}
+
+/// The same for the rows of the ledger.
+final class UnloadedSettlements: SettlementStore {
+  /// The loop's own connection; `nil` once the swarm is closed.
+  private let source: Mutex<(reader: LedgerReader, worker: ExecutionWorker, inbox: SwarmInbox)?>
+  private let cache = LookupCache<QuestionSettlement>()
+
+  init(_ reader: LedgerReader, _ worker: ExecutionWorker, _ inbox: SwarmInbox) {
+    source = Mutex((reader, worker, inbox))
+  }
+
+  func close() { source.withLock { $0 = nil } }
+
+  func settlement(of question: QuestionID) -> QuestionSettlement? {
+    settlement(of: question, from: nil)
+  }
+
+  func prefetch(_ questions: [QuestionID], from reader: LedgerReader) {
+    for question in questions { _ = settlement(of: question, from: reader) }
+  }
+
+  private func settlement(of question: QuestionID, from other: LedgerReader?) -> QuestionSettlement?
+  {
+    guard let (reader, worker, inbox) = source.withLock({ $0 }) else { return nil }
+    do {
+      return try cache.value(of: question, at: worker.flushCount) {
+        let rows = try (other ?? reader).snapshot { reads throws(LedgerError) in
+          try reads.rows(
+            for: Ledger.settlementSchemas.map {
+              .row(table: $0.number, key: [.bytes(question.bytes)])
+            })
+        }
+        return try Ledger.settlement(rows.flatMap(\.self))
+      }
+    } catch {
+      inbox.post(.execution(LedgerDamage(error).map { .damaged($0) } ?? .failed("\(error)")))
+      return nil
+    }
+  }
+}
