@@ -1,3 +1,4 @@
+import Synchronization
 import Merkle
 import Primitives
 import Testing
@@ -5,7 +6,7 @@ import Testing
 /// Trees of which parts stand outside of memory, against trees that are all in memory.
 @Suite struct StoredTrieTests {
   /// A file in memory, with what can go wrong with one.
-  private final class File: TrieLeaves {
+  private final class File: TrieFile {
     enum Damage: CaseIterable {
       case value, key, order, place, missing, unreadable
     }
@@ -13,8 +14,13 @@ import Testing
     let leaves: [TriePart.Leaf]
     let damage: Damage?
     var count: Int { leaves.count }
+    let table: Mutex<[TrieSection]>
+    var sectionCount: Int { table.withLock { $0.count } }
 
-    init(_ leaves: [TriePart.Leaf], _ damage: Damage? = nil) {
+    func sections(at indexes: Range<Int>) -> [TrieSection] { table.withLock { Array($0[indexes]) } }
+
+    init(_ sections: [TrieSection], _ leaves: [TriePart.Leaf], _ damage: Damage? = nil) {
+      table = Mutex(sections)
       self.leaves = leaves
       self.damage = damage
     }
@@ -47,7 +53,7 @@ import Testing
     }
     #expect(leaves.count == trie.count)
     #expect(zip(leaves, leaves.dropFirst()).allSatisfy { $0.key < $1.key })
-    return try SparseMerkleTrie(sections, in: File(leaves, damage))
+    return try SparseMerkleTrie(in: File(sections, leaves, damage))
   }
 
   /// Keys some of which share long beginnings, and many of which are spread.
@@ -159,11 +165,11 @@ import Testing
     let leaves = keys.map { TriePart.Leaf(key: $0, value: $0) }
     var sections: [TrieSection] = []
     try SparseMerkleTrie(leaves).forEachSection { section, _ in sections.append(section) }
-    let file = File(leaves)
+
     func expectRefusal(_ change: (inout [TrieSection]) -> Void) {
       var changed = sections
       change(&changed)
-      #expect(throws: TrieFault.self) { try SparseMerkleTrie(changed, in: file) }
+      #expect(throws: TrieFault.self) { try SparseMerkleTrie(in: File(changed, leaves)) }
     }
     expectRefusal { $0.removeLast() }
     expectRefusal { $0.append($0[0]) }
@@ -179,10 +185,22 @@ import Testing
     }
     var plain = SparseMerkleTrie(leaves)
     var stored = try SparseMerkleTrie(
-      [TrieSection(depth: 0, count: 32, hash: plain.root)], in: File(leaves))
+      in: File([TrieSection(depth: 0, count: 32, hash: plain.root)], leaves))
     #expect(try stored.proof(of: leaves[7].key) == plain.proof(of: leaves[7].key))
     let edit = [TrieEdit(key: Digest(words: 1, 0, 0, 0), value: leaves[0].value)]
     #expect(try stored.apply(edit) == plain.apply(edit))
     #expect(try StoredTrieTests.moved(stored).root == plain.root)
+  }
+
+  @Test func `a section that is corrupted after opening fails every use of its page`() throws {
+    let keys = (0..<600 as Range<UInt64>).map { Digest(words: $0 << 54, $0, 0, 0) }
+    var trie = try StoredTrieTests.moved(
+      SparseMerkleTrie(keys.map { TriePart.Leaf(key: $0, value: $0) }))
+    let file = try #require(trie.file as? File)
+    file.table.withLock { $0[3] = TrieSection(depth: $0[3].depth, count: $0[3].count, hash: .zero) }
+    #expect(throws: TrieFault.self) { try trie.proof(of: keys[0]) }
+    #expect(throws: TrieFault.self) { try trie.apply([TrieEdit(key: keys[0], value: nil)]) }
+    #expect(throws: TrieFault.self) { try trie.checkFile() }
+    #expect(try trie.value(of: keys[599]) == keys[599])
   }
 }

@@ -16,7 +16,7 @@ internal import Wire
 ///
 /// Numbers are little-endian. Nothing has a checksum: sections lead to the root over all rows, and
 /// leaves to the hash of their section.
-package final class TreeFile: TrieLeaves {
+package final class TreeFile: TrieFile {
   /// The file's name beside `ledger.db`.
   static let name = "rows.tree"
   private static let mark = Array("so.tree1".utf8)
@@ -34,10 +34,13 @@ package final class TreeFile: TrieLeaves {
   package let height: UInt64
   /// The number of leaves.
   package let count: Int
+  /// The number of sections.
+  package let sectionCount: Int
   private let file: StoredFile
 
-  private init(_ file: StoredFile, height: UInt64, count: Int) {
+  private init(_ file: StoredFile, height: UInt64, count: Int, sectionCount: Int) {
     self.file = file
+    self.sectionCount = sectionCount
     self.count = count
     self.height = height
   }
@@ -59,6 +62,15 @@ package final class TreeFile: TrieLeaves {
       TriePart.Leaf(
         key: TreeFile.digest(bytes, at: place), value: TreeFile.digest(bytes, at: place + 32))
     }
+  }
+
+  /// The sections at some indexes.
+  package func sections(at indexes: Range<Int>) throws(TrieFault) -> [TrieSection] {
+    let size = TreeFile.sectionBytes
+    let bytes = file.read(
+      at: count * TreeFile.leafBytes + indexes.lowerBound * size, count: indexes.count * size)
+    guard let bytes else { throw TrieFault("\(file.path) cannot be read") }
+    return (0..<indexes.count).map { TreeFile.section(bytes, at: $0 * size) }
   }
 
   private static func digest(_ bytes: [UInt8], at place: Int) -> Digest {
@@ -94,14 +106,10 @@ package final class TreeFile: TrieLeaves {
     }
     let (leaves, sections) = (Int(clamping: number(16)), Int(clamping: number(24)))
     guard leaves <= size / leafBytes, sections <= size / sectionBytes,
-      leaves * leafBytes + sections * sectionBytes + endBytes == size,
-      let bytes = file.read(at: leaves * leafBytes, count: sections * sectionBytes)
+      leaves * leafBytes + sections * sectionBytes + endBytes == size
     else { throw TrieFault("\(path) is incomplete") }
-    let found = stride(from: 0, to: bytes.count, by: sectionBytes).map { section(bytes, at: $0) }
-    guard found.reduce(0, { $0 + $1.count }) == leaves else {
-      throw TrieFault("the leaves of \(path) do not match its sections")
-    }
-    return try SparseMerkleTrie(found, in: TreeFile(file, height: number(8), count: leaves))
+    return try SparseMerkleTrie(
+      in: TreeFile(file, height: number(8), count: leaves, sectionCount: sections))
   }
 
   private static func section(_ bytes: [UInt8], at place: Int) -> TrieSection {
@@ -145,7 +153,7 @@ package final class TreeFile: TrieLeaves {
     mayGoOn: (_ place: Int) throws -> Void
   ) throws -> SparseMerkleTrie {
     let file = try StoredFile(path: unfinishedPath(in: directory), isNew: true)
-    var sections: [TrieSection] = []
+    var (sections, count) = (WireWriter(), 0)
     var block = WireWriter(capacity: blockBytes + 2 * TrieSection.leavesMax * leafBytes)
     var place = 0
     func flush() throws {
@@ -156,28 +164,30 @@ package final class TreeFile: TrieLeaves {
       block.removeAll()
     }
     try tree.forEachSection { section, leaves in
-      sections.append(section)
+      sections.write(UInt16(section.depth))
+      sections.write(UInt16(section.count))
+      sections.write(section.hash)
+      count += section.count
       for leaf in leaves {
         block.write(leaf.key)
         block.write(leaf.value)
       }
       if block.bytes.count >= blockBytes { try flush() }
     }
-    for section in sections {
-      block.write(UInt16(section.depth))
-      block.write(UInt16(section.count))
-      block.write(section.hash)
-    }
+    try flush()
+    let sectionCount = sections.bytes.count / sectionBytes
+    swap(&block, &sections)
     block.writeRaw(mark)
     block.write(height)
-    let count = sections.reduce(0) { $0 + $1.count }
+
     block.write(UInt64(count))
-    block.write(UInt64(sections.count))
+    block.write(UInt64(sectionCount))
     try flush()
     try file.sync()
     try Files.moveIfPresent(file.path, to: path(in: directory))
     try Files.syncDirectory(directory)
-    return try SparseMerkleTrie(sections, in: TreeFile(file, height: height, count: count))
+    return try SparseMerkleTrie(
+      in: TreeFile(file, height: height, count: count, sectionCount: sectionCount))
   }
 
   /// Removes the file, from which a start would take the tree.

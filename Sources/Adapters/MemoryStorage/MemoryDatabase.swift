@@ -23,6 +23,8 @@ final class MemoryDatabase {
   var rewrite: Rewrite?
   /// Whether something may be in the write-ahead log, including what was deleted since.
   private var hasLog = true
+  /// Whether consecutive queries share a read transaction, and whether one is open.
+  private var sharing = (isWanted: false, isOpen: false)
 
   var path: String { file.path(in: directory) }
 
@@ -71,11 +73,23 @@ final class MemoryDatabase {
     return found
   }
 
+  /// Sets whether queries share a read transaction, which saves each the locking of the file, and
+  /// returns the previous setting. Nothing else writes, so they see the same either way.
+  @discardableResult
+  func shareReads(_ isWanted: Bool) -> Bool {
+    if sharing.isOpen { connection.endRead() }
+    return exchange(&sharing, with: (isWanted, false)).isWanted
+  }
+
   /// Runs queries, and takes note if they meet damage.
   func read<Value>(
     _ body: (SQLiteConnection) throws(SQLiteError) -> Value
   ) throws(SQLiteError) -> Value {
     do throws(SQLiteError) {
+      if sharing.isWanted, !sharing.isOpen {
+        try connection.beginRead()
+        sharing.isOpen = true
+      }
       return try body(connection)
     } catch {
       if error.isCorruption { note(damage: error) }
@@ -107,6 +121,8 @@ final class MemoryDatabase {
   func change(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) throws(SQLiteError) {
     // A write to a damaged file might not be salvaged, so it must not be acknowledged.
     if let damage { throw damage }
+    let wasShared = shareReads(false)
+    defer { shareReads(wasShared) }
     hasLog = true
     try read { (connection) throws(SQLiteError) in
       try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
@@ -135,6 +151,8 @@ final class MemoryDatabase {
   /// Moves the write-ahead log into the database, syncs that, and empties the log.
   func truncateLog() throws(SQLiteError) {
     guard hasLog else { return }
+    let wasShared = shareReads(false)
+    defer { shareReads(wasShared) }
     do throws(SQLiteError) {
       try read { (connection) throws(SQLiteError) in try connection.checkpointAndTruncate() }
     } catch {

@@ -70,6 +70,13 @@ package final class MemoryStore {
     isSynced = true
   }
 
+  /// Runs many requests with fewer transactions. Maintenance must not be among them.
+  package func sharingReads<Value>(_ body: () -> Value) -> Value {
+    texts.shareReads(true)
+    defer { texts.shareReads(false) }
+    return body()
+  }
+
   /// Changes a database. What nobody relies on is found out again when a crash loses it.
   func change(
     _ database: MemoryDatabase, isReliedOn: Bool = true,

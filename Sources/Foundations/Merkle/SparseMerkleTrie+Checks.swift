@@ -19,6 +19,7 @@ extension SparseMerkleTrie.Part {
     guard let first = leaves.first else { return true }
     switch self {
     case .empty: return false
+    case .page(let page): return try page.expanded().has(leaves, below: depth)
     case .leaf(let leaf):
       return leaves.count == 1 && first == TriePart.Leaf(key: leaf.key, value: leaf.value)
     case .inner(let node):
@@ -35,6 +36,7 @@ extension SparseMerkleTrie.Part {
   fileprivate func checkFile(below depth: Int) throws(TrieFault) {
     switch self {
     case .empty, .leaf: break
+    case .page(let page): try page.expanded().checkFile(below: depth)
     case .inner(let node):
       try node.left.checkFile(below: depth + 1)
       try node.right.checkFile(below: depth + 1)

@@ -27,7 +27,7 @@ package struct TrieEdit: Hashable, Sendable {
 /// structures persistent", 1989). So whoever keeps a copy can prove what was there when it was
 /// made.
 ///
-/// Its lower parts may stand in a file, a few leaves each: in memory are their hashes and
+/// Its lower parts may stand in a file, a few leaves each: in memory are hashes of pages and
 /// what changed since, and a part is read when somebody wants to know or to change what is in it.
 /// Whether a part stands there changes no root and no proof.
 ///
@@ -43,6 +43,7 @@ package struct SparseMerkleTrie: Sendable {
     case leaf(Leaf)
     case inner(Inner)
     case stored(Stored)
+    case page(Page)
   }
 
   /// A key with its value.
@@ -115,7 +116,7 @@ package struct SparseMerkleTrie: Sendable {
   package func value(of key: Digest) throws(TrieFault) -> Digest? {
     var part = top
     var depth = 0
-    while case .inner(let node) = part {
+    while let node = try part.expand() {
       part = key.bit(depth) ? node.right : node.left
       depth += 1
     }
@@ -123,7 +124,7 @@ package struct SparseMerkleTrie: Sendable {
     case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
     case .stored(let stored):
       return try stored.leaves(below: depth, beside: key).first { $0.key == key }?.value
-    case .empty, .inner: return nil
+    case .empty, .inner, .page: return nil
     }
   }
 }
@@ -136,6 +137,16 @@ extension SparseMerkleTrie.Part {
     case .leaf(let leaf): leaf.hash
     case .inner(let node): node.hash
     case .stored(let stored): stored.hash
+    case .page(let page): page.hash
+    }
+  }
+
+  /// The hash, and whether it is that of a leaf.
+  var amount: TriePart {
+    switch self {
+    case .empty: .empty
+    case .leaf: .leaf(hash)
+    case .inner, .stored, .page: .inner(hash)
     }
   }
 
@@ -146,7 +157,8 @@ extension SparseMerkleTrie.Part {
     case (.leaf(let left), .leaf(let right)): left === right
     case (.inner(let left), .inner(let right)): left === right
     case (.stored(let left), .stored(let right)): left === right
-    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _): false
+    case (.page(let left), .page(let right)): left === right
+    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _): false
     }
   }
 
@@ -155,8 +167,7 @@ extension SparseMerkleTrie.Part {
     switch (left, right) {
     case (.empty, .empty), (.leaf, .empty): left
     case (.empty, .leaf): right
-    case (.empty, .inner), (.empty, .stored), (.leaf, .leaf), (.leaf, .inner), (.leaf, .stored),
-      (.inner, _), (.stored, _):
+    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _):
       .inner(SparseMerkleTrie.Inner(left, right))
     }
   }

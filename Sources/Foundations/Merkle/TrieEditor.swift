@@ -29,6 +29,7 @@ struct TrieEditor {
       if left.isIdentical(to: node.left) && right.isIdentical(to: node.right) { return part }
       return Part.joined(left, right)
     case .stored(let stored): return try apply(some, to: stored, depth: depth)
+    case .page(let page): return try apply(some, to: page, depth: depth)
     }
   }
 
@@ -52,6 +53,38 @@ struct TrieEditor {
   }
 
   // MARK: Parts in a file
+
+  private mutating func apply(_ some: Range<Int>, to page: SparseMerkleTrie.Page, depth: Int)
+    throws(TrieFault) -> Part
+  {
+    var (reader, edited) = (SectionReader(page), [(index: Int, part: Part)]())
+    let amount = try apply(some, &reader, depth: depth, into: &edited)
+    guard amount.before.hash == page.hash else { throw SectionReader.fault }
+    if amount.after == amount.before { return .page(page) }
+    let count = Int(page.count) + edits[some].count { $0.value != nil } - found[some].count { $0 }
+    let next = SparseMerkleTrie.Page(
+      page.extent, in: page.file, edited: edited, count: count, hash: amount.after.hash)
+    return count > TrieSection.leavesMax ? .page(next) : try next.expanded()
+  }
+
+  /// Edits the next subtree of a page, and returns its hashes.
+  private mutating func apply(
+    _ some: Range<Int>, _ reader: inout SectionReader, depth: Int,
+    into edited: inout [(index: Int, part: Part)]
+  ) throws(TrieFault) -> (before: TriePart, after: TriePart) {
+    if let entry = try reader.entry(depth: depth) {
+      guard !some.isEmpty || entry.edited != nil else { return (entry.amount, entry.amount) }
+      let before = try reader.part(of: entry)
+      let after = try apply(some, to: before, depth: depth)
+      edited.append((entry.index, after))
+      return (before.amount, after.amount)
+    }
+    let middle = edits[some].split(at: depth)
+    let left = try apply(some.lowerBound..<middle, &reader, depth: depth + 1, into: &edited)
+    let right = try apply(middle..<some.upperBound, &reader, depth: depth + 1, into: &edited)
+    let before = TriePart.joined(left.before, right.before)
+    return (before, some.isEmpty ? before : TriePart.joined(left.after, right.after))
+  }
 
   private mutating func apply(
     _ some: Range<Int>, to part: SparseMerkleTrie.Stored, depth: Int

@@ -54,7 +54,7 @@ extension SparseMerkleTrie {
   package func proof(of key: Digest) throws(TrieFault) -> TrieProof {
     var siblings: [Digest] = []
     var part = top
-    while case .inner(let node) = part {
+    while let node = try part.expand() {
       let goesRight = key.bit(siblings.count)
       siblings.append(goesRight ? node.left.hash : node.right.hash)
       part = goesRight ? node.right : node.left
@@ -65,7 +65,7 @@ extension SparseMerkleTrie {
     case .stored(let stored):
       last = SparseMerkleTrie.walk(
         to: key, among: try stored.leaves(below: siblings.count, beside: key), &siblings)
-    case .empty, .inner: last = nil
+    case .empty, .inner, .page: last = nil
     }
     let ending: TrieProof.Ending =
       last.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty

@@ -39,12 +39,11 @@ extension SparseMerkleTrie {
     }
   }
 
-  /// Takes up the tree that was written as `sections`, whose leaves stand in `file` one after the
-  /// other. Compare its root with the one that was written.
-  package init(_ sections: [TrieSection], in file: any TrieLeaves) throws(TrieFault) {
-    var reader = SectionReader(sections: sections, file: file)
-    self.init(try reader.part(depth: 0), from: file)
-    guard reader.next == sections.count else { throw SectionReader.fault }
+  /// Opens the tree of a file. Compare its root with the one that was written.
+  package init(in file: any TrieFile) throws(TrieFault) {
+    var reader = SectionReader(file)
+    self.init(try reader.pages(depth: 0), from: file)
+    guard reader.isAtEnd else { throw SectionReader.fault }
   }
 
   /// The number of leaves. O(parts).
@@ -63,22 +62,23 @@ extension SparseMerkleTrie {
   /// `forEachSection`, they are not hashed.
   package func leaves(under prefix: Int, depth: Int) throws(TrieFault) -> [TriePart.Leaf] {
     var (reader, leaves) = (LeafReader(), [TriePart.Leaf]())
-    let found = descend(to: prefix, depth: depth)
+    let found = try descend(to: prefix, depth: depth)
     try found.part.collect(into: &leaves, &reader)
     return found.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
   }
 
   /// The hash of those leaves, as a part at that depth.
   package func hash(under prefix: Int, depth: Int) throws(TrieFault) -> Digest {
-    let found = descend(to: prefix, depth: depth)
+    let found = try descend(to: prefix, depth: depth)
     if found.isExact { return found.part.hash }
     return TriePart(of: try leaves(under: prefix, depth: depth)[...], below: depth).hash
   }
 
-  private func descend(to prefix: Int, depth: Int) -> (part: Part, isExact: Bool) {
+  private func descend(to prefix: Int, depth: Int) throws(TrieFault) -> (part: Part, isExact: Bool)
+  {
     var part = top
     for shift in (0..<depth).reversed() {
-      guard case .inner(let node) = part else { return (part, false) }
+      guard let node = try part.expand() else { return (part, false) }
       part = prefix >> shift & 1 == 1 ? node.right : node.left
     }
     return (part, true)
@@ -88,8 +88,9 @@ extension SparseMerkleTrie {
     _ part: Part, depth: Int, _ reader: inout LeafReader,
     _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
   ) throws {
+    var part = part
     let count = part.count(upTo: TrieSection.leavesMax)
-    if count > TrieSection.leavesMax, case .inner(let node) = part {
+    if count > TrieSection.leavesMax, let node = try part.expand() {
       try visit(node.left, depth: depth + 1, &reader, body)
       try visit(node.right, depth: depth + 1, &reader, body)
       return
@@ -118,10 +119,11 @@ extension SparseMerkleTrie.Part {
   }
 
   /// The number of leaves, or any greater one than `limit` when it is greater.
-  fileprivate func count(upTo limit: Int) -> Int {
+  func count(upTo limit: Int) -> Int {
     switch self {
     case .empty: return 0
     case .leaf: return 1
+    case .page(let page): return Int(page.count)
     case .stored(let stored): return Int(stored.count)
     case .inner(let node):
       let left = node.left.count(upTo: limit)
@@ -134,6 +136,7 @@ extension SparseMerkleTrie.Part {
   {
     switch self {
     case .empty: break
+    case .page(let page): try page.expanded().collect(into: &leaves, &reader)
     case .leaf(let leaf): leaves.append(TriePart.Leaf(key: leaf.key, value: leaf.value))
     case .stored(let stored): try reader.append(stored, to: &leaves)
     case .inner(let node):
@@ -181,43 +184,4 @@ private final class LeafList: TrieLeaves {
   var count: Int { leaves.count }
 
   func leaves(at places: Range<Int>) -> [TriePart.Leaf] { Array(leaves[places]) }
-}
-
-/// Makes a tree of sections.
-private struct SectionReader {
-  static let fault = TrieFault("the sections do not form a tree")
-
-  let sections: [TrieSection]
-  let file: any TrieLeaves
-  var next = 0
-  private var place = 0
-
-  init(sections: [TrieSection], file: any TrieLeaves) {
-    self.sections = sections
-    self.file = file
-  }
-
-  /// The part whose place is `depth` bits deep, from the next sections.
-  mutating func part(depth: Int) throws(TrieFault) -> SparseMerkleTrie.Part {
-    guard next < sections.count, (depth...256).contains(sections[next].depth) else {
-      throw SectionReader.fault
-    }
-    let section = sections[next]
-    if section.depth > depth {
-      return .joined(try part(depth: depth + 1), try part(depth: depth + 1))
-    }
-    let places = place..<(place + section.count)
-    next += 1
-    place = places.upperBound
-    switch section.count {
-    case 0: return .empty
-    case 1:
-      guard let leaf = try file.leaves(at: places).first else { throw SectionReader.fault }
-      return .leaf(SparseMerkleTrie.Leaf(leaf))
-    case 2...TrieSection.legacyLeavesMax:
-      return .stored(
-        SparseMerkleTrie.Stored(places, in: file, [], count: section.count, hash: section.hash))
-    default: throw SectionReader.fault
-    }
-  }
 }

@@ -84,12 +84,15 @@ final class MemoryWorker: Sendable {
     while let works = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
     {
       engine.beginRound()
-      waiting = perform(waiting + works, .success(engine))
+      waiting = engine.store.sharingReads { perform(waiting + works, .success(engine)) }
       let begin = now
       due = restEnd
       guard begin >= restEnd || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
-      let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
+      let progress =
+        engine.store.sharingReads { try? engine.workInBackground() } ?? (
+          isCurrent: false, hasMore: false
+        )
       if progress.isCurrent, reported != engine.evaluationCount {
         reported = engine.evaluationCount
         onCataloged()
