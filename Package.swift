@@ -54,6 +54,8 @@ func tests(
 let shims: [Target] = [
   .systemLibrary(name: "CSodium", path: "Sources/Shims/CSodium", pkgConfig: "libsodium"),
   .systemLibrary(name: "CSQLite", path: "Sources/Shims/CSQLite", pkgConfig: "sqlite3"),
+  .systemLibrary(name: "CPostgres", path: "Sources/Shims/CPostgres"),
+  .systemLibrary(name: "CNATS", path: "Sources/Shims/CNATS"),
   .systemLibrary(name: "CCipher", path: "Sources/Shims/CCipher"),
   .systemLibrary(name: "CWslay", path: "Sources/Shims/CWslay"),
   .systemLibrary(name: "CZstandard", path: "Sources/Shims/CZstandard", pkgConfig: "libzstd"),
@@ -160,6 +162,8 @@ let adapters: [Target] = [
   module("HTTPClient", in: "Adapters", ["Primitives", "Platform", "CCurl"]),
   module("Assets", in: "Adapters", ["CWebUI", "CScenarios"]),
   module("Certificates", in: "Adapters", ["CCertificates"]),
+  module("Postgres", in: "Adapters", ["CPostgres"]),
+  module("JetStream", in: "Adapters", ["CNATS"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
@@ -179,65 +183,35 @@ let adapters: [Target] = [
     ["Crypto", "Journal", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
 ]
 
+// The formatter would put each bracket on a line of its own, and a manifest cannot be split.
+// swift-format-ignore
 let interfaces: [Target] = [
-  module(
-    "Configuration", in: "Interfaces",
-    ["Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "Platform", "Encryption"]),
-  module(
-    "ProofFiles", in: "Interfaces",
-    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText"]),
-  module(
-    "Archives", in: "Interfaces",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore", "ExecutionCore",
-      "SnapshotCore", "Compression", "Configuration", "SwarmState", "MemoryCore", "MemoryStorage",
-      "Database", "LedgerStorage", "Operations", "Platform",
-    ]),
-  module(
-    "Memories", in: "Interfaces",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText", "Retrieval", "CoreKit", "SwarmState",
-      "MemoryCore", "MemoryStorage", "TextSearch", "Database", "Operations",
-    ]),
-  module(
-    "AgentService", in: "Interfaces",
-    [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText", "AnswerCore", "SwarmState",
-      "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles", "FeedCore", "WebhookCore",
-      "ControlService", "MemoryService", "Operations", "ServiceKit", "SwarmQueries", "Merkle",
-      "PanelCore",
-    ]),
-  module(
-    "AgentAPI", in: "Interfaces",
-    [
-      "Primitives", "Records", "JSONText", "GraphQLText", "HTTPServer", "WebSockets", "ControlCore",
-      "AgentService", "Crypto", "Assets", "ControlService", "Operations", "ServiceKit",
-      "SwarmState",
-    ]),
-  module(
-    "ControlService", in: "Interfaces",
-    [
-      "Configuration", "ControlCore", "JSONText", "NodeCore", "Operations", "Primitives", "Records",
-      "ServiceKit", "SwarmState",
-    ]),
-  module(
-    "MemoryService", in: "Interfaces",
-    [
-      "ControlCore", "ControlService", "Crypto", "FeedCore", "JSONText", "Memories", "MemoryCore",
-      "Operations", "Primitives", "Records", "ServiceKit", "SwarmState", "PanelCore",
-    ]),
-  module(
-    "ServiceKit", in: "Interfaces",
-    [
-      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "JSONText", "Operations",
-      "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState",
-    ]),
-  module(
-    "SwarmQueries", in: "Interfaces",
-    [
-      "AnswerCore", "ExecutionCore", "Operations", "Primitives", "Records", "SwarmState", "Wire",
-      "PanelCore",
-    ]),
+  module("Configuration", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "Telemetry",
+    "JSONText", "Platform", "Encryption"]),
+  module("ProofFiles", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Merkle", "Records",
+    "JSONText"]),
+  module("Archives", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Merkle", "Records",
+    "ControlCore", "ExecutionCore", "SnapshotCore", "Compression", "Configuration", "SwarmState",
+    "MemoryCore", "MemoryStorage", "Database", "LedgerStorage", "Operations", "Platform"]),
+  module("Memories", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "JSONText",
+    "Retrieval", "CoreKit", "SwarmState", "MemoryCore", "MemoryStorage", "TextSearch", "Database",
+    "Operations"]),
+  module("AgentService", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "JSONText",
+    "AnswerCore", "SwarmState", "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles",
+    "FeedCore", "WebhookCore", "ControlService", "MemoryService", "Operations", "ServiceKit",
+    "SwarmQueries", "Merkle", "PanelCore"]),
+  module("AgentAPI", in: "Interfaces", ["Primitives", "Records", "JSONText", "GraphQLText",
+    "HTTPServer", "WebSockets", "ControlCore", "AgentService", "Crypto", "Assets", "ControlService",
+    "Operations", "ServiceKit", "SwarmState"]),
+  module("ControlService", in: "Interfaces", ["Configuration", "ControlCore", "JSONText",
+    "NodeCore", "Operations", "Primitives", "Records", "ServiceKit", "SwarmState"]),
+  module("MemoryService", in: "Interfaces", ["ControlCore", "ControlService", "Crypto", "FeedCore",
+    "JSONText", "Memories", "MemoryCore", "Operations", "Primitives", "Records", "ServiceKit",
+    "SwarmState", "PanelCore"]),
+  module("ServiceKit", in: "Interfaces", ["AnswerCore", "ControlCore", "Crypto", "ExecutionCore",
+    "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState"]),
+  module("SwarmQueries", in: "Interfaces", ["AnswerCore", "ExecutionCore", "Operations",
+    "Primitives", "Records", "SwarmState", "Wire", "PanelCore"]),
 ]
 
 /// What other packages may take as a library: it needs no C library but libcurl.
@@ -330,6 +304,13 @@ let programs: [Target] = [
       "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "HTTPClient", "Platform",
       "Configuration", "Operations", "Records",
     ]),
+  module(
+    "Export", in: "Programs",
+    [
+      "AgentService", "Configuration", "HTTPServer", "JSONText",
+      "JetStream", "Platform",
+      "Postgres", "Primitives", "ProgramKit", "Records", "ServiceKit",
+    ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
     "CommandLineTool", in: "Programs",
@@ -340,7 +321,7 @@ let programs: [Target] = [
       "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
       "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
       "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
-      "Journal", "ServiceKit", "PanelCore", "Encryption",
+      "Journal", "ServiceKit", "PanelCore", "Encryption", "Export",
     ]),
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
@@ -348,7 +329,6 @@ let programs: [Target] = [
     linkerSettings: [.linkedLibrary("jemalloc")]),
 ]
 
-// The formatter would put each bracket on a line of its own, and a manifest cannot be split.
 // swift-format-ignore
 let testTargets: [Target] = [
   tests("TidyTests", [], isOptimized: true),

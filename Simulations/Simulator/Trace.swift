@@ -56,6 +56,7 @@ extension SwarmEvent {
     case .snapshotKept(let cut): 0x10f + UInt64(cut.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
     case .courses(let courses): 0x112 + UInt64(courses.underWay.count) << 16
+    case .expired(let page): 0x113 + page.nextHeight << 16
     case .finality(let event): event.auditTag
     case .deadline: NodeEvent.deadline.auditTag
     case .turnEnded: NodeEvent.turnEnded.auditTag
@@ -91,6 +92,7 @@ extension SwarmEvent {
       "has let go of "
         + heads.map { "\($0.lane.digest.short)/\($0.number)" }.joined(separator: " ")
     case .courses(let courses): "hears how \(courses.underWay.count) questions go on"
+    case .expired(let page): "follows the tombstones below height \(page.nextHeight)"
     case .finality(let event): event.traceText
     case .deadline: NodeEvent.deadline.traceText
     case .turnEnded: NodeEvent.turnEnded.traceText

@@ -59,6 +59,7 @@ enum Action {
   case writeAnyKind
   /// A client asks a question with a short deadline.
   case askPunctually
+  case tendRetention(UInt64)
   /// Such a question must have ended.
   case questionDue(QuestionID, latest: UInt64)
   /// A client takes what comes next of the events that it follows.
@@ -257,6 +258,7 @@ final class World {
     for pair in network.allPairs { planDial(pair, within: .milliseconds(20)) }
     if scenario.clients.count > 0 { queue.add(.write, at: now + .milliseconds(50)) }
     if scenario.memoriesPerSecond > 0 { queue.add(.writeAnyKind, at: now) }
+    if scenario.retentionSeconds != nil { queue.add(.tendRetention(0), at: now + .seconds(1)) }
     if scenario.questions != nil { queue.add(.askPunctually, at: now + .seconds(1)) }
     planCommands()
     if placement != nil { queue.add(.placement, at: now) }
@@ -322,6 +324,7 @@ final class World {
     case .write: writeSomething()
     case .writeAnyKind: writeAnyKind()
     case .askPunctually: askPunctually()
+    case .tendRetention(let round): tendRetention(round)
     case .answerPunctually(let question, let number, let index):
       answerPunctually(question, by: number, near: index)
     case .follow(let client): follow(client)

@@ -1,5 +1,5 @@
 // What is final: blocks as they come, who agrees on them, and proofs to take away.
-import { state } from './chart.js'
+import { bar, state } from './chart.js'
 import { heading } from './controls.js'
 import { empty, facts, field, form, h, table } from './dom.js'
 import { blockChart, finalityChart, loadHistory, rangePicker } from './metrics.js'
@@ -34,7 +34,8 @@ export function draw({ validators, history, blocks }) {
       ['Proposer', block => head?.epoch === block.epoch ? nodeName(head.validators[block.proposer]) : '–'],
       ['Hash', block => h('code', { title: block.hash }, short(block.hash)), 'wide']
     ], blocks)),
-    h('div.halves', proof(), agreement(validators, head))
+    h('div.halves', proof(), agreement(validators, head)),
+    propagation()
   ]
 }
 
@@ -55,6 +56,8 @@ const agreement = ({ epoch, quorum, validators }, head) => h('section', h('h2', 
 
 let found
 
+const idInput = name => h('input', { name, required: true, spellcheck: 'false', autocomplete: 'off' })
+
 /** A proof needs a later block that certifies the write, which takes a moment. */
 async function fetchProof(id) {
   for (let attempt = 1; ; attempt++) {
@@ -73,8 +76,29 @@ const proof = () => h('section.panel', { key: 'proof' }, h('h2', 'Proof of a wri
     const file = await fetchProof(operation.trim())
     if (found) URL.revokeObjectURL(found.url)
     found = { url: URL.createObjectURL(file), proof: JSON.parse(await file.text()) }
-  }, field('Operation id', h('input', { name: 'operation', required: true, spellcheck: 'false', autocomplete: 'off' }),
+  }, field('Operation id', idInput('operation'),
     'Every write returns it, in the form lane-number-index.')),
   found && h('p', state('ok', `Final in block ${found.proof.height.toLocaleString()}.`), ' ',
     h('a', { href: found.url, download: 'proof.json' }, 'Download the proof'),
     ' and verify it offline with ', h('code', 'swarmoracle verify-proof proof.json'), '.'))
+
+// MARK: Propagation
+
+let hops
+
+const propagation = () => h('section.panel', { key: 'path' }, h('h2', 'Propagation of a write'),
+  form('path', 'Show path', async ({ write }) => {
+    hops = undefined
+    hops = (await ask(`/v1/operations/${encodeURIComponent(write.trim())}/path`)).hops
+  }, field('Recent operation id', idInput('write'))),
+  hops && waterfall())
+
+function waterfall() {
+  const delay = hop => Math.max(0, Date.parse(hop.at) - Date.parse(hops[0].at))
+  const longest = Math.max(1, ...hops.map(delay))
+  return h('div.waterfall', table('Propagation path', [
+    ['Node', hop => nodeName(hop.node)],
+    ['Hop', ({ from, node }) => from ? `${nodeName(from)} → ${nodeName(node)}` : 'Accepted the write'],
+    ['Arrival', hop => [bar(delay(hop) / longest), `+${delay(hop).toLocaleString()} ms`]]
+  ], hops))
+}

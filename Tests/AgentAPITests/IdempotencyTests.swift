@@ -52,7 +52,8 @@ struct IdempotencyTests {
 
   @Test(arguments: writes)
   func `a late retry gets the first result and changes nothing`(name: String) throws {
-    let scene = try MemoryScene(finalizes: IdempotencyRows.panels[name] != nil)
+    let scene = try MemoryScene(
+      finalizes: IdempotencyRows.panels[name] != nil || name.hasSuffix("Exporter"))
     let write = try IdempotencyRows.all[name]?(scene) ?? scene.sampleWrite(name)
     #expect(TestClient.contract.operation(write.method, write.path)?["operationId"]?.string == name)
     let before = state(scene)

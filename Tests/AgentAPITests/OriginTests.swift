@@ -41,7 +41,7 @@ struct OriginTests {
     #expect(
       fields == [
         "Authorization", "Content-Type", "Idempotency-Key", "X-Position", "Last-Event-ID",
-        "MCP-Protocol-Version", "Mcp-Method", "Mcp-Name",
+        "MCP-Protocol-Version", "Mcp-Method", "Mcp-Name", "traceparent", "tracestate",
       ])
     for target in ["/health", "/v1/agents/me", "/nowhere"] {
       let reply = send(.get, target, [HTTPField("Origin", OriginTests.app)])

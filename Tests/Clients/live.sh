@@ -11,7 +11,8 @@ unset SWARMORACLE_TOKEN
 
 step 'the Python client is installed' bash -c '
   python3 -m venv "$0/venv" && "$0/venv/bin/pip" install --quiet --disable-pip-version-check \
-    "./Sources/Clients/Python[langgraph,openai-agents,autogen]" "mypy>=1.15" cryptography' "$work"
+    "./Sources/Clients/Python[langgraph,openai-agents,autogen]" "mypy>=1.15" cryptography \
+    psycopg nats-py' "$work"
 python="$work/venv/bin/python"
 step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
 step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/*.test.mjs
@@ -40,3 +41,4 @@ step 'isolated swarms' env -u SWARMORACLE_API PYTHONPATH=Tests/Interop \
   "$python" Tests/Clients/swarms.py "$program"
 step 'encryption at rest' env -u SWARMORACLE_API "$python" Tests/Clients/encryption.py "$program"
 step 'the write path' env -u SWARMORACLE_API "$python" Tests/Clients/write_path.py "$program"
+step 'export and retention' env -u SWARMORACLE_API "$python" Tests/Clients/export.py "$program"

@@ -161,6 +161,7 @@ extension PlainState {
       case .rules: value >= settings[setting] ?? 1 && value <= 65_535
       case .writesPerMinute: value <= 1_000_000
       case .swarmsMax: value <= 64
+      case .retentionSeconds: value <= 3_200_000_000
       case .registration, .reads, .ownership: value <= 1
       }
     if !isAllowed { return .refused(.settingOutOfRange) }
@@ -176,6 +177,7 @@ extension PlainState {
     case .egressBytesPerSecond: 25_000_000
     case .rules: 1
     case .swarmsMax: 64
+    case .retentionSeconds: 0
     case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }

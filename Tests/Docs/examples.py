@@ -79,6 +79,7 @@ try:
     python("README.md", "CONSENSUS no")
     python("docs/memory.md", "PostgreSQL 15", count=2)
     python("docs/clients.md", "Canberra", count=1)
+    python("docs/export.md", "outcomes")
     run("swarmoracle", "cluster", "down")
     in_order("docs/swarms.md", "Is the build ready?")
     run("sh", "-c", "swarmoracle cluster down && rm -r swarm")

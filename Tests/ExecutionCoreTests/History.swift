@@ -96,7 +96,7 @@ struct History {
   /// Executes a block and keeps the rows it writes.
   mutating func run(_ block: BlockToExecute) throws -> ExecutedBlock {
     woken += ledger.questionsWanted(by: block.bundles).count
-    _ = try ledger.load(for: block.prepared) { [stored] table, question in
+    _ = try ledger.load(for: block) { [stored] table, question in
       stored.entries.map(\.value).filter { $0.table == table && $0[0] == .bytes(question.bytes) }
     }
     let result = try ledger.execute(block, into: &changes)

@@ -111,7 +111,8 @@ import Testing
       let open = restoring.waiting.map { ColumnValue.bytes($0.bytes) }
       for row in rows
       where row.table != states
-        && (!StateRestoring.tablesLeft.contains(row.table) || open.contains(row[0]))
+        && (!StateRestoring.tablesLeft.contains(row.table)
+          || Ledger.tablesAtRest.contains(row.table) && open.contains(row[0]))
       { try restoring.add(row) }
       #expect(restoring.rowCount == history.ledger.wantedRowCount)
       history.ledger = try restoring.finish()

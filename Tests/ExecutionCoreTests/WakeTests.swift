@@ -70,8 +70,7 @@ import Testing
   @Test func `an unloaded question of which one row is missing is refused`() throws {
     var history = try WakeTests.history()
     history.ledger.unload(keeping: 0)
-    let bundle = PreparedBundle(
-      history.bundle(lane: 1, at: WakeTests.time, [Make.answer(1, by: 2, "no")]))
+    let bundle = history.bundle(lane: 1, at: WakeTests.time, [Make.answer(1, by: 2, "no")])
     let rows = history.stored.entries.map(\.value).filter { row in
       Ledger.unloadedSchemas.contains { $0.number == row.table }
     }
@@ -79,7 +78,7 @@ import Testing
     for missing in rows {
       var ledger = history.ledger
       #expect(throws: RestoreError.self) {
-        try ledger.load(for: [bundle]) { table, _ in
+        try ledger.load(for: history.block(at: WakeTests.time, [bundle])) { table, _ in
           rows.filter { $0.table == table && $0 != missing }
         }
       }

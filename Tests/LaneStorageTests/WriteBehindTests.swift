@@ -41,8 +41,11 @@ struct WriteBehindTests {
   ) throws {
     let archive = TableSchema(
       number: 9, name: "old_notes",
-      columns: [.init("digest", .bytes), .init("encoded", .bytes), .init("seal", .integer)],
-      keyColumnCount: 1, isSealed: true)
+      columns: [
+        .init("key", .bytes), .init("digest", .bytes), .init("encoded", .bytes),
+        .init("seal", .integer),
+      ],
+      keyColumnCount: 2, isSealed: true)
     var notes = TestTables.notes
     notes.archive = archive.number
     let directory = try TemporaryDirectory()

@@ -52,6 +52,7 @@ import Testing
     let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
     try connection.execute("DROP TABLE events")
     try connection.execute("DROP TABLE packs")
+    try connection.execute("DROP INDEX rows_by_height")
     try connection.execute("ALTER TABLE rows DROP COLUMN height")
     try connection.execute("PRAGMA user_version = 2")
     try connection.checkpointAndTruncate()

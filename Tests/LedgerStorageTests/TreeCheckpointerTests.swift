@@ -301,6 +301,7 @@ import Testing
       try connection.execute("DROP TABLE tree_changes")
       try connection.execute("DROP TABLE events")
       try connection.execute("DROP TABLE packs")
+      try connection.execute("DROP INDEX rows_by_height")
       try connection.execute("ALTER TABLE rows DROP COLUMN height")
       try connection.execute("PRAGMA user_version = 1")
     }

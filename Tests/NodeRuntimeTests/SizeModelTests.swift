@@ -71,9 +71,9 @@ struct SizeModelTests {
     try load(swarm, characters: characters)
     let memory = try swarm.metric("process_resident_memory_bytes")
     let sent = try (1...3).reduce(0) { try $0 + swarm.metric(Self.sent, of: $1) } / 3
-    // Spread over a day each write would have two blocks; here they share them.
+    // Spread over a day each write would have a block; here they share them.
     let writes = 2 * (Self.agents + Self.questions)
-    let sharedBytes = try (2 * writes - swarm.metric("swarmoracle_finality_height")) * 875
+    let sharedBytes = try (writes - swarm.metric("swarmoracle_finality_height")) * 875
     // A stop moves what the write-ahead logs hold into the databases.
     for node in nodes { node.send(SIGTERM) }
     for node in nodes { #expect(node.waitForEnd() == 0) }

@@ -16,6 +16,12 @@ import Wire
     for (index, operation) in operations.enumerated() {
       tables.apply(operation.encoded, at: Samples.stamp(UInt64(index) + 1), into: &rows)
     }
+    let id = ColumnValue.bytes(Array(repeating: 7, count: 16))
+    rows.append(Row(LiveTables.tombstoneSchema, [id, .integer(4), id, .integer(9)]))
+    rows.append(
+      Row(
+        LiveTables.baseSchema,
+        [id, .integer(1), id, .integer(1), .bytes(Array(1...32)), .bytes([])]))
     var newest: [Row] = []
     for (index, row) in rows.enumerated() {
       let columns = Samples.schema(row.table).keyColumnCount

@@ -125,6 +125,18 @@ import Wire
     #expect(try SwarmOperation(decoding: change.encoded) == change)
   }
 
+  @Test(
+    arguments: [
+      (RetentionOperation.vote(seconds: 60), [80, 60]),
+      (.expire([QuestionID(high: 0, low: 0)]), [81, 1] + Array(repeating: 0, count: 16)),
+      (.report(exporter: "a", height: 2, milliseconds: 3), [82, 1, 97, 2, 3]),
+      (.unregister(exporter: "a"), [83, 1, 97]),
+    ] as [(RetentionOperation, [UInt8])])
+  func `retention operations have fixed bytes`(body: RetentionOperation, bytes: [UInt8]) throws {
+    #expect(SwarmOperation.retention(body).encoded == bytes)
+    #expect(try SwarmOperation(decoding: bytes) == .retention(body))
+  }
+
   @Test func `the bytes of operations are fixed for ever`() {
     let digests = Samples.all.map { Blake2b.hash($0.encoded, .audit).short }
     #expect(
@@ -132,7 +144,7 @@ import Wire
         "6dd7bdd0", "40da3716", "ef30d82b", "260bbdbe", "6e33938a", "51cf445b", "6cff4eca",
         "8afcac8e", "3a45d415", "13359a3c", "d2cc4ac0", "c0e7e0ca", "200d1507", "c60be6be",
         "e4806f57", "f3ed53b5", "193c34fb", "16d29a06", "1930af2c", "d600de30", "2f3e23b7",
-        "ecaa724d", "ba69bbc5", "ef1ca034", "9c622b4a", "a7b422f1", "941c748e", "61c37553",
+        "ecaa724d", "ba69bbc5", "ef1ca034", "9c622b4a", "a7b422f1", "941c748e", "df590061",
         "1ab65068", "5ba0f286", "05fb2a71", "5d549076", "3b971fe0", "34b2b6ea", "74d4ed57",
         "cdf709ac", "44eb5fc7", "49cb69eb", "4771dca1", "66c96f60", "77b21bb1", "829a1385",
         "3d7a38e3",

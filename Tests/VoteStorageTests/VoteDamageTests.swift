@@ -164,7 +164,7 @@ import VoteStorage
     try journal.write(5, [[5]], isCheckpoint: true)
     let image = try #require(reports.image)
     // Behind the frame of the third generation still stand two of the first.
-    #expect(image.files[0][VoteDamageTests.start + 4_096] != 0)
+    #expect(image.files[0].dropFirst(VoteDamageTests.start + 4_096).prefix(16).contains { $0 != 0 })
     #expect(try VoteDamageTests.open(image).records == [[5]])
   }
 

@@ -356,6 +356,10 @@ def test_ledger(ui, cluster):
     with ui.failing_with("status of 409"):
         ui.press("Get proof")
         expect(ui.main.get_by_role("link", name="Download the proof")).to_be_visible()
+    ui.fill(ui.main, write=write["operations"][0])
+    ui.press("Show path")
+    hops = ui.main.get_by_role("table", name="Propagation path").locator("tbody tr")
+    expect(hops).to_contain_text(["Accepted the write", "→", "→", "→"])
     ui.capture("ledger")
 
 

@@ -58,6 +58,8 @@ package enum Probe: String, CaseIterable, Sendable {
   case versionLost = "version-lost"
   /// A crash took ledger rows, and their blocks were executed again.
   case ledgerRowsLost = "ledger-rows-lost"
+  /// Live tables were given tombstones.
+  case questionsExpired = "questions-expired"
   /// A question that had left memory was read from its rows.
   case questionReloaded = "question-reloaded"
   /// A node let go of final bundles.

@@ -58,7 +58,7 @@ extension World {
     return findFinalityDifference()
       ?? (place == .main ? findControlDifference() : nil) ?? findRulesBehind()
       ?? findLivesApart() ?? findOutcomesApart() ?? findHiddenAnswersLost()
-      ?? findMemoryDifference()
+      ?? findMemoryDifference() ?? findRetentionDifference()
   }
 
   /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that

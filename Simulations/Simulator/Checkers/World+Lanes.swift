@@ -115,6 +115,7 @@ extension World {
     }
     let roots = RunLedger.Roots(
       lanes: LanesTree.root(ofLeaves: leaves(of: heads, at: node)), rows: rows)
+    hash.update(Digest(words: UInt64(node.withSwarm { $0.tables.tombstoneCount } ?? 0), 0, 0, 0))
     let key = hash.finalize()
     audit.mix(roots.rows)
     guard let known = ledger.roots[key] else {

@@ -149,6 +149,12 @@ extension World {
     var tables = LiveTables()
     tables.adopt(rules: rules)
     var rows: [Row] = []
+    if scenario.retentionSeconds != nil {
+      // The tombstones come first here, and last at the nodes. A page that fails shows in the rows.
+      try? first.chain.map {
+        try tables.expire($0.expiry(from: 0), into: &rows, reading: SimulatedDisk())
+      }
+    }
     for entry in all { tables.apply(entry.bytes, at: entry.stamp, into: &rows) }
     if tables.rowsDigest != rowsDigest {
       report(

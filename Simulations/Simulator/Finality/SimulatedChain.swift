@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import BFTCore
 internal import ExecutionCore
 internal import Merkle
@@ -23,6 +24,8 @@ struct SimulatedChain {
   private(set) var stored = StoredChain()
   /// The newest row of every key of the ledger, by its place in the tree over rows.
   private var rowsByKey: [Digest: Row] = [:]
+  /// The heights of tombstones and bases, by the same places.
+  private var expiryHeights: [Digest: UInt64] = [:]
 
   /// What quorums said on the ends of epochs, by epoch.
   private var endings = SortedMap<UInt64, Certificate>()
@@ -96,6 +99,28 @@ struct SimulatedChain {
   private mutating func keep(_ changes: LedgerChanges) {
     for (edit, row) in zip(changes.edits, changes.rows) {
       rowsByKey[edit.key] = row.isRemoval ? nil : row
+      if ExpiryPage.tables.contains(row.table) { expiryHeights[edit.key] = ledger.height }
+    }
+  }
+
+  /// The tombstones and bases that were written from a height on.
+  func expiry(from height: UInt64) throws -> ExpiryPage {
+    try ExpiryPage(
+      expiryHeights.filter { $0.value >= height }.keys.sorted().compactMap { rowsByKey[$0] },
+      nextHeight: ledger.height + 1)
+  }
+
+  /// Gives a ledger the stored rows that a block needs.
+  private static func prepare(
+    _ ledger: inout Ledger, for block: BlockToExecute, from rows: [Digest: Row]
+  ) {
+    lazy var groups = Dictionary(grouping: rows.sorted { $0.key < $1.key }.map(\.value)) { $0[0] }
+    do {
+      _ = try ledger.load(for: block) { table, question in
+        groups[.bytes(question.bytes)]?.filter { $0.table == table } ?? []
+      }
+    } catch {
+      preconditionFailure("the rows for block \(block.height) are not the ledger's: \(error)")
     }
   }
 
@@ -125,6 +150,7 @@ struct SimulatedChain {
     flush()
     ledger = snapshot.ledger
     rowsByKey = snapshot.rowsByKey
+    expiryHeights = snapshot.expiryHeights
     blocks = snapshot.blocks
     stored = snapshot.stored
     endings = snapshot.endings
@@ -203,7 +229,9 @@ struct SimulatedChain {
   ) throws(ExecutionError) -> ExecutionReport {
     let header = final.block.header
     var changes = LedgerChanges()
-    let outcome = try ledger.execute(SimulatedChain.load(final, for: ledger, read), into: &changes)
+    let block = try SimulatedChain.load(final, for: ledger, read)
+    SimulatedChain.prepare(&ledger, for: block, from: rowsByKey)
+    let outcome = try ledger.execute(block, into: &changes)
     blocks.append(final)
     stored.recent = Array(blocks.suffix(Int(StoredChain.recentMax)))
     stored.roots.append((header.height, outcome.root))
@@ -247,19 +275,20 @@ struct SimulatedChain {
   mutating func recoverRoot(_ read: (LanePosition) -> SignedBundle?) throws -> Digest? {
     guard unflushed.blockCount > 0 else { return nil }
     defer { flush() }
-    let flushed = rowsByKey.mapValues(Optional.some).merging(unflushed.replaced) { $1 }.sorted {
-      $0.key < $1.key
-    }.compactMap(\.value)
+    var rows = rowsByKey.mapValues(Optional.some).merging(unflushed.replaced) { $1 }
+      .compactMapValues(\.self)
     var restoring = StateRestoring(chain: chain)
-    for row in flushed { try restoring.add(row) }
-    var (ledger, changes) = (try restoring.finish(), LedgerChanges())
+    for (_, row) in rows.sorted(by: { $0.key < $1.key }) { try restoring.add(row) }
+    var ledger = try restoring.finish()
     ledger.unload(keeping: 0)
     for final in blocks.suffix(unflushed.blockCount) {
       let block = try SimulatedChain.load(final, for: ledger, read)
-      _ = try ledger.load(for: block.prepared) { table, question in
-        flushed.filter { $0.table == table && $0[0] == .bytes(question.bytes) }
-      }
+      SimulatedChain.prepare(&ledger, for: block, from: rows)
+      var changes = LedgerChanges()
       _ = try ledger.execute(block, into: &changes)
+      for (edit, row) in zip(changes.edits, changes.rows) {
+        rows[edit.key] = row.isRemoval ? nil : row
+      }
     }
     return ledger.root
   }

@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import Wire
 internal import PanelCore
 internal import AnswerCore
@@ -25,7 +26,7 @@ struct WriteKind: Sendable {
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + [replacedKey, ownedKey, consultation] + ofMemories
+    + [replacedKey, ownedKey, consultation, exporter] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -131,6 +132,18 @@ extension WriteKind {
         write.acknowledge { node in
           node.outcome(of: id).map { $0.winner == draft && $0.resolution != nil } == true
         }
+      }
+    }
+  }
+
+  private static let exporter = WriteKind(
+    name: "exporter", levels: [.final], rules: RetentionOperation.rules
+  ) { write in
+    let chain = write.world.chain
+    write.submit([.retention(.report(exporter: "writes", height: 1, milliseconds: 0))]) {
+      // A restore begins a chain without exporters.
+      write.acknowledge {
+        $0.chain?.chain != chain || $0.chain?.ledger.summary.retention.exporters["writes"] != nil
       }
     }
   }

@@ -140,6 +140,8 @@ package struct Scenario: Sendable {
   package var outdated: [Int] = []
   /// For how long history is kept, and for how much longer what a node has not got; `nil` for ever.
   package var pruning: (keep: TimeSpan, absence: TimeSpan)?
+  /// The period after which settled questions are removed; it brings a load of its own.
+  package var retentionSeconds: UInt64?
   /// Whether every node spreads its bundles through relays.
   package var usesRelays = false
   /// The clients that write to lanes.

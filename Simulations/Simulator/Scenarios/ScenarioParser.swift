@@ -63,10 +63,8 @@ extension Scenario {
       let known = UInt64(ProtocolVersion.known)
       rules = UInt16(try reader.number("the initial protocol version", 1...known))
     case "outdated": outdated = try reader.nodes(of: nodeCount)
-    case "history":
-      let keep = try reader.span("the retention period")
-      try reader.expect("absence")
-      pruning = (keep, try reader.span("the extra retention for absent nodes"))
+    case "retention": try readRetention(&reader)
+    case "history": try readHistory(&reader)
     case "at": try readStep(&reader)
     case "from": try readRepeatedStep(&reader)
     case "chaos": try readChaos(&reader)
@@ -75,7 +73,20 @@ extension Scenario {
       throw reader.error(
         "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
           + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
-          + "history, moving, at, from, chaos or expect")
+          + "history, retention, moving, at, from, chaos or expect")
+    }
+  }
+
+  private mutating func readHistory(_ reader: inout WordReader) throws(ScenarioError) {
+    let keep = try reader.span("the retention period")
+    try reader.expect("absence")
+    pruning = (keep, try reader.span("the extra retention for absent nodes"))
+  }
+
+  private mutating func readRetention(_ reader: inout WordReader) throws(ScenarioError) {
+    retentionSeconds = max(1, try reader.span("the retention period").nanoseconds / 1_000_000_000)
+    guard epochLength != nil, rules >= RetentionOperation.rules else {
+      throw reader.error("'retention' requires 'finality' and 'rules 7' or later before it")
     }
   }
 

@@ -48,8 +48,8 @@ extension Reader {
       return found
     }
     let archived = try state.first(
-      StateSchema.select(from: archive, where: 0), [.bytes(row.digest.bytes)]
-    ) { $0.bytes(1) }
+      StateSchema.lookup(in: archive), [row[0], .bytes(row.digest.bytes)]
+    ) { $0.bytes(2) }
     return archived.flatMap(row.completed)
   }
 
@@ -66,8 +66,8 @@ extension Reader {
 
   /// Completes, in one transaction, those of many rows that are committed and not archived.
   package func complete(_ rows: [Row], of table: TableSchema) throws -> [Row] {
-    try committed.beginRead()
-    defer { committed.endRead() }
+    if !snapshot.isOpen { try committed.beginRead() }
+    defer { if !snapshot.isOpen { committed.endRead() } }
     return try rows.map { $0.isAbridged ? try stored($0, of: table, in: committed) ?? $0 : $0 }
   }
 

@@ -16,7 +16,7 @@ package final class Reader {
   private let buffered: RowStore?
   /// The journal as it was last read, by a reader that cannot have it flushed.
   private var tail: [SignedBundle] = []
-  private var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
+  private(set) var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
 
   /// Reads a directory that no program writes, or that one does: beside it, in any case.
   package convenience init(reading directory: String) throws {

@@ -42,6 +42,21 @@ struct RowUpserts {
         }
       }
     }
+    try clearArchives(after: rows, connection)
+  }
+
+  /// The rows of a table with an archive are removed together with all that share their first
+  /// column.
+  private func clearArchives(after rows: [Row], _ connection: SQLiteConnection) throws(SQLiteError)
+  {
+    var cleared: Set<ColumnValue> = []
+    for row in rows where row.isRemoval {
+      guard let archive = tables[row.table]?.schema.archive.flatMap({ tables[$0]?.schema }),
+        cleared.insert(row[0]).inserted
+      else { continue }
+      try connection.run(
+        "DELETE FROM \(archive.name) WHERE \(archive.columns[0].name) = ?", [row[0]])
+    }
   }
 
   /// Archives the row with the same key, if it has any text, and replaces it.

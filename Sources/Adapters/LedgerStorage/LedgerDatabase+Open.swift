@@ -1,3 +1,4 @@
+internal import Wire
 internal import Database
 internal import Platform
 internal import Primitives
@@ -138,10 +139,14 @@ extension LedgerDatabase {
     }
     try checkTables(reads, directory)
     let isNew = try reads.value(LedgerMeta.tables) == nil
+    var executed = WireWriter()
+    executed.write(try reads.executedTip()?.height ?? 0)
+    let floor = try reads.value(LedgerMeta.floor) ?? executed.bytes
     let connection = reads.connection
     try LedgerError.wrapping(in: directory) {
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.chain, chain, connection)
+        try LedgerMeta.write(LedgerMeta.floor, floor, connection)
         if isNew {
           let definition = LedgerSchema.definition(of: reads.tables)
           try LedgerMeta.write(LedgerMeta.tables, definition, connection)

@@ -129,7 +129,7 @@ extension LedgerReads {
     StoredRow(key: values[0], value: values[1], digest: values[2]).decoded(tables)
   }
 
-  private func rows(
+  func rows(
     _ clause: String, _ values: [ColumnValue]
   ) throws(LedgerError) -> [Row] {
     try select("SELECT key, value, digest FROM rows \(clause)", values, row)

@@ -66,7 +66,7 @@ enum LedgerSchema {
           bytes BLOB NOT NULL, checksum BLOB NOT NULL) STRICT
         """
       ]),
-    // A height is that of the commit; 0 for rows that are older or came with a snapshot.
+    // A row has the height of its last change, or 0 at the floor. A pack has that of its commit.
     Migration(
       version: 4,
       statements: [
@@ -76,6 +76,8 @@ enum LedgerSchema {
           height INTEGER NOT NULL, checksum BLOB NOT NULL, entries BLOB NOT NULL) STRICT
         """,
         "CREATE INDEX packs_by_prefix ON packs (prefix, count)",
+        "CREATE INDEX packs_by_height ON packs (height)",
+        "CREATE INDEX rows_by_height ON rows (table_number, height, key)",
       ]),
   ]
 
@@ -173,6 +175,8 @@ enum LedgerMeta {
   static let clean = ".clean"
   /// The first height, when the ledger was made from a snapshot: eight little-endian bytes.
   static let first = ".first"
+  /// The executed height from which rows have heights, likewise.
+  static let floor = ".floor"
 
   static func write(
     _ name: String, _ bytes: [UInt8]?, _ connection: SQLiteConnection

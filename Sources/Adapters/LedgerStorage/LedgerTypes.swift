@@ -49,8 +49,11 @@ package struct LedgerTransaction: Sendable {
   package var certificates: [Certificate] = []
   /// What execution led to, height by height, following the last one that is stored.
   package var executed: [ExecutedState] = []
-  /// Rows that replace those with their keys. An abridged one has a new key, and never changes.
+  /// Rows that replace those with their keys. An abridged one has a new key, never changes,
+  /// and is removed together with all that share its first column.
   package var rows: [Row] = []
+  /// The height of each row by its digest, where that is not the last executed one.
+  package var rowHeights: [Digest: UInt64] = [:]
   /// What the rows change in the tree over them, as `TreeFile` does not have it yet; empty while
   /// there is no such file.
   package var treeChanges: [TrieEdit] = []

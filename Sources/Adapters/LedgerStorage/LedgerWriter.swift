@@ -86,7 +86,9 @@ final class LedgerWriter {
     for block in transaction.blocks { try store(block) }
     for certificate in transaction.certificates { try store(certificate) }
     for state in transaction.executed { try store(state) }
-    try store(transaction.rows, at: transaction.executed.last?.height ?? executedHeight)
+    try store(
+      transaction.rows, transaction.rowHeights,
+      at: transaction.executed.last?.height ?? executedHeight)
     try storeTree(transaction)
     for outcome in transaction.outcomes { try store(outcome) }
     try LedgerEvents.store(transaction.events, keeping: options, connection)
@@ -152,9 +154,12 @@ final class LedgerWriter {
         + [.bytes(LedgerChecksum.executed(state.height, Array(roots.joined())))])
   }
 
-  private func store(_ rows: [Row], at height: UInt64) throws(SQLiteError) {
+  private func store(_ rows: [Row], _ heights: [Digest: UInt64], at height: UInt64)
+    throws(SQLiteError)
+  {
     guard !rows.isEmpty else { return }
-    try RowPack.store(rows.filter(\.isAbridged), at: height, connection)
+    try RowPack.store(rows.filter(\.isAbridged), heights, at: height, connection)
+    try RowPack.remove(rows.filter(\.isRemoval), connection)
     let upsert = try connection.cached(
       """
       INSERT INTO rows VALUES (?, ?, ?, ?, ?) ON CONFLICT (table_number, key)
@@ -170,7 +175,7 @@ final class LedgerWriter {
       }
       try upsert.run([
         .integer(Int64(row.table)), .bytes(RowCoding.key(key)), .bytes(row.encoded),
-        .bytes(row.digest.bytes), .integer(Int64(clamping: height)),
+        .bytes(row.digest.bytes), .integer(Int64(clamping: heights[row.digest] ?? height)),
       ])
     }
   }

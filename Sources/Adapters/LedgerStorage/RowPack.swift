@@ -7,20 +7,25 @@ internal import Wire
 ///
 /// ```
 /// prefix   table 2 | first column
-/// entry    digest 32 | columns 1 | mask 2 | the columns that differ from the previous entry's
+/// entry    digest 32 | heights before the commit's 1 | columns 1 | mask 2
+///          | the columns that differ from the previous entry's
 /// ```
 enum RowPack {
   static let columns = "prefix, count, height, checksum, entries"
   private static let rowsMax = 256
 
-  static func store(_ rows: [Row], at height: UInt64, _ connection: SQLiteConnection)
+  static func store(
+    _ rows: [Row], _ heights: [Digest: UInt64], at height: UInt64, _ connection: SQLiteConnection
+  )
     throws(SQLiteError)
   {
     var rest = RowOrder.sorted(rows, keyColumnCounts: [:])[...]
     while let first = rest.first {
       let prefix = Array(first.encoded[..<first.field(0).end])
       let pack = rest.prefix(rowsMax).prefix { $0.encoded.starts(with: prefix) }
-      let entries = encode(pack, after: prefix.count)
+      let entries = encode(pack, after: prefix.count) {
+        UInt8(height - (heights[$0.digest] ?? height))
+      }
       try connection.run(
         "INSERT INTO packs (\(columns)) VALUES (?, ?, ?, ?, ?)",
         [
@@ -31,30 +36,48 @@ enum RowPack {
     }
   }
 
+  /// Deletes the packs of removed rows.
+  static func remove(_ rows: [Row], _ connection: SQLiteConnection) throws(SQLiteError) {
+    for prefix in Set(rows.map { Array($0.encoded[..<$0.field(0).end]) }) {
+      try connection.run("DELETE FROM packs WHERE prefix = ?", [.bytes(prefix)])
+    }
+  }
+
   /// Decodes a record of `columns`.
   static func decoded(_ values: [ColumnValue]) -> Result<[Row], LedgerFinding> {
+    entries(values, in: 0..<UInt64.max).map { $0.map(\.row) }
+  }
+
+  /// The same for the rows of some heights.
+  static func entries(_ values: [ColumnValue], in heights: Range<UInt64>) -> Result<
+    [(row: Row, height: UInt64)], LedgerFinding
+  > {
     let (prefix, count, entries) = (values[0].blob, values[1].unsigned, values[4].blob)
     guard checksum(prefix, count, values[2].unsigned, entries) == values[3].blob else {
       return .failure(LedgerFinding("packs", values[0].name, "it fails its checksum"))
     }
-    var (rows, cursor, fields) = ([Row](), WireCursor(), [Range<Int>](repeating: 0..<0, count: 16))
+    var (rows, cursor, fields) = (
+      [(row: Row, height: UInt64)](), WireCursor(), [Range<Int>](repeating: 0..<0, count: 16)
+    )
     let span = entries.span.bytes
     do throws(WireError) {
       for _ in 0..<count {
-        let (digest, width, mask) = try (
-          cursor.readDigest(span), Int(cursor.readUInt8(span)), cursor.readUInt16(span)
+        let (digest, height, width, mask) = try (
+          cursor.readDigest(span), values[2].unsigned - UInt64(cursor.readUInt8(span)),
+          Int(cursor.readUInt8(span)), cursor.readUInt16(span)
         )
         for index in 0..<width where mask >> index & 1 == 1 {
           fields[index] = cursor.offset..<Row.Field(at: cursor.offset, in: entries).end
           cursor = WireCursor(offset: fields[index].upperBound)
         }
+        guard heights.contains(height) else { continue }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(fields.reduce(prefix.count) { $0 + $1.count })
         bytes += prefix
         entries.withUnsafeBufferPointer {
           for field in fields[..<width] { bytes += UnsafeBufferPointer(rebasing: $0[field]) }
         }
-        rows.append(Row(abridged: bytes, digest: digest))
+        rows.append((Row(abridged: bytes, digest: digest), height))
       }
     } catch {
       return .failure(LedgerFinding("packs", values[0].name, "it cannot be decoded: \(error)"))
@@ -62,11 +85,14 @@ enum RowPack {
     return .success(rows)
   }
 
-  private static func encode(_ rows: ArraySlice<Row>, after start: Int) -> [UInt8] {
+  private static func encode(_ rows: ArraySlice<Row>, after start: Int, age: (Row) -> UInt8)
+    -> [UInt8]
+  {
     var (bytes, previous) = ([UInt8](), [Range<Int>](repeating: 0..<0, count: 16))
     bytes.reserveCapacity(128 * rows.count)
     for row in rows {
       row.digest.append(to: &bytes)
+      bytes.append(age(row))
       let head = bytes.count
       bytes += [0, 0, 0]
       row.encoded.withUnsafeBufferPointer { encoded in

@@ -86,7 +86,7 @@ export class SwarmOracle {
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
     const { query = {}, body, secret, text = false, signal } = options;
-    const waiting = Math.max(Number((body ?? query).waitMilliseconds ?? body?.waitSeconds * 1_000) || 0, 0);
+    const waiting = Math.max(Number((body ?? query).waitMilliseconds ?? (body ?? query).waitSeconds * 1_000) || 0, 0);
     const { timeout = this.#timeout + waiting } = options;
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
     const key = options.key === freshKey ? random(crypto, 16) : options.key;
@@ -1010,6 +1010,11 @@ const operations = {
     proveOperation: { method: "GET", path: "/v1/proofs/operation/{operationId}", args: ["operationId"], query: ["format"] },
     proveRow: { method: "GET", path: "/v1/proofs/row/{table}/{key}", args: ["table", "key"], whole: ["key"], query: ["format"] },
     receipt: { method: "GET", path: "/v1/operations/{operationId}/receipt", args: ["operationId"], query: ["proof", "format"] },
+    changes: { method: "GET", path: "/v1/ledger/changes", query: ["after", "limit", "waitSeconds", "tables", "noText"] },
+    retention: { method: "GET", path: "/v1/ledger/retention" },
+    putExporter: { method: "PUT", path: "/v1/ledger/exporters/{exporter}", args: ["exporter"], query: ["consistency"], body: ["cursor"], key: true },
+    deleteExporter: { method: "DELETE", path: "/v1/ledger/exporters/{exporter}", args: ["exporter"], query: ["consistency"], key: true },
+    path: { method: "GET", path: "/v1/operations/{operationId}/path", args: ["operationId"] },
   },
   keys: {
     put: { method: "PUT", path: "/v1/kv/{key}", args: ["key"], body: ["value", "valueBase64", "ifVersion", "lease"], key: true },

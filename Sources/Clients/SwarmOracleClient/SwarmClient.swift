@@ -133,7 +133,8 @@ public final class SwarmClient {
   ) throws -> Answer {
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
     let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
-    let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? 0))
+    let poll = query.first { $0.hasPrefix("waitSeconds=") }.flatMap { Int64($0.dropFirst(12)) }
+    let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? poll ?? 0))
     let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 1_000 * seconds)
     // The node refuses values outside these ranges at once.
     let persistence = RetryPolicy.lasting(

@@ -40,10 +40,12 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case ownership = 10
   /// The maximum number of swarms besides `main`.
   case swarmsMax = 16
+  /// The time after which settled questions are removed; 0: never.
+  case retentionSeconds = 17
 
   /// The settings that each swarm has for itself.
   package static let ofSwarms: [ControlSetting] = [
-    .writesPerMinute, .registration, .reads, .ownership,
+    .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds,
   ]
 
   /// What clients may see and set.
@@ -60,13 +62,15 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .reads: "reads"
     case .ownership: "keys"
     case .swarmsMax: "swarmsMax"
+    case .retentionSeconds: "retentionSeconds"
     }
   }
 
   /// The names of its values, from 0 on; `nil` for a setting that is a number.
   package var words: [String]? {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax: nil
+    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax, .retentionSeconds:
+      nil
     case .registration: ["open", "operator"]
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
@@ -78,7 +82,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.released
     case .writesPerMinute: 4
-    case .swarmsMax: SwarmGenesis.firstRules
+    case .swarmsMax, .retentionSeconds: SwarmGenesis.firstRules
     case .registration, .reads, .ownership: ControlOperation.accessRules
     }
   }
@@ -87,6 +91,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var range: ClosedRange<UInt64> {
     switch self {
     case .votersMax: 1...7
+    case .retentionSeconds: 0...3_200_000_000
     case .swarmsMax: 0...UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
@@ -102,7 +107,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolVersion.released)
-    case .writesPerMinute, .registration, .reads, .ownership: 0
+    case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds: 0
     }
   }
 

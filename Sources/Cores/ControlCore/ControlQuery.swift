@@ -157,10 +157,19 @@ package struct ControlSettings: Hashable, Sendable {
   private var reads = ControlSetting.reads.standard
   private var ownership = ControlSetting.ownership.standard
   private var swarmsMax = ControlSetting.swarmsMax.standard
+  private var retentionSeconds = ControlSetting.retentionSeconds.standard
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
   package init() {}
+
+  /// The settings after a restore. Retention is off, or it would erase what an old backup was
+  /// restored for.
+  var restored: ControlSettings {
+    var settings = self
+    settings.retentionSeconds = 0
+    return settings
+  }
 
   /// Whether a setting of access control has its restrictive value.
   package func isOn(_ setting: ControlSetting) -> Bool { self[setting] != setting.standard }
@@ -175,6 +184,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .writesPerMinute: writesPerMinute
       case .registration: registration
       case .reads: reads
+      case .retentionSeconds: retentionSeconds
       case .swarmsMax: swarmsMax
       case .ownership: ownership
       }
@@ -188,6 +198,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .writesPerMinute: writesPerMinute = newValue
       case .registration: registration = newValue
       case .reads: reads = newValue
+      case .retentionSeconds: retentionSeconds = newValue
       case .swarmsMax: swarmsMax = newValue
       case .ownership: ownership = newValue
       }

@@ -17,7 +17,7 @@ extension ControlState {
     by founders: [NodeID], leap: UInt64, webhookCursor cursor: String
   ) -> ControlState {
     var next = ControlState(bounds: bounds, founders: founders)
-    next.settings = settings
+    next.settings = settings.restored
     next.suspensions = suspensions
     next.appliedIndex = appliedIndex + leap
     next.revision = next.appliedIndex

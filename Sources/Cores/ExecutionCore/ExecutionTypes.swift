@@ -67,8 +67,10 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case insufficientStake = 8
   /// Its question names others than the delegates of its time.
   case wrongDelegates = 9
-  /// There are too many panels, or too many open consultations of its panel.
+  /// There are too many panels or exporters, or too many open consultations of its panel.
   case limitReached = 10
+  /// Retention has removed its question.
+  case expired = 11
 }
 
 /// Why a block cannot be executed; the state is as before, but for `unreadable`.
@@ -133,6 +135,8 @@ package struct LedgerChanges: Sendable {
   package var areReplacing: [Bool] = []
   /// The heads of the lanes that moved, as they were before; `nil` where a lane begins.
   package var replacedHeads: [(lane: LaneID, head: LaneHead?)] = []
+  /// Rows that retention has removed, by their places in the tree.
+  var expired: [Digest: Row] = [:]
 
   package init() {}
 }

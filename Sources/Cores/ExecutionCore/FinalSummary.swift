@@ -19,6 +19,8 @@ package struct FinalSummary: Sendable {
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
   /// The panels and their open consultations.
   package private(set) var panels = PanelDirectory()
+  /// The state of retention.
+  package internal(set) var retention = Retention()
   /// Another number whenever something changed.
   package private(set) var version = 0
 

@@ -6,11 +6,12 @@ package import SwarmState
 /// Decisions: what a question ended with and the weight of every answer, stored by the block that
 /// ended it. Later truths change the records of agents, so neither could be computed again.
 extension Ledger {
-  /// The questions whose decision is stored, and how many answers counted in it and were accepted.
+  /// The questions whose decision is stored: the answers counted and accepted, and the block.
   package static let decisionSchema = TableSchema(
     number: 56, name: "decision",
     columns: [
       .init("question", .bytes), .init("answers_counted", .integer), .init("answers", .integer),
+      .init("height", .integer), .init("time", .integer),
     ], keyColumnCount: 1)
 
   /// Decisions in the form of `StoredDecision`. Execution never reads them.
@@ -29,7 +30,10 @@ extension Ledger {
     put(
       Row(
         Ledger.decisionSchema,
-        [name, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted))]))
+        [
+          name, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted)),
+          .integer(Int64(height)), .integer(Int64(timestamp)),
+        ]))
     for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
       put(Row(Ledger.decisionPartSchema, [name, .integer(Int64(part)), .bytes(bytes)]))
     }

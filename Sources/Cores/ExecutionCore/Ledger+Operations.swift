@@ -8,7 +8,9 @@ internal import SwarmState
 
 /// Operations: each is accepted, or changes nothing and gets a code.
 extension Ledger {
-  mutating func execute(_ prepared: PreparedOperation, leaf: Digest, under rules: RulesInForce)
+  mutating func execute(
+    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under rules: RulesInForce
+  )
     -> ResultCode
   {
     let stamp = prepared.stamp
@@ -17,6 +19,12 @@ extension Ledger {
     guard let operation = prepared.operation, let header = prepared.header,
       rules.counts(header.rules, at: stamp.time) == true
     else { return .invalid }
+    // The live tables keep nothing of these, so their refusals need no row.
+    if case .retention(let body) = operation { return execute(body, of: node) }
+    if !expiry.expired.isEmpty, let question = operation.question, expiry.expired.contains(question)
+    {
+      return .expired
+    }
     let code =
       if case .panel(let body) = operation { execute(body) } else {
         admit(operation, prepared.answerKey, at: stamp)

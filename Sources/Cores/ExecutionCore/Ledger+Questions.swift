@@ -148,6 +148,12 @@ extension Ledger {
     due[Due(time: questions[index].life.ends, question: resolution.question)] = nil
     questions[index].life.verify(resolution.key)
     if !wasOver { giveBack(index) }
+    if wasOver, ruleNumber >= RetentionOperation.rules {
+      put(
+        Row(
+          Ledger.verificationSchema,
+          [.bytes(resolution.question.bytes), .integer(Int64(height)), .integer(Int64(timestamp))]))
+    }
     noteLife(of: index)
     tellTruth(resolution, of: index)
     if ruleNumber >= QuestionLifecycle.commonRules {

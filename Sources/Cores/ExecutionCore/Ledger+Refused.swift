@@ -61,6 +61,15 @@ extension Ledger {
   mutating func noteRefusal(
     of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode
   ) {
+    if ruleNumber >= RetentionOperation.rules, let question = operation.question {
+      put(
+        Row(
+          Ledger.refusalIndexSchema,
+          [
+            .bytes(question.bytes), .bytes(stamp.lane.digest.bytes),
+            .integer(Int64(bitPattern: stamp.number)), .integer(Int64(stamp.index)),
+          ]))
+    }
     guard ruleNumber >= QuestionPolicy.rules, let (question, agent) = operation.answering,
       let index = questionIndexes[question], !questions[index].life.isOver
     else { return }

@@ -23,12 +23,7 @@ extension Ledger {
         throw columns.bad(1)
       }
       sets[UInt64(try columns.count(0))] = set
-    case Ledger.supplySchema.number:
-      try columns.expect(Ledger.supplySchema)
-      height = UInt64(try columns.count(1))
-      timestamp = UInt64(try columns.count(2))
-      minted = try columns.count(3)
-      treasury = try columns.count(4)
+    case Ledger.supplySchema.number: try restoreSupply(columns)
     case Ledger.laneSchema.number: try restoreLane(columns)
     case Ledger.refusedSchema.number: _ = try Ledger.refused(columns)
     case Ledger.changeSchema.number:
@@ -52,6 +47,9 @@ extension Ledger {
     case Ledger.decisionPartSchema.number: try columns.expect(Ledger.decisionPartSchema)
     case Ledger.refusedAnswerSchema.number: try restoreRefusal(columns)
     case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
+    case Ledger.verificationSchema.number: try columns.expect(Ledger.verificationSchema)
+    case Ledger.refusalIndexSchema.number: try columns.expect(Ledger.refusalIndexSchema)
+    case Ledger.retentionSchema.number: try restoreRetention(columns)
     case PanelTables.panel.number: try restorePanel(columns)
     case PanelTables.open.number: try restoreConsultation(row)
     case PanelTables.outcome.number: try columns.expect(PanelTables.outcome)
@@ -60,6 +58,14 @@ extension Ledger {
     // open set: numbers of tables come from storage.
     default: throw RestoreError(row.table, .unknownTable)
     }
+  }
+
+  private mutating func restoreSupply(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.supplySchema)
+    height = UInt64(try columns.count(1))
+    timestamp = UInt64(try columns.count(2))
+    minted = try columns.count(3)
+    treasury = try columns.count(4)
   }
 
   private mutating func restoreValidator(_ columns: FinalColumns) throws(RestoreError) {

@@ -80,7 +80,7 @@ extension Ledger {
       accountSchema, questionStateSchema, stakeSchema, validatorSchema, epochSchema, supplySchema,
       laneSchema, refusedSchema, changeSchema, forkSchema, rulesSchema, outcomeSchema,
       certaintySchema, riseSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
-      refusedAnswerSchema, heldStakeSchema,
+      refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
     ] + PanelTables.all
 
   /// Whether a table is one of the live state, too.

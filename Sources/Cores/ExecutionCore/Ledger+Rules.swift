@@ -1,3 +1,4 @@
+internal import Operations
 internal import AnswerCore
 internal import Crypto
 internal import Primitives
@@ -44,7 +45,11 @@ extension Ledger {
 
   /// Writes down since when the rules of the next block are in force, if it is the first one.
   mutating func keepRise() {
-    if let rise = rules.rises.last, rises.last != rise { put(rise) }
+    guard let rise = rules.rises.last, rises.last != rise else { return }
+    if rise.rules >= RetentionOperation.rules, rises.last?.rules ?? 0 < RetentionOperation.rules {
+      record(.legacy, [], [height, timestamp, 0])
+    }
+    put(rise)
   }
 
   mutating func put(_ rise: RulesInForce.Rise) {

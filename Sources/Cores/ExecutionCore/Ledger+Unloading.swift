@@ -8,9 +8,10 @@ internal import Merkle
 /// Unloading: a question at rest leaves memory entirely, until a block names it.
 extension Ledger {
   /// The tables that `settlement` reads.
-  package static let settlementSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
+  package static let settlementSchemas = ownSchemas + [LiveTables.tombstoneSchema]
+  private static let ownSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
   /// The tables of which `load` takes the rows that begin with the question.
-  package static let unloadedSchemas = StoredQuestion.schemas + settlementSchemas
+  package static let unloadedSchemas = StoredQuestion.schemas + ownSchemas
 
   /// Unloads the questions at rest but for the latest ones, right after `rest`.
   package mutating func unload(keeping count: Int) {
@@ -18,36 +19,49 @@ extension Ledger {
     let leaving = Array(rested.dropLast(count))
     rested.removeFirst(leaving.count)
     for question in leaving {
-      guard let index = questionIndexes.removeValue(forKey: question) else { continue }
-      let last = questions.removeLast()
-      if index < questions.count {
-        (questions[index], questionIndexes[last.question]) = (last, index)
-      }
+      drop(question)
       tables.unload(question)
-      acceptedCounts[question] = nil
-      summary.outcomes[question] = nil
-      summary.update { $0.unload(question) }
     }
   }
 
-  /// Loads the questions that bundles name, and the answers that they judge; returns the number of
-  /// rows read. `read` returns the committed rows of a table that begin with a question.
+  /// Takes a settled question out of everything but the tables.
+  mutating func drop(_ question: QuestionID) {
+    guard let index = questionIndexes.removeValue(forKey: question) else { return }
+    let last = questions.removeLast()
+    if index < questions.count {
+      (questions[index], questionIndexes[last.question]) = (last, index)
+    }
+    acceptedCounts[question] = nil
+    summary.outcomes[question] = nil
+    summary.update { $0.unload(question) }
+  }
+
+  /// Loads the questions that a block names, and the answers that it judges; returns the number of
+  /// rows read. `read` returns the current rows of a table that begin with a question.
   package mutating func load(
-    for bundles: [PreparedBundle], read: (UInt16, QuestionID) throws -> [Row]
+    for block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row]
   ) throws -> Int {
-    var (count, absent) = (0, Set<QuestionID>())
-    for bundle in bundles where summary.questions.hasUnloaded {
+    try planExpiry(block, read: read)
+    var (count, absent) = (0, expiry.expired)
+    for bundle in block.prepared where summary.questions.hasUnloaded {
       for prepared in bundle.operations {
         guard let question = prepared.operation?.question,
           summary.questions.mayBeUnloaded(question), !absent.contains(question)
         else { continue }
         let rows = try Ledger.unloadedSchemas.flatMap { try read($0.number, question) }
-        try check(rows, of: question)
-        if rows.isEmpty { absent.insert(question) } else { try load(question, from: rows) }
+        try check(rows, in: Ledger.unloadedSchemas, of: question)
+        if rows.first?.table == LiveTables.tombstoneSchema.number {
+          expiry.expired.insert(question)
+        }
+        if rows.isEmpty || expiry.expired.contains(question) {
+          absent.insert(question)
+        } else {
+          try load(question, from: rows)
+        }
         count += rows.count
       }
     }
-    for question in questionsWanted(by: bundles.map(\.bundle)) {
+    for question in questionsWanted(by: block.bundles) {
       let rows = try Ledger.tablesAtRest.flatMap { try read($0, question) }
       try wake(question, with: rows)
       count += rows.count
@@ -59,6 +73,9 @@ extension Ledger {
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
     var (life, counted, kept): (QuestionLifecycle?, UInt32?, KeptOutcome?) = (nil, nil, nil)
     for row in rows {
+      if row.table == LiveTables.tombstoneSchema.number {
+        return QuestionSettlement(try Tombstone(decoding: row))
+      }
       if row.table == questionStateSchema.number { life = try Ledger.life(row) }
       if row.table == outcomeSchema.number { kept = try outcome(row) }
       if row.table == decisionSchema.number {
@@ -71,8 +88,8 @@ extension Ledger {
 
   /// Compares rows with the tree, since a stale or missing one would change the next root. Ground
   /// truths are exempt: execution is done with a question that has one.
-  private func check(_ rows: [Row], of question: QuestionID) throws {
-    for schema in Ledger.unloadedSchemas where schema.keyColumnCount == 1 {
+  func check(_ rows: [Row], in schemas: [TableSchema], of question: QuestionID) throws {
+    for schema in schemas where schema.keyColumnCount == 1 {
       let digest = try trie.value(of: Row.trieKey(table: schema.number, [.bytes(question.bytes)]))
       guard digest == rows.first(where: { $0.table == schema.number })?.digest else {
         throw RestoreError(schema.number, .wrongHash)
@@ -92,23 +109,5 @@ extension Ledger {
     questions[index].isEvicted = true
     noteLife(of: index)
     rested.append(question)
-  }
-}
-
-extension SwarmOperation {
-  /// The question that executing it looks up.
-  fileprivate var question: QuestionID? {
-    switch self {
-    case .ask(let body): body.question
-    case .answer(let body): body.question
-    case .seal(let body): body.question
-    case .open(let body): body.posting.question
-    case .speak(let body): body.question
-    case .resolve(let body): body.question
-    case .close(let body): body.question
-    case .register, .share, .panel, .announce, .define, .change, .endSessions, .replaceKey, .memory,
-      .request:
-      nil
-    }
   }
 }

@@ -90,6 +90,7 @@ package struct Ledger: Sendable {
   /// Words that its events are to say.
   var wordsWanted: [WordsWanted] = []
   var panelWork = PanelWork()
+  var expiry = ExpiryPlan()
 
   /// Begins a chain: each validator's bond is minted. Chains begin with the first rules, tests with
   /// any.
@@ -161,6 +162,7 @@ package struct Ledger: Sendable {
     timestamp = block.timestamp
     summary.advance(to: timestamp)
     if tables.rules < ruleNumber { tables.adopt(rules: ruleNumber) }
+    expire(by: block, into: &changes)
     renewDelegates()
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier rules had debates for it.
@@ -204,6 +206,7 @@ package struct Ledger: Sendable {
           bundle: LanePosition(lane: stamp.lane, number: stamp.number), index: stamp.index),
         code: execute(
           bundles[index].operations[stamp.index], leaf: bundles[index].bundle.leaves[stamp.index],
+          of: bundles[index].bundle.header.node,
           under: rules))
     }
   }

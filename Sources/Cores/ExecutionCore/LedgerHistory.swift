@@ -141,7 +141,9 @@ extension LedgerHistory {
       var before: Row?
       if changes.areReplacing[place] {
         let columnCount = Ledger.keyColumnCount(of: row.table)
-        before = try newest(key) ?? stored(row.table, (0..<columnCount).map { row[$0] })
+        before =
+          try changes.expired[key] ?? newest(key)
+          ?? stored(row.table, (0..<columnCount).map { row[$0] })
       }
       step.rows.append(RowChange(key: key, before: before, after: row))
     }

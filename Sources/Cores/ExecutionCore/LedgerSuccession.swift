@@ -44,19 +44,27 @@ package struct LedgerSuccession: Sendable {
       Ledger.supplySchema.number, Ledger.changeSchema.number, Ledger.forkSchema.number,
       Ledger.rulesSchema.number:
       nil
+    case Ledger.retentionSchema.number: retention(row)
     case Ledger.outcomeSchema.number: atHeight0(row, Ledger.outcomeSchema)
     case Ledger.delegateSchema.number: atHeight0(row, Ledger.delegateSchema)
+    case Ledger.decisionSchema.number: atHeight0(row, Ledger.decisionSchema)
+    case Ledger.verificationSchema.number: atHeight0(row, Ledger.verificationSchema)
     // open set: whatever names neither a node nor a height goes over as it is.
     default: row
     }
   }
 
+  /// Votes and exporters stay behind, and all that was removed counts as of height 0.
+  private static func retention(_ row: Row) -> Row? {
+    switch Ledger.RetentionEntry(rawValue: row.integer(in: row.field(0))) {
+    case .vote, .exporter, nil: nil
+    case .heights: Row(Ledger.retentionSchema, [row[0], row[1], .integer(1), .integer(0), row[4]])
+    case .legacy: Row(Ledger.retentionSchema, [row[0], row[1], .integer(0), row[3], row[4]])
+    }
+  }
+
   /// The row with the height at which it was written, which means nothing in another chain, made 0.
   private static func atHeight0(_ row: Row, _ schema: TableSchema) -> Row {
-    precondition(schema.columns[1].name == "height", "\(schema.name) has no height")
-    // order: an array of columns, no hash table.
-    var values = row.values
-    values[1] = .integer(0)
-    return Row(schema, values)
+    Row(schema, schema.columns.enumerated().map { $1.name == "height" ? .integer(0) : row[$0] })
   }
 }

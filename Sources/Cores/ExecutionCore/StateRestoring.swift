@@ -28,6 +28,7 @@ package struct StateRestoring {
   /// come first.
   package var skipsSettled = false
   private var refused: [(stamp: OperationStamp, operation: [UInt8])] = []
+  private var tombstones: [Tombstone] = []
 
   /// Begins without rows; `tree` is the one over them, when it is at hand.
   package init(
@@ -41,7 +42,10 @@ package struct StateRestoring {
 
   /// The tables of which storage keeps what is over.
   package static let tablesLeft =
-    Ledger.tablesAtRest + [Ledger.refusedSchema.number, Ledger.decisionPartSchema.number]
+    Ledger.tablesAtRest + [
+      Ledger.refusedSchema.number, Ledger.decisionPartSchema.number,
+      Ledger.verificationSchema.number, Ledger.refusalIndexSchema.number,
+    ]
     + LiveTables.diskOnlyTables + PanelTables.diskOnly.map(\.number)
 
   /// Questions that are not over, once the rows of all other tables are there.
@@ -50,7 +54,11 @@ package struct StateRestoring {
   /// Takes a row, and its place in the tree over rows when that is known. Throws what is wrong with
   /// a row that no ledger wrote.
   package mutating func add(_ row: Row, at key: Digest? = nil) throws(RestoreError) {
-    if skipsSettled, try isSettled(row) {
+    if row.table == LiveTables.tombstoneSchema.number {
+      let tombstone = try Tombstone(decoding: row)
+      ledger.summary.update { $0.unload(tombstone.question) }
+      if hasLiveTables { tombstones.append(tombstone) }
+    } else if skipsSettled, try isSettled(row) {
       if Ledger.isLive(row.table) { try ledger.tables.skip(row) }
     } else if Ledger.isLive(row.table) {
       try ledger.tables.restore(row)
@@ -140,10 +148,13 @@ package struct StateRestoring {
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not asked for")
     var late = refused
+    let tombstones = tombstones
     var ledger = try whole()
     var tables = ledger.tables
     ledger.tables = tables.withoutHash
     ledger.rest()
+    try tables.restore(tombstones)
+    if !tombstones.isEmpty { tables.noteExpiry(before: ledger.height + 1, into: &changes) }
     // In an order in which each lane ascends (I8 of the tables); beyond that none matters.
     late.sort { $0.stamp < $1.stamp }
     for entry in late { tables.apply(entry.operation, at: entry.stamp, into: &changes) }

@@ -23,13 +23,16 @@ package struct RequestRecord: OperationBody {
   package var operationCount: UInt32 = 0
   /// The values of the response that do not follow from the request, separated by spaces.
   package var result = ""
+  /// The question with which the record expires, if it is about one.
+  package var question: QuestionID?
 
   package init() {}
 
   package init(
     agent: AgentID, request: KeyedRequestID, fingerprint: KeyedRequestID, operationCount: UInt32,
-    result: String
+    result: String, question: QuestionID? = nil
   ) {
+    self.question = question
     self.agent = agent
     self.request = request
     self.fingerprint = fingerprint
@@ -48,5 +51,6 @@ package struct RequestRecord: OperationBody {
     try visitor.visit(&fingerprint)
     try visitor.visit(&operationCount, "operations", OperationLimits.requestOperations)
     try visitor.visit(&result, "result", TextRule(bytes: OperationLimits.requestResultBytes))
+    try visitor.visit(&question)
   }
 }

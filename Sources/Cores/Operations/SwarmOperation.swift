@@ -1,3 +1,4 @@
+package import Records
 internal import AnswerCore
 internal import Primitives
 
@@ -40,6 +41,8 @@ package enum SwarmOperation: Hashable, Sendable {
   case request(RequestRecord)
   /// A panel is defined, asked or answers.
   case panel(PanelOperation)
+  /// Retention is configured, or removes questions.
+  case retention(RetentionOperation)
 
   /// One empty operation for each tag: decoding fills it in, and tests enumerate the kinds.
   static let blanks: [SwarmOperation] = {
@@ -71,6 +74,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .replaceKey(KeyReplacement()),
       .request(RequestRecord()),
     ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
+      + RetentionOperation.blanks.map { .retention($0) }
   }()
 
   /// The tag, protocol version, author and cost.
@@ -93,6 +97,24 @@ package enum SwarmOperation: Hashable, Sendable {
     case .memory(let body): body.header
     case .request(let body): body.header
     case .panel(let body): body.header
+    case .retention(let body): body.header
+    }
+  }
+
+  /// The question that it belongs to.
+  package var question: QuestionID? {
+    switch self {
+    case .ask(let body): body.question
+    case .answer(let body): body.question
+    case .seal(let body): body.question
+    case .open(let body): body.posting.question
+    case .speak(let body): body.question
+    case .resolve(let body): body.question
+    case .close(let body): body.question
+    case .request(let body): body.question
+    case .register, .share, .panel, .announce, .define, .change, .endSessions, .replaceKey, .memory,
+      .retention:
+      nil
     }
   }
 
@@ -115,6 +137,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .memory(let body): self = .memory(try body.visited(by: &visitor))
     case .request(let body): self = .request(try body.visited(by: &visitor))
     case .panel(let body): self = .panel(try body.visited(by: &visitor))
+    case .retention(let body): self = .retention(try body.visited(by: &visitor))
     }
   }
 }

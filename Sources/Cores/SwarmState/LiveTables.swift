@@ -50,6 +50,8 @@ package import Records
 ///   these came into force, see `RulesInForce`.
 /// - **I12** Of the moments at which an agent ended its sessions the latest counts.
 /// - **I13** Of what is said about memories every operation has its row, whatever it comes to.
+/// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
+///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 ///
 /// A stamp must name one operation: lanes are checked for that before they are applied. Texts of
 /// answers are in storage only. An answer is applied in O(log answers to its question); a
@@ -94,6 +96,7 @@ package struct LiveTables: Sendable {
   var eviction = Eviction()
   var loading = AnswerLoading()
   var unloading = Unloading()
+  var expiry = Expiry()
   var restoration = Restoration()
   /// Operations that concern no more answers are applied at once in any case.
   package var atOnceMax: UInt32 = 256
@@ -109,6 +112,7 @@ package struct LiveTables: Sendable {
     RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
     PolicyRow.self, AliasRow.self, ErrorsRow.self, SessionsEndRow.self, CredentialRow.self,
+    TrackBase.self, Tombstone.self,
   ]
 
   /// Makes empty tables. Whoever commits to the rows in another way needs no hash of their set.
@@ -185,6 +189,9 @@ package struct LiveTables: Sendable {
   }
 
   private mutating func dispatch(_ prepared: PreparedOperation, into rows: inout [Row]) {
+    if totals.tombstones > 0, prepared.operation?.question.flatMap({ tombstone(of: $0) }) != nil {
+      return
+    }
     if let derived = prepared.answer {
       answer(derived, prepared.stamp, into: &rows)
     } else if let operation = prepared.operation {
@@ -205,7 +212,7 @@ package struct LiveTables: Sendable {
     case .open(let answer): open(answer, stamp, compact, into: &rows)
     case .speak(let word): speak(word, stamp, compact, into: &rows)
     case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
-    case .close, .share, .panel: break
+    case .close, .share, .panel, .retention: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
@@ -239,6 +246,7 @@ struct Totals {
   var registeredAgents = 0
   var registeredAnswerers = 0
   var postedQuestions = 0
+  var tombstones = 0
   var resolutions = 0
   var answers = 0
   var appliedOperations = 0

@@ -42,6 +42,11 @@ package struct Row: Hashable, Sendable {
     self.init(Row.encoded(table: schema.number, key), digest: .zero)
   }
 
+  /// Makes the removal of a row.
+  package init(removing row: Row, from schema: TableSchema) {
+    self.init(Array(row.encoded[..<row.field(schema.keyColumnCount - 1).end]), digest: .zero)
+  }
+
   /// Makes a row of values from outside; `nil` when they do not fit the columns of `schema`.
   package init?(checking values: [ColumnValue], of schema: TableSchema) {
     guard Row.fit(values, schema) else { return nil }
@@ -85,7 +90,7 @@ package struct Row: Hashable, Sendable {
 
   /// The entry for this row in the `archive` of its table.
   package func archived(in schema: TableSchema) -> Row {
-    Row(sealing: [.bytes(digest.bytes), .bytes(encoded)], in: schema)
+    Row(sealing: [self[0], .bytes(digest.bytes), .bytes(encoded)], in: schema)
   }
 
   /// About how much memory the row takes.

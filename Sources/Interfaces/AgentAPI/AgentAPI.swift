@@ -159,7 +159,7 @@ package final class AgentAPI {
   /// This is the only place that answers, and the only one in which a request begins to wait.
   package func handle(_ request: HTTPRequest, _ answers: Responder) {
     let start = service.backend.now
-    let answers = answers.adding(origins.fields(for: request.headers))
+    let answers = traced(answers.adding(origins.fields(for: request.headers)), request)
     var route = APIMetrics.noRoute
     if let answer = origins.answer(toPreflight: request) {
       return send(.response(answer), route, since: start, answers)
@@ -187,6 +187,24 @@ package final class AgentAPI {
     } catch {
       send(.response(response(of: error)), route, since: start, answers)
     }
+  }
+
+  /// Reports the response if the request has a valid `traceparent` (W3C Trace Context).
+  private func traced(_ answers: Responder, _ request: HTTPRequest) -> Responder {
+    guard let parts = request.headers["traceparent"]?.split(separator: "-"),
+      parts.prefix(4).map(\.utf8.count) == [2, 32, 16, 2],
+      let trace = Hexadecimal.bytes(String(parts[1])), trace.contains(where: { $0 != 0 })
+    else { return answers }
+    // A request without a route is refused, and reported without a name.
+    let route = (try? Route.table.find(request.method, path(of: request))).map { Route.all[$0] }
+    var ways = answers
+    ways.respond = { [service, start = service.backend.now] in
+      service.onTraced(
+        Hexadecimal.text(trace), route?.endpoint.name ?? "", $0.status,
+        service.backend.now.since(start).nanoseconds / 1_000_000)
+      answers.respond($0)
+    }
+    return ways
   }
 
   private func path(of request: HTTPRequest) -> [String] {
@@ -240,8 +258,11 @@ package final class AgentAPI {
   ) throws(APIProblem) -> Deferred<Reply> {
     switch arrival.route.source {
     case .endpoint:
-      return try run(arrival.route.endpoint, call, values).map { [self] output in
-        .response(response(of: output, arrival.route))
+      var call = call
+      if arrival.route.endpoint.takesKey { call.timing = WriteTiming(since: call.start) }
+      return try run(arrival.route.endpoint, call, values).map {
+        [self, timing = call.timing] output in
+        .response(response(of: output, arrival.route, timing))
       }
     case .metrics: return .now(.response(metricsResponse))
     case .description(let dialect):
@@ -296,13 +317,16 @@ package final class AgentAPI {
     }
   }
 
-  private func response(of output: Output, _ route: Route) -> HTTPResponse {
+  private func response(of output: Output, _ route: Route, _ timing: WriteTiming?) -> HTTPResponse {
     writer.reset()
     output.write(&writer)
     writer.endLine()
     var headers: [HTTPField] = []
     if let name = output.newName, let location = route.endpoint.binding?.location {
       headers.append(HTTPField("Location", service.path(location + name)))
+    }
+    if let timing {
+      headers.append(HTTPField("Server-Timing", timing.finish(at: service.backend.now)))
     }
     if route.endpoint.isSecret { headers.append(HTTPField("Cache-Control", "no-store")) }
     return .json(

@@ -54,7 +54,7 @@ private struct SettingsView: DescribedObject {
       of: ControlSetting.ofClients.map { setting in
         guard let words = setting.words else {
           // Optional, since released nodes lack it.
-          if setting == .swarmsMax {
+          if setting == .swarmsMax || setting == .retentionSeconds {
             return Property(optional: setting.name) { $0.settings[setting] }
           }
           return Property(setting.name) { $0.settings[setting] }

@@ -69,6 +69,9 @@ package protocol AccessBackend: ClockBackend {
 package protocol WriteBackend: ClockBackend {
   /// What an agent may write at present, after so many operations more; `nil`: any number.
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance?
+  /// When a recent bundle of the lane went to storage, and when it was durable.
+  func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)?
+
   /// Appends operations to the node's lane, as one group, though maybe in several bundles, and
   /// completes when all of them have `level` or after `deadlineMilliseconds`.
   ///
@@ -99,7 +102,8 @@ package protocol ReceiptBackend: AnyObject {
 /// The records of requests that came with an idempotency key.
 package protocol RequestHistory: AnyObject {
   /// Reads the earliest record of a request; `nil` if there is none.
-  func storedRequest(_ request: KeyedRequestID) throws(APIProblem) -> Deferred<StoredRequest?>
+  func storedRequest(_ request: KeyedRequestID, about question: QuestionID?) throws(APIProblem)
+    -> Deferred<StoredRequest?>
 }
 
 /// The replicas of memories, which a member hands over before it leaves.

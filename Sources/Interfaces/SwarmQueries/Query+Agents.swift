@@ -1,3 +1,4 @@
+internal import Primitives
 package import Operations
 package import Records
 package import SwarmState
@@ -108,10 +109,11 @@ extension Query<StoredRequest> {
   private static let columns = LiveTables.requestRecordSchema.selection()
 
   /// The earliest record of a request with an idempotency key.
-  package static func request(_ request: KeyedRequestID) -> Query {
+  package static func request(_ request: KeyedRequestID, about question: QuestionID?) -> Query {
     Query(
-      "SELECT \(columns) FROM request_record WHERE request = ?"
-        + " ORDER BY time, lane, number, idx LIMIT 1", [.id(request)]
+      "SELECT \(columns) FROM request_record WHERE subject = ? AND request = ?"
+        + " ORDER BY time, lane, number, idx LIMIT 1",
+      [.bytes(question?.bytes ?? request.bytes), .id(request)]
     ) { row throws(RestoreError) in
       guard let stored = StoredRequest(columns: row) else { throw row.bad(0) }
       return stored

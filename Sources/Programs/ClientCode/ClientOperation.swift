@@ -145,6 +145,8 @@ struct ClientOperation: Sendable {
     }
     let parameter = query.first { ["cursor", "after", "from"].contains($0.name) }
     guard lists.count == 1, let parameter else { return nil }
+    // A long poll has no last page, and its caller keeps the cursor.
+    guard !query.contains(where: { $0.name == "waitSeconds" }) else { return nil }
     let mark = lists[0].row.name.flatMap { schemas[$0]?.members.first?.name }
     guard members.contains(where: { $0.name == "next" }) || mark != nil else { return nil }
     return Pages(

@@ -1,3 +1,4 @@
+internal import Export
 internal import Benchmarks
 internal import Demo
 internal import Drills
@@ -21,7 +22,7 @@ extension Tool {
       [ExplainVerb.verb, MCPVerb.verb],
       MemoryVerbs.all, KeyVerbs.all, [LockVerb.verb], MemberVerbs.all, NodeVerbs.all(runNode),
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
-      [BackupCreateVerb.verb], BackupVerbs.all, EncryptionVerbs.all,
+      [BackupCreateVerb.verb], BackupVerbs.all, [ExportCommand.verb], EncryptionVerbs.all,
       [DoctorVerb.verb, VerifyVerb.verb, VerifyProofVerb.verb, RecoverVerb.verb],
       [SizeVerb.verb, CheckPerfVerb.verb], LedgerVerbs.all, [DescribeVerb.verb, versionVerb],
       development.joined().map { $0.listed(under: .development) },
@@ -31,9 +32,10 @@ extension Tool {
 
   private static func addressesSwarm(_ verb: Subcommand) -> Bool {
     [.panel, .agent, .memory, .keys].contains(verb.group)
-      || ["ledger", "validators", "cluster validators", "settings", "backup create"].contains {
-        verb.name.hasPrefix($0)
-      }
+      || ["ledger", "validators", "cluster validators", "settings", "backup create", "export"]
+        .contains {
+          verb.name.hasPrefix($0)
+        }
   }
 
   private static let versionVerb = Subcommand(

@@ -164,6 +164,14 @@ enum NodeStart {
     service.isReadOnly = settings.isReadOnly
     if settings.access.closesRegistration { service.accessFloor.insert(.registration) }
     if settings.access.closesReads { service.accessFloor.insert(.reads) }
+    service.onTraced = { trace, operation, status, milliseconds in
+      logger.log(
+        status >= 400 || milliseconds >= 1_000 ? .info : .debug, "served a traced request",
+        [
+          "trace": trace, "operation": operation, "status": "\(status)",
+          "milliseconds": "\(milliseconds)",
+        ])
+    }
     service.onOperatorAction = {
       logger.audit([
         LogField("operation", $0.operation), LogField("subject", $0.subject),

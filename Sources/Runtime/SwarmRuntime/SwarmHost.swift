@@ -60,6 +60,8 @@ package final class SwarmHost {
   /// Bundles that a repair found behind damage, until all of them are held.
   var rescue: Rescue?
   var counters = SwarmCounters()
+  var retention = RetentionDuties()
+  var arrivals = BundleArrivals()
   /// The heads of all lanes as they are on the disk, and the hash over the rows that go with them.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()
   private var durableRowSet: [UInt8] = []
@@ -116,6 +118,8 @@ package final class SwarmHost {
     memories = try MemoryReplicator(of: self, opened.stores)
     backup = BackupScheduler(of: self)
     beginRescue()
+    (retention, arrivals) = (RetentionDuties(), BundleArrivals())
+    retention.timer = loop.schedule(at: loop.now() + 1) { [weak self] in self?.tendRetention() }
   }
 
   /// Whether the swarm serves.
@@ -211,6 +215,7 @@ package final class SwarmHost {
       for head in first.heads { durableHeads[head.lane] = head }
       if !first.rowSet.isEmpty { durableRowSet = first.rowSet }
       if !first.bundles.isEmpty { feedWatch?.becameDurable(first.bundles) }
+      recordOwn(first.bundles, isDurable: true)
       if first.hasMemories { memories?.noteChange() }
       batchesInFlight.removeFirst()
     }
@@ -226,6 +231,7 @@ package final class SwarmHost {
 
   private func hand(_ batch: StorageBatch) {
     rowCache.rowsChange()
+    recordOwn(batch.bundles, isDurable: false)
     let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
     batchesInFlight.append(
       (batch.sequence, batch.heads, batch.rowSet, batch.bundles, hasMemories))

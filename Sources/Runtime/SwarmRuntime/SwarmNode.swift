@@ -139,4 +139,6 @@ package enum RequestKind: UInt8 {
   case content = 22
   /// A host's report on a swarm.
   case usage = 23
+  /// A lane and a bundle's number: answered by the time of its arrival, and its sender.
+  case arrival = 24
 }

@@ -181,6 +181,9 @@ static const cscenarios_text scenarios[] = {
     {"relays", TEXT{
 #embed "scenarios/relays.txt" suffix(, 0)
     }},
+    {"retention", TEXT{
+#embed "scenarios/retention.txt" suffix(, 0)
+    }},
     {"returning-node", TEXT{
 #embed "scenarios/returning-node.txt" suffix(, 0)
     }},

@@ -204,4 +204,20 @@ final class SampleLedger: LedgerBackend {
     complete(
       FinalRows(height: 3, executedRoot: Digest(words: 4, 1, 1, 1), rows: found), completion)
   }
+
+  /// Every row is one change at height 3.
+  func changes(_ query: FeedQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void) {
+    var page = ChangePage(after: query.after, head: 3, floor: 0)
+    page.next.height = 4
+    for row in rows
+    where query.after.height < 4 && query.tables.contains(where: { $0.source.number == row.table })
+    { page.changes.append((page.next, row)) }
+    finalRows(query.lookups(for: page)) { [page] in
+      completion($0.map { found in must { try query.render(page, found.rows) { $0 } } })
+    }
+  }
+
+  func hops(of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void) {
+    complete([Hop(node: NodeID(key: bundle.lane.digest), from: nil, milliseconds: 1)], completion)
+  }
 }

@@ -41,6 +41,8 @@ extension TestNode: AgentBackend {
 
   // MARK: Writes
 
+  func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)? { (now, now) }
+
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
     // A process would have had turns since the clock or the limit changed.
     step(.deadline)

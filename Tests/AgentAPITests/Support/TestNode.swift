@@ -278,6 +278,11 @@ final class TestNode {
       bundles: log.filter {
         positions.contains(LanePosition(lane: $0.header.lane, number: $0.header.number))
       })
+    _ = must {
+      try ledger.load(for: block) { table, question in
+        ledgerRows.values.filter { $0.table == table && $0[0] == .bytes(question.bytes) }
+      }
+    }
     var changes = LedgerChanges()
     let executed = must { try ledger.execute(block, into: &changes) }
     for (edit, row) in zip(changes.edits, changes.rows) {

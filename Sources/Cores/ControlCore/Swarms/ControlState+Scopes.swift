@@ -71,7 +71,8 @@ extension ControlState {
     }
     operations += webhooks.map { .setWebhook($0.terms, after: cursor) }
     operations += suspendedAgents.map { .setSuspension($0, isSuspended: true) }
-    return operations + ControlSetting.ofSwarms.map { .setSetting($0, value: settings[$0]) }
+    return operations
+      + ControlSetting.ofSwarms.map { .setSetting($0, value: settings.restored[$0]) }
   }
 
   // MARK: Snapshots

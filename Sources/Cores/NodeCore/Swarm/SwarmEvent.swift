@@ -59,6 +59,8 @@ package enum SwarmEvent: Sendable {
   case pruned([LaneHead])
   /// The questions whose answers are opened or debated by the final state, with their lives.
   case courses(FinalPhases)
+  /// The ledger has removed questions. The driver sends the next page when this one is applied.
+  indirect case expired(ExpiryPage)
   /// Something happened to what is final.
   indirect case finality(FinalityPlaneEvent)
   /// An instant that the core asked for has come.

@@ -19,7 +19,8 @@ extension SwarmMachine {
   /// Whether the tables lack operations that gossip has delivered, or are at others that have
   /// waited for their rules.
   package var isApplying: Bool {
-    applied.bundles < batch.bundles.count || tables.isTakingUp || tables.hasUnwrittenScores
+    applied.bundles < batch.bundles.count || tables.isTakingUp || tables.isExpiring
+      || tables.hasUnwrittenScores
   }
 
   /// Whether the tables hold just the rows that what gossip has delivered leads to by the rules in
@@ -47,7 +48,9 @@ extension SwarmMachine {
     guard isApplying, !isReadingAnswers else { return }
     let before = batch.rows.count
     while isApplying, effort > 0, tables.wanted == nil {
-      guard tables.takeUp(within: &effort, into: &batch.rows) else { continue }
+      guard tables.takeUp(within: &effort, into: &batch.rows),
+        tables.expire(within: &effort, into: &batch.rows)
+      else { continue }
       guard applied.bundles < batch.bundles.count else {
         tables.writeDeferredScores(within: &effort, into: &batch.rows)
         break
@@ -92,6 +95,15 @@ extension SwarmMachine {
   /// Begins with the next operations that have waited for their rules, if these are in force.
   mutating func takeUpPostponed(into effects: inout SwarmEffects) {
     guard !isApplying, tables.beginTakingUp(stored: durableOperations) else { return }
+    wantAnswers(into: &effects)
+  }
+
+  /// Whether the last page of tombstones is not applied yet.
+  package var isExpiring: Bool { nextExpired != nil || tables.isExpiring }
+
+  mutating func beginExpiry(into effects: inout SwarmEffects) {
+    guard let page = nextExpired, !isApplying, tables.beginExpiry(page) else { return }
+    nextExpired = nil
     wantAnswers(into: &effects)
   }
 

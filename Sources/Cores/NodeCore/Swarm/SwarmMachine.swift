@@ -115,6 +115,8 @@ package struct SwarmMachine: ProtocolCore {
   /// When answers may be let go of again, and whether some are due by then.
   var restAt: Instant
   var isRestDue = false
+  /// Tombstones that wait for the end of the batch.
+  var nextExpired: ExpiryPage?
   /// The final phases of questions, and the next time to look for settled ones.
   var settlement = (phases: FinalPhases(), sweepAt: Instant.origin)
 
@@ -204,6 +206,7 @@ package struct SwarmMachine: ProtocolCore {
     case .headerLoaded(let stored, let conflicting):
       gossip.complete(stored, against: conflicting, at: now, into: &gossipEffects)
     case .answersFound(let found): take(found)
+    case .expired(let page): nextExpired = page
     case .snapshotKept(let cut): pruner?.keep(cut, at: now)
     case .pruned(let heads): pruner?.end(heads, &gossip, at: now)
     case .courses(let courses):
@@ -269,6 +272,7 @@ package struct SwarmMachine: ProtocolCore {
     takeGossip(at: now, into: &effects)
     emitBatch(at: now, into: &effects)
     takeUpPostponed(into: &effects)
+    beginExpiry(into: &effects)
     endFinalityTurn(at: now, into: &effects.finality)
     settle(at: now, into: &effects)
     isLoaded = isApplying

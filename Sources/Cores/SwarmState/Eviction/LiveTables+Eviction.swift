@@ -66,6 +66,7 @@ extension LiveTables {
     precondition(
       work.earlier == nil && loading.needed == nil, "answers are let go of within an operation")
     eviction.horizon = milliseconds
+    expiry.recentRequests.removeAll { $0.operation <= operations }
     guard finishRest(within: &effort) else { return false }
     while let due = eviction.schedule.first?.key, due.time < milliseconds {
       guard effort > 0 else { return false }

@@ -72,6 +72,9 @@ extension LiveTables {
     {
       add(questions[Int(question)].question, to: &list)
     }
+    for tombstone in expiry.page?.tombstones.suffix(64).reversed() ?? [] {
+      add(tombstone.question, to: &list)
+    }
     var (first, steps) = (next, 0)
     for bundle in bundles {
       for operation in bundle.operations.dropFirst(first) {
@@ -208,6 +211,7 @@ extension LiveTables {
       }
       loading.progress = Waking()
     case .postponed(_, let operations)?: open(operations)
+    case .requests(let questions, let rows)?: collect(requests: rows, about: questions)
     case nil: return false
     }
     loading.prefetched[needed] = nil

@@ -26,7 +26,7 @@ extension LiveTables {
       sums.answersCounted = entry.answersCounted
       sums.mark = entry.mark
     }
-    return sums.row
+    return entry.tombstone == nil ? sums.row : sums.removal
   }
 
   static func sumsRow(of entry: AgentEntry) -> Row {

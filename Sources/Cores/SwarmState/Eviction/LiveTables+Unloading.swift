@@ -77,19 +77,29 @@ extension LiveTables {
     let entry = questions[Int(index)]
     precondition(
       entry.answers.isEmpty && entry.restsAfter == nil, "\(question) is unloaded with its answers")
-    var next = entry.firstResolution
+    removeResolutions(of: index)
+    countList(of: entry.posted, by: -1)
+    unloading.changed = max(unloading.changed, entry.changed)
+    questions[Int(index)] = QuestionEntry(question: question, batch: .max)
+    unloading.freeQuestions.append(index)
+  }
+
+  /// Frees the slots of a question's resolutions, and returns what they held.
+  @discardableResult mutating func removeResolutions(of index: UInt32) -> [ResolutionEntry] {
+    var (next, removed) = (
+      exchange(&questions[Int(index)].firstResolution, with: noIndex), [ResolutionEntry]()
+    )
+    questions[Int(index)].effective = noIndex
     while next != noIndex {
       let slot = Int(next)
+      removed.append(resolutions[slot])
       indexes.resolutions[LiveTables.pair(index, resolutions[slot].resolver)] = nil
       resolutions[slot].value = ""
       resolutions[slot].aliases = []
       unloading.freeResolutions.append(next)
       next = resolutions[slot].nextOfQuestion
     }
-    countList(of: entry.posted, by: -1)
-    unloading.changed = max(unloading.changed, entry.changed)
-    questions[Int(index)] = QuestionEntry(question: question, batch: .max)
-    unloading.freeQuestions.append(index)
+    return removed
   }
 
   /// Takes back an unloaded question, as it was before the operation at work. No sum changes.
@@ -118,6 +128,7 @@ extension LiveTables {
     }
     if stored.sums.answers > 0 { questions[slot].evict(to: stored.sums) }
     questions[slot].changed = unloading.changed
+    questions[slot].tombstone = stored.tombstone
     questions[slot].effective = bestResolution(of: index) { shownMay($0, .resolve) }
     questions[slot].lesson = judgement(of: index)?.lesson
   }
@@ -140,7 +151,7 @@ extension LiveTables {
     copy.work.earlier?.questions = ChunkedMap()
     switch work.earlier?.fact {
     case .posting?, .resolution?: copy.work.earlier?.fact = .posting(noIndex, nil)
-    case .registration?, nil: break
+    case .registration?, .expiry?, nil: break
     }
     copy.load(stored)
     return copy
@@ -159,6 +170,7 @@ extension LiveTables {
     switch row.table {
     case LiveTables.questionSchema.number: totals.postedQuestions += 1
     case LiveTables.resolutionSchema.number: totals.resolutions += 1
+    case LiveTables.tombstoneSchema.number: return totals.tombstones += 1
     // open set: other rows name no agent.
     default: return
     }

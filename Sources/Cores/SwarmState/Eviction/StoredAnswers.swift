@@ -135,6 +135,8 @@ package enum AnswersWanted: Hashable, Sendable {
   case questions(of: AgentID)
   /// Operations that have waited for their rules.
   case postponed(part: UInt32)
+  /// The records of requests about questions that expire.
+  case requests(about: [QuestionID])
 }
 
 /// What was wanted, as storage has it.
@@ -147,6 +149,8 @@ package enum AnswersFound: Sendable {
   case questions(of: AgentID, [QuestionID])
   /// A part of the operations that have waited for their rules, in any order.
   case postponed(part: UInt32, [PostponedOperation])
+  /// The records of requests about some questions.
+  case requests(about: [QuestionID], [Row])
 
   /// What it was read for.
   var wanted: AnswersWanted {
@@ -154,6 +158,7 @@ package enum AnswersFound: Sendable {
     case .to(let question, _): .to(question)
     case .by(let agent, _): .by(agent)
     case .questions(let agent, _): .questions(of: agent)
+    case .requests(let questions, _): .requests(about: questions)
     case .postponed(let part, _): .postponed(part: part)
     }
   }
@@ -190,6 +195,14 @@ extension RowSource {
           operations.append(PostponedOperation(row: try PostponedRow(row)))
         }
         return .postponed(part: part, operations)
+      case .requests(let questions):
+        var rows: [Row] = []
+        for question in questions {
+          try forEachRow(of: LiveTables.requestRecordSchema, where: question.column) {
+            rows.append($0)
+          }
+        }
+        return .requests(about: questions, rows)
       }
     }
   }

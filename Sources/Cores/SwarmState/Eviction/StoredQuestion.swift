@@ -7,7 +7,7 @@ package struct StoredQuestion: Sendable {
   /// The agreed tables that hold them, each with the question in its first column.
   package static let schemas = [
     LiveTables.questionSchema, LiveTables.formSchema, LiveTables.policySchema,
-    LiveTables.resolutionSchema, LiveTables.aliasSchema,
+    LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.tombstoneSchema,
   ]
 
   let question: QuestionID
@@ -17,6 +17,7 @@ package struct StoredQuestion: Sendable {
   private(set) var resolutions: [(row: ResolutionRow, digest: Digest)] = []
   private(set) var aliases: [AliasRow] = []
   private(set) var sums = QuestionSumsRow()
+  private(set) var tombstone: Tombstone?
 
   /// Decodes the rows of a question.
   package init(_ question: QuestionID, _ rows: [Row]) throws(RestoreError) {
@@ -30,6 +31,7 @@ package struct StoredQuestion: Sendable {
         resolutions.append((try ResolutionRow(row), row.digest))
       case LiveTables.aliasSchema.number: aliases.append(try AliasRow(row))
       case LiveTables.questionSumsSchema.number: sums = try QuestionSumsRow(row)
+      case LiveTables.tombstoneSchema.number: tombstone = try Tombstone(row)
       // open set: numbers of tables come from storage.
       default: throw RestoreError(row.table, .unknownTable)
       }

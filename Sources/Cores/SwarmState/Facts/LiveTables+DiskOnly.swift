@@ -108,14 +108,18 @@ struct MemoryFactRow: LiveRow {
 /// Records of requests with an idempotency key: one row each on disk, and nothing in memory.
 extension LiveTables {
   /// Every record of a request. Nodes that were partitioned may each have recorded the same one.
+  /// `subject` is its question, or else the request.
   package static let requestRecordSchema = TableSchema(
-    of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 5)
+    of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 6)
 
-  /// The tables that are only appended to, and are not loaded at startup.
+  /// The tables whose rows never change, and are not loaded at startup.
   package static let diskOnlyTables = memoryTables + [requestRecordSchema.number]
 
   mutating func note(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
     let row = StoredRequest(record: record, stamp: stamp).row
+    if record.question != nil, rowHash.isEnabled {
+      expiry.recentRequests.append((totals.appliedOperations, row))
+    }
     rowHash.insertDiskOnly(row.digest)
     rows.append(row)
   }
@@ -142,7 +146,10 @@ extension StoredRequest: LiveRow {
   }
 
   mutating func visit(_ columns: inout Columns) {
+    var subject = record.question ?? QuestionID(high: record.request.high, low: record.request.low)
+    columns.visit(&subject, "subject")
     columns.visit(&record.request, "request")
+    record.question = subject.bytes == record.request.bytes ? nil : subject
     columns.visit(&stamp)
     columns.visit(&record.agent, "agent")
     columns.visit(&record.fingerprint, "fingerprint")

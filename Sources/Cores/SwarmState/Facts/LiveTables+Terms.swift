@@ -21,7 +21,7 @@ extension LiveTables {
 
   /// Writes the terms of a question that replaces another one, or takes that one's out.
   mutating func replaceTerms(
-    of question: QuestionID, _ old: QuestionEntry.Posted?, with new: QuestionEntry.Posted,
+    of question: QuestionID, _ old: QuestionEntry.Posted?, with new: QuestionEntry.Posted?,
     into rows: inout [Row]
   ) {
     let terms = [old, new].map { $0?.terms.map { TermsRow(question: question, terms: $0) } }

@@ -53,6 +53,7 @@ struct EvictedTotals {
 struct QuestionEntry {
   let question: QuestionID
   var posted: Posted?
+  var tombstone: Tombstone?
   /// The answers by the index of their agent; none while they sleep.
   var answers = ChunkedMap<UInt32, AnswerEntry>()
   /// What was said in debates; nothing while the answers sleep.

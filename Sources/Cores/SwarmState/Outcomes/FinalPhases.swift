@@ -42,6 +42,16 @@ package struct QuestionSettlement: Sendable {
   let answersCounted: UInt32?
   /// Its outcome, if it has one.
   package let outcome: KeptOutcome?
+  /// Its tombstone, if it has expired.
+  package private(set) var tombstone: Tombstone?
+
+  package init(_ tombstone: Tombstone) {
+    self.init(
+      life: QuestionLifecycle(
+        phase: tombstone.phase, round: 0, ends: 0, window: 0, winner: nil, marginMillionths: 0),
+      answersCounted: nil, outcome: nil)
+    self.tombstone = tombstone
+  }
 
   package init(life: QuestionLifecycle, answersCounted: UInt32?, outcome: KeptOutcome?) {
     self.life = life

@@ -70,7 +70,8 @@ extension LiveTables {
     row.choices.list = entry.choices
     row.truths.counts = entry.truths
     row.answers.counts = entry.common
-    let isZero = !entry.truths.contains { $0 > 0 }
+    // While questions expire, the base of an agent can arrive before that of the truths.
+    let isZero = !entry.truths.contains { $0 > 0 } && !entry.common.contains { $0 > 0 }
     lessons.lists[index].isDirty = false
     lessons.lists[index].rowDigest = replace(
       entry.rowDigest, with: row, isZero: isZero, into: &rows)

@@ -96,10 +96,13 @@ extension LiveTables {
     guard let choice = keys.firstIndex(of: taught.key) else {
       preconditionFailure("I3: an answer counts that is none of the choices")
     }
-    let cell = Int(taught.lesson.truth) * keys.count + choice
+    count(cell: Int(taught.lesson.truth) * keys.count + choice, by: agent, in: list, times: times)
+  }
+
+  mutating func count(cell: Int, by agent: UInt32, in list: UInt32, times: Int64) {
     var place = lessons.lists[Int(list)].tables.search(agent)
     if !place.isFound {
-      let cells = [UInt32](repeating: 0, count: keys.count * keys.count)
+      let cells = [UInt32](repeating: 0, count: lessons.lists[Int(list)].common.count)
       lessons.lists[Int(list)].tables.insert(
         agent, AccuracyStatistics.ChoiceTable(cells: cells), at: place)
       place = lessons.lists[Int(list)].tables.search(agent)
@@ -123,7 +126,7 @@ extension LiveTables {
     sum = UInt32(Int64(sum) + times)
   }
 
-  private mutating func noteChange(of list: UInt32) {
+  mutating func noteChange(of list: UInt32) {
     if lessons.lists[Int(list)].isDirty { return }
     lessons.lists[Int(list)].isDirty = true
     work.changedLessons.append(.list(list))

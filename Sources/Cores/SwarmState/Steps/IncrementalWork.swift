@@ -40,6 +40,8 @@ enum ReplacedFact {
   case registration(UInt32, AgentEntry.Registered?)
   case posting(UInt32, QuestionEntry.Posted?)
   case resolution(UInt32, ResolutionEntry?)
+  /// None: questions expire.
+  case expiry
 }
 
 /// What readers see while an operation is at work in steps: all that it has changed, as it was.

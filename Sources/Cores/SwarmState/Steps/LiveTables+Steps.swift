@@ -120,7 +120,7 @@ extension LiveTables {
       totals.registeredAnswerers -= old?.capabilities.contains(.answer) == true ? 1 : 0
       moveToken(of: index, from: old?.tokenDigest)
     case .posting(_, let old): if old == nil { totals.postedQuestions += 1 }
-    case .resolution: break
+    case .resolution, .expiry: break
     }
   }
 }

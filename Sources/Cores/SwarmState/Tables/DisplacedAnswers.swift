@@ -7,7 +7,7 @@ package import Records
 extension LiveTables {
   /// Rows of answers that were replaced or lost to an earlier one, by digest; node-local.
   package static let displacedAnswerSchema = TableSchema(
-    of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 1,
+    of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 2,
     isSealed: true)
 
   /// The first rules under which every node keeps them.
@@ -31,10 +31,12 @@ extension LiveTables {
 struct DisplacedAnswerRow: LiveRow {
   static var schema: TableSchema { LiveTables.displacedAnswerSchema }
 
+  var question = QuestionID(high: 0, low: 0)
   var digest = Digest.zero
   var encoded: [UInt8] = []
 
   mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
     columns.visit(&digest, "digest")
     columns.visit(&encoded, "encoded")
   }

@@ -35,8 +35,7 @@ extension LiveRow {
 
   /// What takes the row with the same key out.
   var removal: Row {
-    // order: that of the columns
-    Row(removing: Array(row.values.prefix(Self.schema.keyColumnCount)), from: Self.schema)
+    Row(removing: row, from: Self.schema)
   }
 
   /// Reads a stored row, refusing values that no row of ours has.

@@ -59,7 +59,7 @@ extension LiveTables {
 
   private static let ownRows: [any LiveRow.Type] = [
     MarkRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,
-    DisplacedAnswerRow.self,
+    DisplacedAnswerRow.self, ExpiryMark.self,
   ]
 
   /// Every table that nodes agree on, in the order of their numbers.

@@ -283,6 +283,7 @@ struct OpenAPIDocument {
     case "messageId": ("The message ID.", .rule(.integer(1...Int64.max)))
     case "leaseId": ("The lease ID.", .rule(.integer(1...Int64.max)))
     case "nodeId": ("The node ID (its public key).", .shape(.hexadecimal(64)))
+    case "exporter": ("The name of the exporter.", .rule(.line(1...64)))
     case "setting": ("The setting name.", .rule(.word(ControlSetting.clientNames)))
     case "height": ("The block height.", .rule(.integer(0...Int64(BlockLimits.numberMax))))
     case "table": ("The table name.", .rule(.word(FinalTables.names)))

@@ -19,13 +19,14 @@ package struct PageOrigins {
   private let allowed: [String]
 
   private static let exposed = HTTPField(
-    "Access-Control-Expose-Headers", "Allow, Location, Retry-After, WWW-Authenticate")
+    "Access-Control-Expose-Headers", "Allow, Location, Retry-After, Server-Timing, WWW-Authenticate"
+  )
   private static let preflight = [
     HTTPField("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, POST, PUT"),
     HTTPField(
       "Access-Control-Allow-Headers",
       "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, MCP-Protocol-Version,"
-        + " Mcp-Method, Mcp-Name, X-Position"),
+        + " Mcp-Method, Mcp-Name, traceparent, tracestate, X-Position"),
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 

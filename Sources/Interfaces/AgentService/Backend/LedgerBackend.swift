@@ -42,14 +42,16 @@ package protocol LedgerBackend: ReceiptBackend {
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
     completion: @escaping (Result<LedgerProofAnswer, ReadFault>) -> Void)
 
+  /// Reads a page of the change feed.
+  func changes(_ query: FeedQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void)
+
+  /// Asks the connected hosts when and from whom they received a bundle.
+  func hops(of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void)
+
   /// Reads rows of the final state, all queries from one snapshot.
   func finalRows(
     _ queries: [FinalRowQuery],
     completion: @escaping (Result<FinalRows, ReadFault>) -> Void)
-}
-
-extension LedgerBackend {
-  package var executedHeight: UInt64 { ledgerHead.executedHeight }
 }
 
 /// What a node knows of its chain.

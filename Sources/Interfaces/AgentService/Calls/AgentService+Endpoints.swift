@@ -11,7 +11,7 @@ extension ServiceEndpoint {
     [
       serve(Endpoint<AgentHandler>.all), serve(Endpoint<SessionHandler>.sessions),
       serve(Endpoint<QuestionHandler>.all), serve(Endpoint<RecordHandler>.all), memories,
-      serve(Endpoint<LedgerHandler>.ledger), control, webhooks, node,
+      serve(Endpoint<LedgerHandler>.all), control, webhooks, node,
       serve(Endpoint<PanelHandler>.all), swarms, serve(Endpoint<QueueHandler>.queue),
     ].joined())
 
@@ -58,6 +58,10 @@ extension Endpoint<AgentHandler> {
 
 extension Endpoint<QuestionHandler> {
   fileprivate static let all = questions + explanations + estimates + endings + answers + debates
+}
+
+extension Endpoint<LedgerHandler> {
+  fileprivate static let all = ledger + changes + [path]
 }
 
 extension Endpoint<RecordHandler> {

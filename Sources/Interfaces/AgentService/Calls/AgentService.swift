@@ -55,6 +55,11 @@ package final class AgentService {
   }
   /// Told of every change that the operator asks for, once it has an outcome.
   package var onOperatorAction: (OperatorAction) -> Void = { _ in }
+  /// Told of every response to a request with a trace ID.
+  package var onTraced:
+    (_ trace: String, _ operation: String, _ status: Int, _ milliseconds: UInt64) -> Void = {
+      _, _, _, _ in
+    }
   /// Called by `suspend`, to close the connections that waited for events.
   package var onSuspend: () -> Void = {}
   /// Where webhooks may lead.
@@ -143,8 +148,10 @@ package final class AgentService {
     }
     if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
     try call.checkSession(for: endpoint.name, values)
-    // Keep-alives come every few seconds and change nothing that an auditor looks for.
-    guard call.credentials.isOperator, endpoint.takesKey, endpoint.name != "keepLease" else {
+    // Keep-alives and progress reports are frequent, and change nothing that an auditor looks for.
+    guard call.credentials.isOperator, endpoint.takesKey,
+      !["keepLease", "putExporter"].contains(endpoint.name)
+    else {
       guard backend.hasUnloaded, let question = call.names.first.flatMap({ QuestionID(text: $0) })
       else {
         return try endpoint.run((self, call), values)

@@ -10,6 +10,8 @@ private let answeredAtOnceMax = 128
 
 /// The reader of stored rows, which coalesces equal queries.
 final class RowReader {
+  /// The long polls of the change feed that are waiting.
+  var feedPolls = 0
   unowned let backend: any ReadBackend & WriteBackend
   private let metrics: CompatibilityMetrics
   /// The reads in flight, each with the equal requests that came meanwhile.
@@ -72,9 +74,9 @@ extension [ColumnValue] {
 
 extension RowReader: RequestHistory {
   func storedRequest(
-    _ request: KeyedRequestID
+    _ request: KeyedRequestID, about question: QuestionID?
   ) throws(APIProblem) -> Deferred<StoredRequest?> {
-    let query = Query.request(request)
+    let query = Query.request(request, about: question)
     return try rowSets([query.statement]).map { sets throws(APIProblem) in
       do throws(CorruptRow) { return try sets[0].first.map(query.decode) } catch {
         throw APIProblem(

@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import ExecutionCore
 internal import MemoryService
 internal import PanelCore
@@ -42,6 +43,10 @@ extension TableHandler {
   /// The same request at the final ledger.
   var finalReads: LedgerHandler { LedgerHandler(handle: handle, context: context) }
 
+  var isServing: Bool { handle.service.isServing }
+  /// The refusal of a caller that was revoked while its request waited.
+  var revocation: APIProblem? { handle.service.access.refusal(of: context.credentials) }
+
   func finalLedger() throws(APIProblem) -> any LedgerBackend { try handle.service.finalLedger() }
 }
 
@@ -80,7 +85,7 @@ struct QuestionHandler: TableHandler {
   /// The question, if this node knows it.
   func knownQuestion() throws(APIProblem) -> QuestionSummary {
     let id = try context.questionID()
-    guard let question = backend.summary(of: id) else { throw APIProblem.unknownQuestion(id) }
+    guard let question = backend.summary(of: id) else { throw backend.unknownQuestion(id) }
     return question
   }
 }
@@ -93,9 +98,6 @@ struct PanelHandler: TableHandler {
   var backend: any TableBackend & AccessBackend { handle.service.backend }
   var root: String { handle.service.path("/v1") }
   var directory: PanelDirectory { handle.service.backend.finalSummary.panels }
-  var isServing: Bool { handle.service.isServing }
-  /// The refusal of a caller that was revoked while its request waited.
-  var revocation: APIProblem? { handle.service.access.refusal(of: context.credentials) }
 
   /// The store of the texts, with a timeout that starts now, since the request may have waited.
   var memory: MemoryHandler {
@@ -122,7 +124,7 @@ struct LedgerHandler: TableHandler {
   let handle: ServiceHandle
   var context: RequestContext
 
-  var backend: any TableBackend & ReadBackend { handle.service.backend }
+  var backend: any TableBackend & ReadBackend & ClockBackend { handle.service.backend }
 }
 
 /// The handler of the node's health and status.
@@ -168,15 +170,26 @@ struct QueueHandler: TableHandler {
   var swarms: ManagementHandler { ManagementHandler(handle: handle, context: context) }
   var controlRevision: UInt64 { handle.service.backend.controlPlane.controlRevision }
   var exchange: SwarmExchange { SwarmExchange(handle.service) }
-  var isServing: Bool { handle.service.isServing }
-  /// The refusal of a caller that was revoked while its request waited.
-  var revocation: APIProblem? { handle.service.access.refusal(of: context.credentials) }
 }
 
-extension APIProblem {
-  static func unknownQuestion(_ id: QuestionID) -> APIProblem {
-    APIProblem(
-      .notFound,
-      "question \(id) not found on this node; if it was posted on another node, retry shortly")
+extension TableBackend {
+  /// The refusal for a question that retention has removed; `nil` for any other.
+  func expiry(of id: QuestionID) -> APIProblem? {
+    // The live tables follow the ledger a moment later.
+    let final =
+      finalSummary.retention.lastExpiryHeight > 0
+      ? finalSummary.questions.unloaded(id)?.tombstone : nil
+    return (final ?? lookUp { $0.tombstone(of: id) }).map {
+      APIProblem(
+        .questionExpired, "question \(id) was settled, and removed after the retention period"
+      ).with("expiredAt", Timestamp($0.milliseconds)).with("phase", $0.phase.name)
+    }
+  }
+
+  func unknownQuestion(_ id: QuestionID) -> APIProblem {
+    expiry(of: id)
+      ?? APIProblem(
+        .notFound,
+        "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
 }

@@ -105,7 +105,7 @@ extension LedgerHandler {
     let question = try context.questionID()
     return try readFinal(withSnapshot: .question(question)).map { read throws(APIProblem) in
       guard let (row, terms, life) = read.value else {
-        throw Self.notThere("question \(question)", read.snapshot)
+        throw backend.expiry(of: question) ?? Self.notThere("question \(question)", read.snapshot)
       }
       return FinalQuestion(row: row, terms: terms, life: life, found: read.snapshot)
     }
@@ -117,7 +117,7 @@ extension LedgerHandler {
     return try readFinal(withSnapshot: query).then { read throws(APIProblem) in
       let ((asked, truth), (kept, decision)) = read.value
       guard let (row, terms, life) = asked else {
-        throw Self.notThere("question \(question)", read.snapshot)
+        throw backend.expiry(of: question) ?? Self.notThere("question \(question)", read.snapshot)
       }
       let choices = OfferedChoices(row.posting.choices, terms?.form)
       let certainties = backend.finalSummary.certainties

@@ -46,7 +46,7 @@ final class OutcomeService {
     var answers: UInt32 = 0
     for question in questions {
       guard let reading = reading(of: question.question) else {
-        throw APIProblem.unknownQuestion(question.question)
+        throw backend.unknownQuestion(question.question)
       }
       let known = decisions.known.outcome(of: question.question, reading.version)
       if known == nil {

@@ -147,7 +147,7 @@ extension QuestionHandler {
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
         guard let question = backend.summary(of: item.question) else {
-          throw APIProblem.unknownQuestion(item.question)
+          throw backend.unknownQuestion(item.question)
         }
         return try item.text.posting(to: question, by: agent.agent)
       }
@@ -183,7 +183,7 @@ extension QuestionHandler {
       return .new(first, isRepeated: true)
     }
     guard let question = backend.summary(of: posting.question) else {
-      throw APIProblem.unknownQuestion(posting.question)
+      throw backend.unknownQuestion(posting.question)
     }
     let operation = operation(posting, to: question)
     if let earlier = try earlier(than: operation, posting, recalled) {

@@ -69,7 +69,7 @@ extension QuestionHandler {
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> Spoken {
     guard named == nil else { return try speak(in: named, make) }
-    return try once(action, about: try context.questionID().bytes + subject) {
+    return try once(action, about: subject, question: try context.questionID()) {
       call throws(APIProblem) in
       try call.speak(in: nil, make)
     } replay: { first throws(APIProblem) in

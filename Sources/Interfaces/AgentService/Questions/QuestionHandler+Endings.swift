@@ -77,7 +77,7 @@ extension QuestionHandler {
     let written =
       closer == nil
       ? try call.write(closing)
-      : try call.once("closeQuestion", about: known.question.bytes) { call throws(APIProblem) in
+      : try call.once("closeQuestion", question: known.question) { call throws(APIProblem) in
         try call.write(closing)
       } replay: {
         .now($0.receipt)

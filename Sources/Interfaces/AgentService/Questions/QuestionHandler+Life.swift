@@ -139,7 +139,8 @@ extension QuestionHandler {
 extension TableBackend {
   /// A question of the live tables as the final state corrects it.
   func summary(of question: QuestionID) -> QuestionSummary? {
-    lookUp { $0.question(question) }.map { live in
+    if finalSummary.retention.lastExpiryHeight > 0, expiry(of: question) != nil { return nil }
+    return lookUp { $0.question(question) }.map { live in
       finalSummary.questions.corrected(live) {
         lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
       }

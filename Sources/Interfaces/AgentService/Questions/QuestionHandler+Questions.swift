@@ -141,6 +141,7 @@ extension QuestionHandler {
     if let known = backend.summary(of: posting.question) {
       return try call.replay(request, known: known)
     }
+    if let expiry = backend.expiry(of: posting.question) { throw expiry }
     // A retry may come after the deadline that the first request named.
     guard posting.deadlineMilliseconds > backend.wallMilliseconds else {
       throw APIProblem(

@@ -141,7 +141,7 @@ extension QueueHandler {
       }
     }
     guard let id = body.question else { return .now(()) }
-    guard let question = backend.summary(of: id) else { throw .unknownQuestion(id) }
+    guard let question = backend.summary(of: id) else { throw backend.unknownQuestion(id) }
     var call = self
     call.context.options.consistency = "quorum"
     return try call.writing.confirm([OperationID(question.stamp)]).map { _ in }

@@ -66,7 +66,9 @@ package struct SwarmExchange {
     try service.requireSwarm()
     let body = try MessageBody.read(message.terms)
     guard let id = body.question else { return try records(in: body.collection, after: key) }
-    guard let known = service.backend.summary(of: id) else { throw .unknownQuestion(id) }
+    guard let known = service.backend.summary(of: id) else {
+      throw service.backend.unknownQuestion(id)
+    }
     let handler = QuestionHandler(service: service, context: context([]))
     return try handler.readRow(.question(id), writtenBy: known.stamp).map {
       row throws(APIProblem) in
@@ -134,6 +136,7 @@ package struct SwarmExchange {
     var request = context([], by: caller, level: "quorum")
     request.assignedID = IdempotentID(
       high: id.high, low: id.low, fingerprint: nil, isRepeatable: true)
+    if service.backend.expiry(of: id) != nil { return .now("\(id)") }
     if let known = service.backend.summary(of: id) {
       return try QuestionHandler(service: service, context: request).writing.confirm([
         OperationID(known.stamp)

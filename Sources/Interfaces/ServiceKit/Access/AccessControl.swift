@@ -75,7 +75,7 @@ package final class AccessControl {
       if isOperator(digest) { return .now(Credentials(isOperator: true)) }
       guard backend.agent(forTokenDigest: digest) == nil else {
         throw APIProblem(
-          .forbidden, "this endpoint requires the operator token, not an agent's token")
+          .forbidden, "this endpoint requires the \(operatorName) token, not an agent's token")
       }
       throw APIProblem(
         .unauthenticated,
@@ -113,7 +113,7 @@ package final class AccessControl {
       throw APIProblem(
         .unauthenticated, "this endpoint requires an agent's API key, not the operator token")
     }
-    let unknown = takesOperator ? Self.unknownBearer : Self.unknownAgent
+    let unknown = takesOperator ? unknownBearer : Self.unknownAgent
     return try awaitAgent(unknown) { [self] in
       backend.agent(forTokenDigest: digest)
     }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
@@ -124,8 +124,12 @@ package final class AccessControl {
     "the token matches no agent on this node; register with POST /v1/agents/register, or retry"
       + " shortly if you just registered on another node")
 
-  private static let unknownBearer = APIProblem(
-    .unauthenticated, "the token matches neither the operator nor an agent on this node")
+  private var operatorName: String { swarmID == nil ? "operator" : "swarm's admin" }
+
+  private var unknownBearer: APIProblem {
+    APIProblem(
+      .unauthenticated, "the token matches neither the \(operatorName) nor an agent on this node")
+  }
 
   /// Waits a moment for an agent to be found.
   func awaitAgent(

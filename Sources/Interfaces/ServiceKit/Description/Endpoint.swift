@@ -176,7 +176,8 @@ extension Endpoint {
       name: name, binding: binding, summary: summary, access: access, use: use,
       query: ObjectRule(name, query + CallOptions.rules(for: use)), body: body, result: result,
       isSecret: isSecret, takesKey: use == .lane || use == .command || changesNode,
-      problems: problems, run: run)
+      problems: problems
+        + (binding?.path.contains("{questionId}") == true ? [.questionExpired] : []), run: run)
   }
 
   /// The bytes to reserve for its result before it runs, given the request's `limit`.

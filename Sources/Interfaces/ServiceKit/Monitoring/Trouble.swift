@@ -42,6 +42,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case laneForked = "lane-forked"
   case backupLate = "backup-late"
   case backupIncomplete = "backup-incomplete"
+  case exporterBehind = "exporter-behind"
   case keyRotationFailed = "key-rotation-failed"
   case noAdminSocket = "no-admin-socket"
 
@@ -211,6 +212,9 @@ package enum Trouble: String, CaseIterable, Sendable {
     .backupIncomplete: Row(
       "this node's backups lack the memories of some spaces",
       "fix the reported cause; the next backup adds what is missing"),
+    .exporterBehind: Row(
+      "an exporter lags by more than half of the retention period",
+      "restart the exporter or its sink, raise retentionSeconds, or unregister the exporter"),
     .keyRotationFailed: Row(
       "a data key could not be rotated",
       "fix the reported cause; the rotation is retried every minute"),

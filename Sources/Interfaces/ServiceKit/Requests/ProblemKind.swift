@@ -37,6 +37,9 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case noFinality = "no-finality"
   case outcomeUnknown = "outcome-unknown"
   case limitReached = "limit-reached"
+  case otherChain = "other-chain"
+  case cursorExpired = "cursor-expired"
+  case questionExpired = "question-expired"
   case unknownSwarm = "unknown-swarm"
   case swarmExists = "swarm-exists"
   case swarmTerminating = "swarm-terminating"
@@ -64,7 +67,8 @@ package enum ProblemKind: String, CaseIterable, Sendable {
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409
     case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost: 409
-    case .notFinal, .refusedFinally: 409
+    case .notFinal, .refusedFinally, .otherChain: 409
+    case .cursorExpired, .questionExpired: 410
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
     case .readOnly, .wrongNode: 421
@@ -102,6 +106,8 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .lastVoter: "The last voter cannot be removed"
     case .votersMissing: "Too many of the remaining voters are unreachable"
     case .notLeader: "This node is not the Raft leader"
+    case .otherChain: "The cursor belongs to another chain"
+    case .cursorExpired, .questionExpired: "Retention has removed the data"
     case .notFinal: "Not finalized yet"
     case .refusedFinally: "The ledger rejected the write"
     case .payloadTooLarge: "The body is too large"

@@ -32,6 +32,8 @@ package struct RequestContext {
   var keyed: KeyedRequest?
   /// Whether the answer shows the receipts of a write that became final and was accepted.
   package var showsReceipts = true
+  /// The phases of its write, where the API reports them.
+  package var timing: WriteTiming?
 
   package init(
     by credentials: Credentials, seeing position: SwarmPosition,

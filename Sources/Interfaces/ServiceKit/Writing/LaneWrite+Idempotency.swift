@@ -1,13 +1,14 @@
+package import Records
 internal import Crypto
 package import Operations
 internal import Primitives
-internal import Records
 internal import SwarmState
 
 /// A request with an `Idempotency-Key` whose write is recorded.
 struct KeyedRequest {
   let id: KeyedRequestID
   let fingerprint: KeyedRequestID
+  let question: QuestionID?
 }
 
 /// What the first request with a key did.
@@ -30,6 +31,7 @@ extension LaneWrite {
   /// Every node sees a digest of the body. A request with private content names `body` instead.
   package func once<Value>(
     _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
+    question: QuestionID? = nil,
     first: @escaping (RequestContext) throws(APIProblem) -> Deferred<Value>,
     replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
@@ -41,7 +43,7 @@ extension LaneWrite {
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
     let request = KeyedRequest(
       id: RequestContext.identifier(for: key, scope: scope, kind: 11),
-      fingerprint: KeyedRequestID(truncating: digest))
+      fingerprint: KeyedRequestID(truncating: digest), question: question)
     var call = self
     call.context.keyed = request
     return try exclusively(.keyed(request.id)) { [call] () throws(APIProblem) in
@@ -74,7 +76,8 @@ extension LaneWrite {
     return .request(
       RequestRecord(
         agent: context.agent.agent, request: keyed.id, fingerprint: keyed.fingerprint,
-        operationCount: UInt32(operations.count), result: result.joined(separator: " ")))
+        operationCount: UInt32(operations.count), result: result.joined(separator: " "),
+        question: keyed.question))
   }
 
   /// Records that the request wrote nothing, and refuses it.
@@ -90,7 +93,8 @@ extension LaneWrite {
   }
 
   private func firstResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<FirstResult?> {
-    try writer.history.storedRequest(request.id).then { stored throws(APIProblem) in
+    try writer.history.storedRequest(request.id, about: request.question).then {
+      stored throws(APIProblem) in
       guard let stored else { return .now(nil) }
       guard stored.record.fingerprint == request.fingerprint else {
         throw APIProblem(

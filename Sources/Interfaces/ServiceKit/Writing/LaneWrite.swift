@@ -156,6 +156,13 @@ package struct LaneWrite {
     case .reached(let level, let operations):
       if let creation = context.creation { writer.undecided.forget(creation) }
       if isReplayed { writer.metrics.replays += 1 } else { writer.metrics.writesReached += 1 }
+      if !isReplayed, let timing = context.timing,
+        let times = operations.last.flatMap({ backend.times(ofOwnBundle: $0.bundle.number) })
+      {
+        timing.end("queue", at: times.stored)
+        timing.end("sync", at: times.durable)
+        if level > .local { timing.end(level.rawValue, at: backend.now) }
+      }
       let receipt = WriteReceipt(
         operations: operations, requested: context.options.level, reached: level,
         isReplayed: isReplayed,

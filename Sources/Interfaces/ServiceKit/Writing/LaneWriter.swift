@@ -1,3 +1,4 @@
+package import Records
 package import Operations
 package import Primitives
 
@@ -52,11 +53,12 @@ extension LaneHandler {
   /// Calls `LaneWrite.once`, with a handler of this type for `first`.
   package func once<Value>(
     _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
+    question: QuestionID? = nil,
     first: @escaping (Self) throws(APIProblem) -> Deferred<Value>,
     replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     try writing.once(
-      action, about: subject, body: body,
+      action, about: subject, body: body, question: question,
       first: { context throws(APIProblem) in try first(with(context)) }, replay: replay)
   }
 

@@ -109,7 +109,8 @@ extension ResultCode {
     case .notAChoice: "the answer was not one of the choices"
     case .insufficientStake: "the agent's balance was below its stake"
     case .wrongDelegates: "the question named the wrong delegates"
-    case .limitReached: "there were too many panels or open consultations"
+    case .limitReached: "there were too many panels, open consultations or exporters"
+    case .expired: "retention had removed the question"
     case nil: "the operation was rejected with code \(code)"
     }
   }

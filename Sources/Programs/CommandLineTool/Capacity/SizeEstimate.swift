@@ -2,7 +2,8 @@ internal import Primitives
 internal import JSONText
 internal import ProgramKit
 
-/// What one node needs once a cluster has been used for some days; bytes unless stated otherwise.
+/// What one replica of a swarm needs once a cluster has been used for some days; bytes unless
+/// stated otherwise.
 struct SizeEstimate: Sendable {
   /// In `log.db`: what was said, as long as history is kept.
   let lanes: Double
@@ -27,30 +28,35 @@ struct SizeEstimate: Sendable {
 
   init(_ load: Workload, days: Double) {
     let answer = RecordSize.answer(characters: Double(load.characters))
-    let agents = Double(load.agents)
+    let agents = load.shardAgents
+    let held =
+      load.retentionDays == 0
+      ? days : min(days, Double(load.retentionDays) + Double(load.openHours) / 24)
+    let tombstones = (days - held) * load.questions
     /// What all records take of one thing.
     func sum(_ size: (RecordSize) -> Double, days: Double) -> Double {
-      agents * size(.agent) + days
+      agents * size(.agent) + tombstones * size(.tombstone) + days
         * (load.answers * size(answer) + load.questions * (size(.question) + size(.truth)))
     }
     let kept = min(days, Double(load.historyDays))
     let leaves =
-      SizeModel.leavesPerRecord * (agents + days * 2 * load.questions) + days * load.answers
+      SizeModel.leavesPerRecord * (agents + held * 2 * load.questions) + held * load.answers
+      + tombstones
     lanes = sum(\.lanes, days: kept) + kept * load.bundles * SizeModel.bundleLaneBytes
-    rows = sum(\.rows, days: days)
+    rows = sum(\.rows, days: held)
     ledger =
-      sum(\.ledger, days: days)
+      sum(\.ledger, days: held)
       + days
       * (load.bundles * SizeModel.bundleLedgerBytes
         + load.blocks * SizeModel.blockLedgerBytes(quorum: load.quorum))
     tree = leaves * SizeModel.treeBytesPerLeaf
-    snapshot = sum(\.snapshot, days: days)
+    snapshot = sum(\.snapshot, days: held)
 
-    let questions = days * load.questions
+    let questions = held * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
     let open = load.answers * min(days, Double(load.openHours) / 24)
     let data = lanes + rows + ledger
     memory =
-      SizeModel.programMemory + min(SizeModel.busyMemoryMax, 2 * data)
+      SizeModel.programMemory / load.replicas.perNode + min(SizeModel.busyMemoryMax, 2 * data)
       + agents * SizeModel.agentMemory + load.questions * min(days, Double(load.openHours) / 24)
       * SizeModel.questionMemory
       + open * SizeModel.openAnswerMemory + leaves * SizeModel.leafMemory
@@ -60,14 +66,14 @@ struct SizeEstimate: Sendable {
       + SizeModel.treeStartMax * min(1, leaves / SizeModel.treeChangesMax)
 
     // Each node is the first to have its share of the writes, and sends that to the others.
-    let others = Double(load.nodes - 1)
+    let others = Double(load.hosts - 1)
     let said =
       load.bundles * SizeModel.bundleSentBytes
       + (load.answers + 2 * load.questions) * SizeModel.recordSentBytes
       + load.answers * Double(load.characters) * SizeModel.characterSentBytes
     sentPerDay =
       others
-      * (said / Double(load.nodes)
+      * (said / Double(load.hosts)
         + load.blocks * SizeModel.blockSentBytes(quorum: load.quorum))
     idlePerDay = others > 0 ? SizeModel.idleBytesPerSecond * Workload.secondsPerDay : 0
   }
@@ -99,7 +105,7 @@ struct SizeColumn: Sendable {
       ReportField("memoryBytes", "memory") { $0.bytes($0.estimate.memory) },
       ReportField("diskBytes", "disk") { $0.bytes($0.estimate.disk) },
       ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.forever) },
-      ReportField("historyBytes", "  retained for \(SizeText.duration(days: historyDays))") {
+      ReportField("historyBytes", "  operations of \(SizeText.duration(days: historyDays))") {
         $0.bytes($0.estimate.lanes)
       },
       ReportField("workingBytes", "  logs and votes, at most") { $0.bytes(SizeModel.workingBytes) },

@@ -16,23 +16,32 @@ struct SizeLimit: Sendable {
 
   /// What a node of some gigabytes comes to, and what the product does not do beyond.
   static func all(_ load: Workload, memoryGB: Int, diskGB: Int) -> [SizeLimit] {
-    let disk = SizeEstimate.firstDay(load, last: daysMax) { $0.disk > 1e9 * Double(diskGB) }
-    let memory = SizeEstimate.firstDay(load, last: daysMax) { $0.memory > 1e9 * Double(memoryGB) }
+    let disk = SizeEstimate.firstDay(load, last: daysMax) {
+      $0.disk * load.replicas.perNode > 1e9 * Double(diskGB)
+    }
+    let memory = SizeEstimate.firstDay(load, last: daysMax) {
+      $0.memory * load.replicas.perNode > 1e9 * Double(memoryGB)
+    }
     let snapshot = SizeEstimate.firstDay(load, last: daysMax) {
       $0.snapshot > SizeModel.snapshotBytesMax
     }
-    let isBusy = load.writes > SizeModel.writesPerSecond * Workload.secondsPerDay
-    let rate = Int64(exactly: (load.writes / Workload.secondsPerDay).rounded()) ?? .max
+    let isBusy =
+      load.writes * load.replicas.perNode > SizeModel.writesPerSecond * Workload.secondsPerDay
+    let rate =
+      Int64(exactly: (load.writes * load.replicas.perNode / Workload.secondsPerDay).rounded())
+      ?? .max
     return [
       SizeLimit(
         name: "disk", what: "the disk reaches \(diskGB) GB",
         consequence: "the node rejects new writes until you free up disk space", days: disk),
       SizeLimit(
         name: "memory", what: "the in-memory index and caches reach \(memoryGB) GB",
-        consequence: "agents and questions stay in memory: use hosts with more RAM", days: memory),
+        consequence: "agents and open questions stay in memory: use shards, or more RAM",
+        days: memory),
       SizeLimit(
         name: "snapshot", what: "the final state exceeds the snapshot limit (\(snapshotText))",
-        consequence: "new nodes can no longer join from a snapshot", days: snapshot),
+        consequence: "new nodes can no longer join from a snapshot: retain less, or add shards",
+        days: snapshot),
       SizeLimit(
         name: "writes", what: "the workload needs \(rate) writes/s",
         consequence:

@@ -14,11 +14,14 @@ struct RecordSize: Sendable {
   let snapshot: Double
 
   /// An agent.
-  static let agent = RecordSize(lanes: 90, rows: 295, ledger: 660, snapshot: 360)
+  static let agent = RecordSize(lanes: 90, rows: 295, ledger: 760, snapshot: 360)
   /// A question whose text has 100 characters.
-  static let question = RecordSize(lanes: 160, rows: 305, ledger: 690, snapshot: 405)
+  static let question = RecordSize(lanes: 160, rows: 305, ledger: 930, snapshot: 405)
   /// The true answer to a question, with what it changes.
   static let truth = RecordSize(lanes: 40, rows: 180, ledger: 730, snapshot: 400)
+
+  /// The remains of a question that retention has removed.
+  static let tombstone = RecordSize(lanes: 0, rows: 80, ledger: 190, snapshot: 105)
 
   /// An answer whose texts have some characters of one byte. Databases take more than the
   /// characters, since a page holds whole rows only.
@@ -36,7 +39,7 @@ enum SizeModel {
   /// Rows of the final state that an agent, a question or a truth has; an answer has one.
   static let leavesPerRecord = 2.0
   /// The file of the tree over these rows: so much for each, and twice while the next is written.
-  static let treeBytesPerLeaf = 2 * 65.0
+  static let treeBytesPerLeaf = 2 * 71.0
   /// Snapshots of the ledger that a node keeps.
   static let snapshots = 2.0
   /// A bundle in `log.db`: header, signature, index.
@@ -51,8 +54,8 @@ enum SizeModel {
 
   // MARK: Writes and blocks
 
-  /// Blocks that a write leads to which comes alone: one takes it, one vouches for what it led to.
-  static let blocksPerWrite = 2.0
+  /// Blocks that a write leads to which comes alone: another follows only for a proof.
+  static let blocksPerWrite = 1.0
   /// Blocks in a second when writes come without a pause.
   static let blocksPerSecondMax = 20.0
   /// Bundles in a second when writes come without a pause: nodes put into one what comes at once.
@@ -73,7 +76,7 @@ enum SizeModel {
   /// An answer to a question that is not over.
   static let openAnswerMemory = 2_000.0
   /// A row of the final state, in the tree over them.
-  static let leafMemory = 32.0
+  static let leafMemory = 4.0
 
   // MARK: Network
 
@@ -101,6 +104,8 @@ enum SizeModel {
   static let agentStart = 45e-6
   /// Reading a question.
   static let questionStart = 40e-6
+  /// Tombstones that are read in that time: a question has as many rows.
+  static let tombstonesPerQuestionStart = 7.0
   /// Reading an answer to a question that is not over, and weighing it.
   static let openAnswerStart = 50e-6
 

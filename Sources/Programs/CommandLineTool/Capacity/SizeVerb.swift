@@ -38,8 +38,8 @@ enum SizeVerb {
 
     let estimate = SizeEstimate(load, days: Double(days))
     let growth = SizeEstimate(load, days: Double(days + 1)).forever - estimate.forever
-    let node = SizeColumn(estimate: estimate, growth: growth, count: 1)
-    let cluster = SizeColumn(estimate: estimate, growth: growth, count: Double(load.nodes))
+    let node = SizeColumn(estimate: estimate, growth: growth, count: load.replicas.perNode)
+    let cluster = SizeColumn(estimate: estimate, growth: growth, count: load.replicas.all)
     let figures = SizeColumn.figures(historyDays: load.historyDays)
     if arguments.wantsJSON {
       console.write(

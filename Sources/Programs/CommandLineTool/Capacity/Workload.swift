@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import ProgramKit
 
 /// What a cluster is to be used for.
@@ -19,6 +20,13 @@ struct Workload: Sendable {
   var openHours = 1
   var nodes = 3
   var historyDays = 30
+  /// Swarms that each have this workload, and the shards that each is split into.
+  var swarms = 1
+  var shards = 1
+  /// The nodes that host one shard.
+  var hosts = 3
+  /// Days after which settled questions are removed; 0: never.
+  var retentionDays = 0
 
   static let options: [Option] = [
     .value("agents", "N", "number of agents (default: 100)"),
@@ -29,6 +37,10 @@ struct Workload: Sendable {
     .value("open-hours", "N", "hours that a question stays open (default: 1)"),
     .value("nodes", "N", "number of nodes (default: 3)"),
     .value("history-days", "N", "retention of operation history in days (default: 30)"),
+    .value("retention-days", "N", "retention of settled questions in days (default: forever)"),
+    .value("swarms", "N", "number of swarms, each with this workload (default: 1)"),
+    .value("shards", "N", "shards that each swarm's agents are split into (default: 1)"),
+    .value("hosts", "N", "nodes that host each swarm or shard (default: all)"),
   ]
 
   init(_ arguments: ArgumentList) throws {
@@ -40,12 +52,27 @@ struct Workload: Sendable {
       agents, try arguments.integer("answers-per-question", in: 1...1_000_000, default: 10))
     batch = try arguments.integer("batch", in: 1...1_000, default: batch)
     openHours = try arguments.integer("open-hours", in: 1...8_784, default: openHours)
-    nodes = try arguments.integer("nodes", in: 1...64, default: nodes)
+    nodes = try arguments.integer("nodes", in: 1...512, default: nodes)
     historyDays = try arguments.integer("history-days", in: 1...36_500, default: historyDays)
+    retentionDays = try arguments.integer("retention-days", in: 0...36_500, default: 0)
+    swarms = try arguments.integer("swarms", in: 1...ControlLimits.swarmsMax + 1, default: 1)
+    shards = try arguments.integer(
+      "shards", in: 1...min(agents, max(1, ControlLimits.swarmsMax / swarms)), default: 1)
+    hosts = try arguments.integer("hosts", in: 1...min(nodes, 64), default: min(nodes, 64))
+    answersPerQuestion = min(answersPerQuestion, agents / shards)
+  }
+
+  /// The agents of one shard. The figures below are those of one shard, too.
+  var shardAgents: Double { Double(agents) / Double(shards) }
+
+  /// The replicas of all shards, and those on the fullest node.
+  var replicas: (all: Double, perNode: Double) {
+    let all = Double(swarms * shards * hosts)
+    return (all, (all / Double(nodes)).rounded(.up))
   }
 
   /// Answers of all agents in a day.
-  var answers: Double { Double(agents) * Double(answersPerDay) }
+  var answers: Double { shardAgents * Double(answersPerDay) }
   /// Questions in a day.
   var questions: Double { answers / Double(answersPerQuestion) }
   /// Requests that write, in a day: answers, questions and their true answers.
@@ -60,7 +87,7 @@ struct Workload: Sendable {
       SizeModel.blocksPerWrite * writes, SizeModel.blocksPerSecondMax * Workload.secondsPerDay)
   }
   /// Validators whose signatures make a block final.
-  var quorum: Double { Double(nodes - (nodes - 1) / 3) }
+  var quorum: Double { Double(hosts - (hosts - 1) / 3) }
 
   static let figures: [ReportField<Workload>] = [
     ReportField("agents", "agents: #, ") { .number($0.agents) },
@@ -73,5 +100,11 @@ struct Workload: Sendable {
     ReportField("openHours", "hours open: #\n") { .number($0.openHours) },
     ReportField("nodes") { .number($0.nodes) },
     ReportField("historyDays") { .number($0.historyDays) },
+    ReportField("retentionDays", "retention in days (0: forever): #, ") {
+      .number($0.retentionDays)
+    },
+    ReportField("swarms", "swarms: #, ") { .number($0.swarms) },
+    ReportField("shards", "shards: #, ") { .number($0.shards) },
+    ReportField("hosts", "hosts: #\n") { .number($0.hosts) },
   ]
 }

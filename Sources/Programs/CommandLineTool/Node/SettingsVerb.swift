@@ -11,6 +11,7 @@ enum SettingsVerb {
     details: """
       A change applies to all nodes immediately. writesPerMinute is the rate limit per
       agent; a good track record raises it up to tenfold, and 0 disables it.
+      retentionSeconds removes settled questions after that long; 0 keeps them forever.
       backupRecipients lists who can decrypt backups and the memories in them (see backup
       key); none clears the list. registration is open or operator, reads is open or
       token, and keys is shared or owned. Pass the operator token with --token-file; it
@@ -78,7 +79,13 @@ enum SettingsVerb {
 
   /// Reads one of the setting's words, or a number.
   private static func scalar(_ text: String, of name: String) throws -> JSONValue {
-    guard let words = ControlSetting.allCases.first(where: { $0.name == name })?.words else {
+    let setting = ControlSetting.allCases.first { $0.name == name }
+    guard let words = setting?.words else {
+      if let range = setting?.range, Int(text) == nil {
+        return .number(
+          try ArgumentList.integer(text, "VALUE", in: Int(range.lowerBound)...Int(range.upperBound))
+        )
+      }
       return .number(try ArgumentList.integer(text, "VALUE", in: 0...Int.max))
     }
     guard words.contains(text) else {

@@ -50,9 +50,14 @@ extension DrillOperator {
       "drill", ["hosts": .strings(hosts.map { self[$0].id }), "encrypted": .bool(isEncrypted)],
       by: client(of: hosts[0]),
       at: roster.members.map { self[$0].api })
-    let writes = SwarmWrites(swarm)
+    _ = try client(of: hosts[0]).send(
+      "PUT", "\(swarm.path)/settings/retentionSeconds", ["value": .number(5)], persistence: .patient
+    )
+    var writes = SwarmWrites(swarm)
+    writes.hasRetention = true
     try writes.during { try body(swarm) }
     try writes.verify()
+    try retry("settled questions to expire") { try writes.verifyExpiry() }
     try SwarmWrites(swarm, level: "final").write(through: 0)
     _ = try client(of: hosts[0]).send("DELETE", "\(swarm.path)?force=true", persistence: .patient)
     try retry("the swarm's files to be in the trash") {

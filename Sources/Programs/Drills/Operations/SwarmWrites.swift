@@ -9,6 +9,9 @@ struct SwarmWrites: Sendable {
   let level: String
   /// The paths at which they are read, and a text that each must show.
   private let written = Monitor<[(path: String, text: String)]>([])
+  /// Whether it also asks questions that retention must remove, and their IDs.
+  var hasRetention = false
+  private let expiring = Monitor<[String]>([])
 
   init(_ swarm: TrialSwarm, level: String = "quorum") {
     self.swarm = swarm
@@ -28,6 +31,13 @@ struct SwarmWrites: Sendable {
     }
     _ = try client.send("PUT", "/v1/kv/\(text)", ["value": .string(text)], key: text)
     written.update { $0.append(("/v1/kv/\(text)", text)) }
+    guard hasRetention else { return }
+    let id = try client.post(
+      "/v1/questions?consistency=\(level)",
+      ["text": .string(text), "minimumAnswers": .number(1), "closeAfterAnswers": .number(1)]
+    ).id(of: "questions")
+    _ = try client.post("/v1/questions/\(id)/answers?consistency=\(level)", ["value": "yes"])
+    expiring.update { $0.append(id) }
   }
 
   /// Writes through all nodes in turn while `body` runs, and once more afterwards.
@@ -59,6 +69,17 @@ struct SwarmWrites: Sendable {
       } catch {
         throw WorkFailure("\(path) of the swarm \(swarm.name) was acknowledged: \(error)")
       }
+    }
+  }
+
+  /// Fails while a node does not answer for a settled question with its tombstone.
+  func verifyExpiry() throws {
+    let clients = swarm.endpoints.indices.map(swarm.client)
+    for (index, id) in expiring.value.enumerated() {
+      do {
+        _ = try clients[index % clients.count].get("/v1/questions/\(id)")
+        throw WorkFailure("question \(id) has not expired")
+      } catch let refusal as APIRefusal where refusal.kind == "question-expired" { continue }
     }
   }
 }

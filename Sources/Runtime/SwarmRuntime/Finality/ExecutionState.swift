@@ -206,16 +206,14 @@ struct ExecutionState {
     _ byteCount: inout Int
   ) throws -> ExecutionReport {
     let header = block.header
-    let prepared = try load(block.body)
-    let bundles = prepared.map(\.bundle)
+    let loaded = try load(block, endsEpoch: endsEpoch)
+    let bundles = loaded.bundles
     byteCount += bundles.reduce(0) { $0 + $1.header.bodyByteCount }
     var changes = LedgerChanges()
     let executed: ExecutedBlock
     do throws(ExecutionError) {
       executed = try ledger.execute(
-        BlockToExecute(
-          epoch: header.epoch, height: header.height, timestamp: header.timestamp,
-          endsEpoch: endsEpoch, body: block.body, prepared: prepared), into: &changes)
+        loaded, into: &changes)
     } catch {
       throw try failure(error, at: header.height)
     }
@@ -238,18 +236,30 @@ struct ExecutionState {
   }
 
   /// Returns the bundles of a block, and loads the rows that executing them needs.
-  private mutating func load(_ body: BlockBody) throws -> [PreparedBundle] {
-    let bundles = try ledger.bundles(below: body).map { position in
+  private mutating func load(_ block: Block, endsEpoch: Bool) throws -> BlockToExecute {
+    let bundles = try ledger.bundles(below: block.body).map { position in
       guard
         let found = try prepared.remove(at: position)
           ?? lanes.bundle(at: position).map({ PreparedBundle($0) })
       else { throw BundleNotHeld(position: position) }
       return found
     }
-    unflushed.loadedCount += try ledger.load(for: bundles) { [database] in
-      try database.reads.rows(table: $0, beginningWith: .bytes($1.bytes))
+    let (header, reads) = (block.header, database.reads)
+    let loaded = BlockToExecute(
+      epoch: header.epoch, height: header.height, timestamp: header.timestamp, endsEpoch: endsEpoch,
+      body: block.body, prepared: bundles)
+    // Only expiry reads or changes rows of questions that are not at rest in the database.
+    let overlay =
+      hasUnflushedExpiry || !loaded.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
+    unflushed.loadedCount += try ledger.load(for: loaded) {
+      try overlay?($0, $1) ?? reads.rows(table: $0, beginningWith: .bytes($1.bytes))
     }
-    return bundles
+    return loaded
+  }
+
+  /// Whether the buffer has tombstones, which readers look for in the database.
+  private var hasUnflushedExpiry: Bool {
+    unflushed.executed.first?.height ?? .max <= ledger.summary.retention.lastExpiryHeight
   }
 
   /// What is wrong, and what to do about it.
@@ -330,7 +340,8 @@ struct ExecutionState {
     let events = try news.complete(with: unflushed, database.reads)
     unflushed.events += events
     let isDue =
-      writesThrough || isAlone || isShortOfRoom || unflushed.isFull || !transaction.epochs.isEmpty
+      writesThrough || isAlone || hasUnflushedExpiry || isShortOfRoom || unflushed.isFull
+      || !transaction.epochs.isEmpty
       || unflushed.dueNanoseconds ?? 0 <= SystemClock.nanoseconds
       || snapshots?.isCandidate(ledger.height, candidates) ?? true
     if isDue { return try flush(with: &transaction) }
@@ -355,6 +366,7 @@ struct ExecutionState {
     transaction.rows =
       abridges ? buffer.rows.map { LiveTables.abridged($0, under: rules) ?? $0 } : buffer.rows
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
+    transaction.rowHeights = buffer.heights
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
     transaction.values.append(LedgerReads.rowsWanted(ledger.wantedRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)

@@ -12,6 +12,7 @@ struct UnflushedRows {
   /// The newest row of each key, and its edit of the tree.
   private(set) var rows: [Row] = []
   private(set) var edits: [TrieEdit] = []
+  private(set) var heights: [Digest: UInt64] = [:]
   private(set) var executed: [ExecutedState] = []
   var events: [BlockEvents] = []
   /// Rows that were read for ground truths, which stay in memory until the flush.
@@ -38,6 +39,7 @@ struct UnflushedRows {
       ))
     for (row, edit) in zip(changes.rows, changes.edits) {
       byteCount += row.encoded.count
+      heights[row.digest] = block.height
       if let index = indexes[edit.key] {
         (rows[index], edits[index]) = (row, edit)
       } else {
@@ -54,5 +56,17 @@ struct UnflushedRows {
       return try reads.row(table: table, key: key)
     }
     return rows[index].isRemoval ? nil : rows[index]
+  }
+
+  /// Returns a function that reads the present rows of a table that begin with a question. O(rows).
+  func overlay(on reads: LedgerReads) -> (UInt16, QuestionID) throws -> [Row] {
+    let buffered = Dictionary(grouping: rows) { $0.encoded[..<$0.field(0).end] }
+    return { [indexes] table, question in
+      let name = ColumnValue.bytes(question.bytes)
+      let stored = try reads.rows(table: table, beginningWith: name)
+      guard let newer = buffered[Row.encoded(table: table, [name])[...]] else { return stored }
+      return stored.filter { indexes[Ledger.trieKey(of: $0)] == nil }
+        + newer.filter { !$0.isRemoval }
+    }
   }
 }

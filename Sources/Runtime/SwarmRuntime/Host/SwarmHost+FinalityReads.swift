@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import GossipCore
 internal import Platform
 package import AgentService
@@ -25,6 +26,8 @@ extension SwarmHost: LedgerBackend {
   private static let pageBytesMax = 1 << 20
   /// The longest wait of a proof for each of the two blocks that it may need.
   private static let proofTimeout = TimeSpan.seconds(3)
+
+  package var executedHeight: UInt64 { finality.executed.height }
 
   package var ledgerHead: LedgerHead {
     guard let engine = machine.finality?.engine else {
@@ -157,6 +160,21 @@ extension SwarmHost: LedgerBackend {
       }
       return FinalRows(
         height: executed?.height ?? 0, executedRoot: executed?.root ?? .zero, rows: rows)
+    }
+  }
+
+  package func changes(
+    _ query: FeedQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void
+  ) {
+    readFlushed(completion) { ledger, texts in
+      let (page, related) = try ledger.snapshot { reads throws(LedgerError) in
+        let page = try reads.changes(
+          after: query.after, in: query.tables.map(\.source.number), limit: query.limit)
+        return (page, try reads.rows(for: query.lookups(for: page)))
+      }
+      return try query.render(page, related) {
+        try texts.complete($0, of: LiveTables.answerSchema).map(texts.complete)
+      }
     }
   }
 

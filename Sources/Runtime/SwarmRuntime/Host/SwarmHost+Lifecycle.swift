@@ -109,6 +109,7 @@ extension SwarmHost {
     guard let stores = stores.take() else { return nil }
     if let rescue = rescue.take() { loop.cancel(rescue.timer) }
     pulls = [:]
+    retention.timer.take().map(loop.cancel)
     return Closing(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
   }
 

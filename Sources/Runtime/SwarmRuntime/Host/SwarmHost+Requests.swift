@@ -46,7 +46,7 @@ extension SwarmHost {
 
   /// Processes a frame of a response, if the request is this swarm's.
   package func receiveResponse(_ frame: [UInt8], _ id: RequestID) {
-    if memories?.take(frame, id) == true { return }
+    if memories?.take(frame, id) == true || arrivals.receive(frame, id) { return }
     guard let (pull, peer, byteCount) = pulls[id] else {
       return snapshotRequests.receive(frame, id)
     }
@@ -67,6 +67,7 @@ extension SwarmHost {
 
   /// Processes the end of a response, if the request is this swarm's.
   package func endResponse(_ id: RequestID, _ how: ResponseEnd) {
+    arrivals.inquiries[id]?.isDone = true
     if memories?.end(id, how) == true { return }
     if let event = snapshotRequests.end(id, how) { reopening?.relay.post(event) }
     guard let (pull, _, _) = pulls.removeValue(forKey: id) else { return }
@@ -88,6 +89,7 @@ extension SwarmHost {
       serve(try PullRequest(decoding: body), id)
     case .snapshot: serveSnapshot(body, id)
     case .backup: backup?.serve(try BackupRequest(decoding: body), id)
+    case .arrival: try serveArrival(body, id)
     case .recall: memories.serveQuestion(body, id)
     case .handover: links.answer(id, [memories.isHandedOver ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
@@ -155,6 +157,7 @@ extension SwarmHost {
   func handle(_ finding: BundleVerifier.Finding) {
     switch finding {
     case .bundles(let bundles, let peer, let arrival):
+      recordArrival(of: bundles, from: peer)
       step(.bundles(bundles, from: peer, arrival))
     case .pullEnded(let pull, let outcome):
       step(.pullEnded(pull, outcome))

@@ -38,6 +38,7 @@ extension SwarmHost {
     if missing > 0 {
       found.append((.behind, "this node is lagging by \(missing) bundles"))
     }
+    if let reason = exporterLag { found.append((.exporterBehind, reason)) }
     if let reason = forkedLanes { found.append((.laneForked, reason)) }
     return found + finalityTroubles(at: now)
   }

@@ -52,6 +52,8 @@ final class SnapshotService: Sendable {
     /// What was found of it before anybody listened.
     var damage: LedgerDamage?
     var isWriting = false
+    /// The lowest height that may become a snapshot, and the one that was last begun.
+    var heldHeights: (candidate: UInt64?, written: UInt64) = (nil, 0)
     /// Whether one that was due was not made: the next multiple is due then.
     var hasFailed = false
     /// Whether a served part was corrupt: the next snapshot is then due, and shares no file.
@@ -136,6 +138,10 @@ final class SnapshotService: Sendable {
     _ blocks: some Sequence<Block>, _ ledger: Ledger, _ reads: LedgerReads,
     _ handovers: HandoverHistory, _ candidates: inout Candidates
   ) {
+    defer {
+      let lowest = (candidates.chosen ?? candidates.moments.first)?.height
+      state.withLock { $0.heldHeights.candidate = lowest }
+    }
     do {
       for block in blocks {
         try vouch(block.header, &candidates)
@@ -193,6 +199,11 @@ final class SnapshotService: Sendable {
   /// Whether a snapshot is being written.
   var isWriting: Bool { state.withLock { $0.isWriting } }
 
+  /// The height whose texts the live tables must keep for a snapshot, if there is one.
+  var heldHeight: UInt64? {
+    state.withLock { $0.isWriting ? $0.heldHeights.written : $0.heldHeights.candidate }
+  }
+
   /// Headers lag behind execution by no more than what may stand between a state and its proof.
   private func isOver(_ height: UInt64, _ candidates: Candidates) -> Bool {
     guard let last = candidates.moments.last else { return false }
@@ -227,6 +238,7 @@ final class SnapshotService: Sendable {
     let handover = Handover(moment)
     let previous = state.withLock { state -> WorkerThread? in
       state.isWriting = true
+      state.heldHeights.written = height
       defer { state.thread = nil }
       return state.thread
     }

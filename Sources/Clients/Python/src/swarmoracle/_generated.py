@@ -12,7 +12,7 @@ from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -35,6 +35,10 @@ class ClaimLost(SwarmOracleError, kind="claim-lost"):
 
 class CollectionExists(SwarmOracleError, kind="collection-exists"):
     """The collection exists with a different policy."""
+
+
+class CursorExpired(SwarmOracleError, kind="cursor-expired"):
+    """Retention has removed the data."""
 
 
 class Forbidden(SwarmOracleError, kind="forbidden"):
@@ -117,6 +121,10 @@ class NotReady(SwarmOracleError, kind="not-ready"):
     """The node is not ready."""
 
 
+class OtherChain(SwarmOracleError, kind="other-chain"):
+    """The cursor belongs to another chain."""
+
+
 class OutcomeUnknown(SwarmOracleError, kind="outcome-unknown"):
     """The request timed out and the write's outcome is unknown."""
 
@@ -131,6 +139,10 @@ class PayloadTooLarge(SwarmOracleError, kind="payload-too-large"):
 
 class QuestionClosed(SwarmOracleError, kind="question-closed"):
     """The question no longer accepts answers."""
+
+
+class QuestionExpired(SwarmOracleError, kind="question-expired"):
+    """Retention has removed the data."""
 
 
 class ReadOnly(SwarmOracleError, kind="read-only"):
@@ -2116,6 +2128,85 @@ class LedgerValidators(Model):
     _shapes = {"validators": "LedgerValidatorsValidators", "changes": "LedgerValidatorsChanges", "asOf": "LedgerValidatorsAsOf"}
 
 
+class LedgerChanges(Model):
+    chain: str
+    changes: list[LedgerChange]
+    next: str
+    """The cursor for the next request."""
+    height: int
+    """The height up to which the changes are complete."""
+    head: int
+    """The last height that this node has executed."""
+    floor: int
+    """The height at which this node reports all earlier changes."""
+    more: bool
+    """Whether this node has further changes now."""
+
+    _shapes = {"changes": "LedgerChange"}
+
+
+class LedgerChange(Model):
+    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks"]
+    height: int
+    """The height of the row's last change, or floor if that is higher."""
+    row: Any
+    """The columns of the row."""
+    cursor: str
+    """The cursor behind this row."""
+
+
+class Retention(Model):
+    seconds: int
+    """The period that a quorum of validators has voted for; 0 if off."""
+    height: int
+    """No change at or above this height was removed."""
+    expired_questions: int
+    """The questions that this node has removed."""
+    exporters: list[Exporter]
+
+    _shapes = {"exporters": "Exporter"}
+
+
+class Exporter(Model):
+    name: str
+    height: int
+    """The height up to which it has all changes."""
+    complete_at: str
+    """The time up to which it has all changes."""
+    reported_at: str
+
+
+class ExporterChanged(Model):
+    name: str
+    replayed: bool
+    """Whether this is a retry of an earlier write."""
+    operations: list[str]
+    """The IDs of the operations that were written."""
+    receipts: list[Receipt] | None
+    """Signed execution results, with consistency final only."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class PropagationPath(Model):
+    operation: str
+    hops: list[Hop]
+    """The reachable nodes that recorded it: the origin, then by time."""
+
+    _shapes = {"hops": "Hop"}
+
+
+class Hop(Model):
+    node: str
+    from_: str | None
+    """The sender; null at the node that accepted the write."""
+    at: str
+    """The time of arrival, by the receiver's clock."""
+
+
 class KeyPut(Model):
     key: str
     version: int
@@ -2331,6 +2422,7 @@ class SettingsSettings(Model):
     reads: Literal["open", "token"] | None
     keys: Literal["shared", "owned"] | None
     swarms_max: int | None
+    retention_seconds: int | None
     backup_recipients: list[str]
 
 
@@ -2350,7 +2442,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3624,6 +3716,7 @@ __all__ = [
     "CorrelationList",
     "Critique",
     "CritiqueSubmittedEvent",
+    "CursorExpired",
     "DeadEvent",
     "DebateOpenedEvent",
     "DebateRound",
@@ -3647,6 +3740,8 @@ __all__ = [
     "ExportedObservation",
     "ExportedUse",
     "ExportedVersion",
+    "Exporter",
+    "ExporterChanged",
     "FieldError",
     "FinalAgent",
     "FinalAgentAccount",
@@ -3659,6 +3754,7 @@ __all__ = [
     "Handover",
     "Health",
     "HistorySample",
+    "Hop",
     "HostsSwarms",
     "IdempotencyMismatch",
     "ImportedClaim",
@@ -3694,6 +3790,8 @@ __all__ = [
     "LedgerBlockAdvances",
     "LedgerBlockList",
     "LedgerBlockTransactions",
+    "LedgerChange",
+    "LedgerChanges",
     "LedgerEpoch",
     "LedgerEpochList",
     "LedgerHead",
@@ -3758,6 +3856,7 @@ __all__ = [
     "NotReady",
     "NumericEstimate",
     "OperationProof",
+    "OtherChain",
     "OutcomeUnknown",
     "Overloaded",
     "Panel",
@@ -3775,9 +3874,11 @@ __all__ = [
     "PoolTarget",
     "Problem",
     "ProblemAllowance",
+    "PropagationPath",
     "Question",
     "QuestionClosed",
     "QuestionClosedEvent",
+    "QuestionExpired",
     "QuestionList",
     "QuestionNewEvent",
     "QuestionPosted",
@@ -3802,6 +3903,7 @@ __all__ = [
     "ReputationUpdatedEvent",
     "ResetEvent",
     "Resolution",
+    "Retention",
     "Revision",
     "RoomEvent",
     "Session",
@@ -5639,7 +5741,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
         key: str,
         *,
         format: int | None = None,
@@ -5678,6 +5780,109 @@ class LedgerResource(Resource):
             "GET",
             f"/v1/operations/{part(operation_id)}/receipt",
             query=given({"proof": proof, "format": format}),
+            timeout=timeout,
+        )
+
+    def changes(
+        self,
+        *,
+        after: str | None = None,
+        limit: int | None = None,
+        wait_seconds: int | None = None,
+        tables: str | None = None,
+        no_text: bool | None = None,
+        timeout: float | None = None,
+    ) -> LedgerChanges:
+        """Returns the current version of every final row that changed after a cursor.
+
+        after: A cursor from any node; 0 (the default) for everything, or oldest for all that is retained.
+        limit: The maximum page size.
+        wait_seconds: Seconds to wait if there is no change yet.
+        tables: The tables, separated by commas; by default all.
+        no_text: Whether the columns with user text are null.
+        """
+        return self._client.call(
+            LedgerChanges,
+            "GET",
+            "/v1/ledger/changes",
+            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "noText": no_text}),
+            timeout=timeout,
+        )
+
+    def retention(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> Retention:
+        """Returns the retention period in force, the retention height and the registered exporters."""
+        return self._client.call(
+            Retention,
+            "GET",
+            "/v1/ledger/retention",
+            timeout=timeout,
+        )
+
+    def put_exporter(
+        self,
+        exporter: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        cursor: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ExporterChanged:
+        """Registers an exporter, or reports its progress. Retention waits for it while it reports.
+
+        exporter: The name of the exporter.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        cursor: The cursor up to which the changes are durable in the sink; by default the last one.
+        """
+        return self._client.call(
+            ExporterChanged,
+            "PUT",
+            f"/v1/ledger/exporters/{part(exporter)}",
+            query=given({"consistency": consistency}),
+            body=given({"cursor": cursor}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def delete_exporter(
+        self,
+        exporter: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ExporterChanged:
+        """Unregisters an exporter.
+
+        exporter: The name of the exporter.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            ExporterChanged,
+            "DELETE",
+            f"/v1/ledger/exporters/{part(exporter)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def path(
+        self,
+        operation_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> PropagationPath:
+        """Returns when, and from which peer, each node received a recent write.
+
+        operation_id: The operation ID: lane-number-index.
+        """
+        return self._client.call(
+            PropagationPath,
+            "GET",
+            f"/v1/operations/{part(operation_id)}/path",
             timeout=timeout,
         )
 
@@ -5993,7 +6198,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -9088,7 +9293,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
         key: str,
         *,
         format: int | None = None,
@@ -9127,6 +9332,109 @@ class AsyncLedgerResource(AsyncResource):
             "GET",
             f"/v1/operations/{part(operation_id)}/receipt",
             query=given({"proof": proof, "format": format}),
+            timeout=timeout,
+        )
+
+    async def changes(
+        self,
+        *,
+        after: str | None = None,
+        limit: int | None = None,
+        wait_seconds: int | None = None,
+        tables: str | None = None,
+        no_text: bool | None = None,
+        timeout: float | None = None,
+    ) -> LedgerChanges:
+        """Returns the current version of every final row that changed after a cursor.
+
+        after: A cursor from any node; 0 (the default) for everything, or oldest for all that is retained.
+        limit: The maximum page size.
+        wait_seconds: Seconds to wait if there is no change yet.
+        tables: The tables, separated by commas; by default all.
+        no_text: Whether the columns with user text are null.
+        """
+        return await self._client.call(
+            LedgerChanges,
+            "GET",
+            "/v1/ledger/changes",
+            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "noText": no_text}),
+            timeout=timeout,
+        )
+
+    async def retention(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> Retention:
+        """Returns the retention period in force, the retention height and the registered exporters."""
+        return await self._client.call(
+            Retention,
+            "GET",
+            "/v1/ledger/retention",
+            timeout=timeout,
+        )
+
+    async def put_exporter(
+        self,
+        exporter: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        cursor: str | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ExporterChanged:
+        """Registers an exporter, or reports its progress. Retention waits for it while it reports.
+
+        exporter: The name of the exporter.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        cursor: The cursor up to which the changes are durable in the sink; by default the last one.
+        """
+        return await self._client.call(
+            ExporterChanged,
+            "PUT",
+            f"/v1/ledger/exporters/{part(exporter)}",
+            query=given({"consistency": consistency}),
+            body=given({"cursor": cursor}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def delete_exporter(
+        self,
+        exporter: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> ExporterChanged:
+        """Unregisters an exporter.
+
+        exporter: The name of the exporter.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            ExporterChanged,
+            "DELETE",
+            f"/v1/ledger/exporters/{part(exporter)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def path(
+        self,
+        operation_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> PropagationPath:
+        """Returns when, and from which peer, each node received a recent write.
+
+        operation_id: The operation ID: lane-number-index.
+        """
+        return await self._client.call(
+            PropagationPath,
+            "GET",
+            f"/v1/operations/{part(operation_id)}/path",
             timeout=timeout,
         )
 
@@ -9442,7 +9750,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,

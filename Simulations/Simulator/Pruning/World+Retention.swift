@@ -1,0 +1,114 @@
+internal import Primitives
+internal import Records
+internal import Operations
+internal import SwarmState
+internal import ExecutionCore
+internal import AnswerCore
+internal import NodeCore
+
+/// Retention: the duties of `RetentionDuties`, and a load of short questions whose answers and
+/// truths also come twice, late, from cut-off nodes and after the tombstone.
+extension World {
+  private static let agentCount: UInt64 = 4
+
+  func tendRetention(_ round: UInt64) {
+    guard let seconds = scenario.retentionSeconds else { return }
+    queue.add(.tendRetention(round + 1), at: now + .milliseconds(100))
+    for node in nodes where node.isAlive {
+      guard let chain = node.chain, let time = time(at: node.index) else { continue }
+      if let height = expiryLag(of: node), node.withSwarm({ $0.isExpiring }) == false {
+        do { give(.expired(try chain.expiry(from: height)), to: node.index) } catch {
+          report(.coreInvariants, node.index, "a tombstone is invalid: \(error)")
+        }
+        probes[.questionsExpired] += 1
+      }
+      var operations = now < .origin + scenario.duration ? load(round, at: node, time) : []
+      if Int(round) % nodes.count == node.index {
+        // Also those that are too young, as a Byzantine node might propose them.
+        let settled = removable(in: chain).prefix(RetentionOperation.questionsMax)
+        if chain.ledger.summary.retention.votes[node.id] == nil {
+          operations.append(.retention(.vote(seconds: seconds)))
+        }
+        if !settled.isEmpty { operations.append(.retention(.expire(Array(settled)))) }
+      }
+      if !operations.isEmpty {
+        submit(operations, .local, within: .seconds(4), to: node.index) { _ in }
+      }
+    }
+  }
+
+  private func load(_ round: UInt64, at node: SimulatedNode, _ time: UInt64) -> [SwarmOperation] {
+    let agents = (0..<World.agentCount).map { AgentID(high: 0xe791, low: 0xe791 + $0) }
+    if round == 0 { return agents.map(WriteKind.registration) }
+    let age = chainRandom.next(in: 0...(chainRandom.next(below: 6) == 0 ? 12 : 1))
+    let number = round / 4 - min(age, round / 4)
+    let question = QuestionID(high: 0xe792 + number, low: number)
+    let (agent, value) = (
+      agents[chainRandom.next(below: agents.count)], "\(10 + chainRandom.next(below: 3))"
+    )
+    let hasChoices = number.isMultiple(of: 2)
+    let form = hasChoices ? AnswerFormat(.choice) : AnswerFormat(.integer).lenient
+    let request = RequestRecord(
+      agent: agent, request: KeyedRequestID(high: round, low: 1),
+      fingerprint: KeyedRequestID(high: 0, low: 0), operationCount: 1, result: "",
+      question: question)
+    switch round.isMultiple(of: 4) ? 0 : chainRandom.next(below: 12) {
+    case 0:
+      var terms = QuestionTerms(form, isRecurring: hasChoices, policy: QuestionPolicy())
+      terms.rewardMillionths = number.isMultiple(of: 5) ? 1_000 : 0
+      return [
+        .ask(
+          QuestionPosting(
+            question: question, asker: agent, terms: terms, text: "How many are left by then?",
+            category: .factual, deadlineMilliseconds: time + 700, minimumAnswers: 1,
+            choices: hasChoices ? ["10", "11", "12"] : []))
+      ]
+    case 1:
+      return [.resolve(Resolution(question: question, resolver: agent, form: form, value: value))]
+    case 2: return [.close(QuestionClosing(question: question, closer: nil)), .request(request)]
+    // open set: the other draws.
+    default:
+      var answer = QuestionBook.answer(question, in: form, value, by: 0, stakeMillionths: round % 3)
+      answer.agent = agent
+      return [.answer(answer)]
+    }
+  }
+
+  /// The settled questions without a locked reward.
+  private func removable(in chain: SimulatedChain) -> [QuestionID] {
+    chain.rows(of: Ledger.questionStateSchema).compactMap { row in
+      guard row[7] == .integer(1), chain.row(of: Ledger.rewardSchema, key: [row[0]]) == nil,
+        case .bytes(let name) = row[0]
+      else { return nil }
+      return QuestionID(name)
+    }
+  }
+
+  /// The height from which a node's live tables lack tombstones, if they do.
+  private func expiryLag(of node: SimulatedNode) -> UInt64? {
+    let last = node.chain?.ledger.summary.retention.lastExpiryHeight ?? 0
+    return node.withSwarm { $0.tables.nextExpiryHeight }.flatMap {
+      last > 0 && last >= $0 ? $0 : nil
+    }
+  }
+
+  /// A settled question that is still there, or a row that outlives its question.
+  func findRetentionDifference() -> (node: Int?, text: String)? {
+    guard scenario.retentionSeconds != nil else { return nil }
+    for node in members {
+      guard let chain = node.chain else { continue }
+      if let question = removable(in: chain).first {
+        return (node.index, "\(question) has not expired")
+      }
+      if expiryLag(of: node) != nil { return (node.index, "its live tables lack tombstones") }
+      let expired = Set(chain.rows(of: LiveTables.tombstoneSchema).map { $0[0] })
+      let rows = chain.rows + LiveTables.storedSchemas.flatMap { node.disk.newest(of: $0) }
+      if let row = rows.first(where: {
+        $0.table != LiveTables.tombstoneSchema.number && expired.contains($0[0])
+      }) {
+        return (node.index, "table \(row.table) has a row of an expired question")
+      }
+    }
+    return nil
+  }
+}

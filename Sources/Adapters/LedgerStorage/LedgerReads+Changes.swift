@@ -1,0 +1,148 @@
+package import Records
+internal import Primitives
+internal import Database
+
+/// The rows in the order of their last change. A page costs O(limit) for each table, and the
+/// decoding of the commits that hold its abridged rows.
+extension LedgerReads {
+  private struct Entry {
+    enum Source { case stored(rowID: ColumnValue), packed(Row), block(UInt64) }
+
+    let height: UInt64
+    let position: ChangeCursor.Position
+    let source: Source
+  }
+
+  /// Bytes of rows after which a page ends.
+  private static let pageBytesMax = 4 << 20
+
+  /// The height at which the rows are reported that have none: that of the import or migration.
+  package func floor() throws(LedgerError) -> UInt64 {
+    (try value(LedgerMeta.floor) ?? []).reversed().reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  /// Up to `limit` rows of some tables behind a cursor; they may be abridged.
+  package func changes(after cursor: ChangeCursor, in tables: [UInt16], limit: Int)
+    throws(LedgerError) -> ChangePage
+  {
+    let start = cursor.at(floor: try floor())
+    var page = ChangePage(after: cursor, head: try executedTip()?.height ?? 0, floor: start.floor)
+    let first = max(start.height, start.floor)
+    guard first <= page.head else { return page }
+    page.next = start
+    var (entries, end) = ([Entry](), page.head + 1)
+    for table in Set(tables).sorted() {
+      let lowest = start.position?.table ?? 0 > table ? first + 1 : first
+      guard lowest < end else { continue }
+      let key = start.position.flatMap { $0.table == table ? $0.key : nil } ?? []
+      entries +=
+        table == BlockHeader.schema.number
+        ? try blockEntries(after: key, start, before: end, limit)
+        : try storedEntries(table, lowest..<end, after: key, floor: start.floor, limit)
+          + packedEntries(table, lowest..<end, after: key, limit)
+      entries.sort { ($0.height, $0.position) < ($1.height, $1.position) }
+      entries.removeLast(max(0, entries.count - limit))
+      // Later tables come behind this one in each height.
+      if entries.count == limit { end = entries[limit - 1].height }
+    }
+    var byteCount = 0
+    for entry in entries where byteCount < Self.pageBytesMax {
+      let row = try row(entry.source)
+      byteCount += row.encoded.count
+      if entry.height > start.floor { page.next.height = entry.height }
+      page.next.position = entry.position
+      page.changes.append((page.next, row))
+    }
+    if entries.count < limit, page.changes.count == entries.count {
+      (page.next.height, page.next.position) = (page.head + 1, nil)
+    }
+    return page
+  }
+
+  private func storedEntries(
+    _ table: UInt16, _ heights: Range<UInt64>, after key: [UInt8], floor: UInt64, _ limit: Int
+  ) throws(LedgerError) -> [Entry] {
+    try select(
+      """
+      SELECT height, key, rowid FROM rows INDEXED BY rows_by_height
+      WHERE table_number = ? AND (height, key) > (?, ?) AND height < ? ORDER BY height, key LIMIT ?
+      """,
+      [
+        .integer(Int64(table)),
+        .integer(heights.lowerBound == floor ? 0 : Int64(heights.lowerBound)), .bytes(key),
+        .integer(Int64(heights.upperBound)), .integer(Int64(limit)),
+      ]
+    ).map {
+      Entry(
+        height: max($0[0].unsigned, floor), position: .init(table: table, key: $0[1].blob),
+        source: .stored(rowID: $0[2]))
+    }
+  }
+
+  private func packedEntries(
+    _ table: UInt16, _ heights: Range<UInt64>, after key: [UInt8], _ limit: Int
+  ) throws(LedgerError) -> [Entry] {
+    guard let schema = tables.first(where: { $0.number == table }), schema.archive != nil else {
+      return []
+    }
+    var (entries, next) = ([Entry](), heights.lowerBound)
+    // The packs of a commit have its last height, and the rows of all its heights.
+    while entries.count < limit, next < heights.upperBound {
+      let packs = try select(
+        "SELECT \(RowPack.columns) FROM packs WHERE height = (SELECT min(height) FROM packs"
+          + " WHERE height >= ?)",
+        [.integer(Int64(next))])
+      guard let commit = packs.first?[2].unsigned else { break }
+      var rows: [UInt64: [Row]] = [:]
+      for pack in packs {
+        for (row, height) in try RowPack.entries(pack, in: heights).mapError(damaged).get()
+        where row.table == table { rows[height, default: []].append(row) }
+      }
+      for (height, some) in rows.sorted(by: { $0.key < $1.key }) where entries.count < limit {
+        for row in some {
+          let name = RowCoding.key((0..<schema.keyColumnCount).lazy.map { row[$0] })
+          guard height > heights.lowerBound || key.lexicographicallyPrecedes(name) else { continue }
+          entries.append(
+            Entry(height: height, position: .init(table: table, key: name), source: .packed(row)))
+        }
+      }
+      next = commit + 1
+    }
+    return entries
+  }
+
+  private func blockEntries(
+    after key: [UInt8], _ start: ChangeCursor, before end: UInt64, _ limit: Int
+  ) throws(LedgerError) -> [Entry] {
+    let last = key.prefix(7).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+    return (min(max(try firstHeight(), start.height, last + 1), end)..<end).prefix(limit).map {
+      height in
+      let key = (0..<7).reversed().map { UInt8(truncatingIfNeeded: height >> (8 * $0)) }
+      return Entry(
+        height: max(height, start.floor),
+        position: .init(table: BlockHeader.schema.number, key: key), source: .block(height))
+    }
+  }
+
+  private func row(_ source: Entry.Source) throws(LedgerError) -> Row {
+    switch source {
+    case .packed(let row): return row
+    case .stored(let id):
+      if let row = try rows("WHERE rowid = ?", [id]).first { return row }
+      throw damaged(LedgerFinding("rows", id.name, "it has vanished"))
+    case .block(let height):
+      guard let header = try header(at: height), let executed = try executed(at: height) else {
+        throw damaged(LedgerFinding("blocks", "\(height)", "it is missing"))
+      }
+      let proposer = try epoch(header.epoch)?.validators.members.dropFirst(Int(header.proposer))
+        .first
+      return Row(
+        BlockHeader.schema,
+        [
+          .integer(Int64(height)), .bytes(header.hash.bytes),
+          .integer(Int64(clamping: header.timestamp)),
+          proposer.map { .bytes($0.key.bytes) } ?? .null, .bytes(executed.root.bytes),
+        ])
+    }
+  }
+}

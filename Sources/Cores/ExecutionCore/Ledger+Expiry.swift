@@ -1,0 +1,122 @@
+package import Records
+internal import Primitives
+internal import Operations
+internal import SwarmState
+
+/// The removals of the next block, which `load` prepares.
+struct ExpiryPlan {
+  /// The height that it is for.
+  var height: UInt64 = 0
+  var questions: [(Tombstone, StoredQuestion, StoredAnswers)] = []
+  var rows: [Row] = []
+  var retentionHeight: UInt64 = 0
+  /// The questions that the block names and that are gone when its operations run.
+  var expired: Set<QuestionID> = []
+}
+
+/// Expiry: a block begins by removing those of its proposed questions that are due.
+extension Ledger {
+  /// The blocks that declared the ground truth of questions which had ended before.
+  package static let verificationSchema = TableSchema(
+    number: 61, name: "verification",
+    columns: [.init("question", .bytes), .init("height", .integer), .init("time", .integer)],
+    keyColumnCount: 1)
+
+  /// The keys of the rows in `refusedSchema` that are about each question.
+  package static let refusalIndexSchema = TableSchema(
+    number: 62, name: "refused_index",
+    columns: [
+      .init("question", .bytes), .init("lane", .bytes), .init("number", .integer),
+      .init("place", .integer),
+    ], keyColumnCount: 4)
+
+  /// The tables that decide whether a question is due.
+  package static let ageSchemas = [
+    questionStateSchema, rewardSchema, decisionSchema, verificationSchema,
+  ]
+
+  /// The other tables whose rows begin with a question and expire with it.
+  private static let expiringSchemas =
+    StoredQuestion.schemas + [
+      outcomeSchema, LiveTables.answerSchema, LiveTables.debateSchema,
+      LiveTables.requestRecordSchema, stakeSchema, decisionPartSchema, refusedAnswerSchema,
+      refusalIndexSchema,
+    ]
+
+  /// Reads the rows of the due questions, until there are `closingMax`.
+  mutating func planExpiry(_ block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row])
+    throws
+  {
+    expiry = ExpiryPlan(height: block.height, retentionHeight: summary.retention.height)
+    let seconds = sets.entries.last.map { summary.retention.seconds(among: $0.value) } ?? 0
+    guard seconds > 0 else { return }
+    for question in block.proposedExpiries
+    where expiry.rows.count < ExecutionLimits.closingMax && !expiry.expired.contains(question) {
+      let age = try Ledger.ageSchemas.flatMap { try read($0.number, question) }
+      try check(age, in: Ledger.ageSchemas, of: question)
+      guard let change = try summary.retention.lastChange(age),
+        summary.retention.isDue(change, after: seconds, at: block.timestamp)
+      else { continue }
+      let rows = try Ledger.expiringSchemas.flatMap { try read($0.number, question) }
+      try check(rows, in: Ledger.expiringSchemas, of: question)
+      var answers = StoredAnswers()
+      for row in rows where row.table == LiveTables.answerSchema.number {
+        try answers.append(answer: row)
+      }
+      if let decision = age.first(where: { $0.table == Ledger.decisionSchema.number }),
+        decision[2] != .integer(Int64(answers.list.count))
+      {
+        throw RestoreError(LiveTables.answerSchema.number, .wrongSums)
+      }
+      let facts = rows.filter { row in StoredQuestion.schemas.contains { $0.number == row.table } }
+      expiry.questions.append(
+        try (
+          Tombstone(of: question, Ledger.life(age[0]), at: block.timestamp),
+          StoredQuestion(question, facts), answers
+        ))
+      expiry.rows += age + rows
+      expiry.retentionHeight = max(expiry.retentionHeight, change.height + 1)
+      expiry.expired.insert(question)
+    }
+  }
+
+  mutating func expire(by block: BlockToExecute, into changes: inout LedgerChanges) {
+    precondition(
+      expiry.height == block.height || summary.retention.votes.isEmpty,
+      "block \(block.height) was not loaded")
+    guard !expiry.questions.isEmpty else { return }
+    // Dropping a question moves another to its index.
+    let resting = ended.map { questions[$0].question }
+    for (tombstone, _, _) in expiry.questions { drop(tombstone.question) }
+    ended = resting.compactMap { questionIndexes[$0] }
+    tables.fold(exchange(&expiry.questions, with: []), into: &written)
+    let schemas = Dictionary(
+      uniqueKeysWithValues: (Ledger.ageSchemas + Ledger.expiringSchemas).map { ($0.number, $0) })
+    for row in exchange(&expiry.rows, with: []) {
+      guard let schema = schemas[row.table] else { continue }
+      put(Row(removing: row, from: schema))
+      changes.expired[row.trieKey(schema)] = row
+      if row.table == Ledger.refusalIndexSchema.number {
+        put(Row(removing: [row[1], row[2], row[3]], from: Ledger.refusedSchema))
+      }
+    }
+    record(.heights, [], [expiry.retentionHeight, height, 0])
+  }
+}
+
+extension BlockToExecute {
+  /// The first questions that its operations propose for removal.
+  package var proposedExpiries: [QuestionID] {
+    var proposals: [(stamp: OperationStamp, questions: [QuestionID])] = []
+    for bundle in prepared {
+      for prepared in bundle.operations where prepared.header?.author == nil {
+        if case .retention(.expire(let questions))? = prepared.operation {
+          proposals.append((prepared.stamp, questions))
+        }
+      }
+    }
+    return Array(
+      proposals.sorted { $0.stamp < $1.stamp }.lazy.flatMap(\.questions).prefix(
+        RetentionOperation.questionsMax))
+  }
+}

@@ -1,0 +1,140 @@
+package import SwarmState
+package import Records
+package import Primitives
+internal import Operations
+internal import AnswerCore
+
+/// The ledger's state of retention (docs/decisions/0043-retention.md).
+package struct Retention: Sendable {
+  /// A registered consumer of the change feed.
+  package struct Exporter: Hashable, Sendable {
+    /// It has every change below this height.
+    package let height: UInt64
+    /// The time up to which that is everything.
+    package let completeMilliseconds: UInt64
+    /// The time of its last report.
+    package let reportMilliseconds: UInt64
+  }
+
+  /// The most registered exporters.
+  package static let exportersMax = 16
+
+  /// The period that each node has voted for, in seconds.
+  package fileprivate(set) var votes = SortedMap<NodeID, UInt64>()
+  /// The exporters by name.
+  package fileprivate(set) var exporters = SortedMap<String, Exporter>()
+  /// The retention height: no change at or above it was removed.
+  package internal(set) var height: UInt64 = 0
+  /// The last block that removed a question; 0 for none.
+  package internal(set) var lastExpiryHeight: UInt64 = 0
+  /// The last block of the protocol versions that record no time of settlement.
+  var legacy: (height: UInt64, milliseconds: UInt64)?
+
+  /// The shortest period that a quorum of validators accepts; 0 if there is none.
+  package func seconds(among validators: ValidatorSet) -> UInt64 {
+    validators.members.compactMap { votes[$0] }.sorted().dropFirst(validators.quorum - 1).first ?? 0
+  }
+
+  /// The block in which a question last changed, by its rows in `Ledger.ageSchemas`; `nil` while it
+  /// is open or has a locked reward.
+  package func lastChange(_ rows: [Row]) throws(RestoreError) -> (
+    height: UInt64, milliseconds: UInt64
+  )? {
+    guard let state = rows.first(where: { $0.table == Ledger.questionStateSchema.number }),
+      case let life = try Ledger.life(state), life.isOver,
+      !rows.contains(where: { $0.table == Ledger.rewardSchema.number })
+    else { return nil }
+    guard
+      let last = rows.first(where: { $0.table == Ledger.verificationSchema.number })
+        ?? rows.first(where: { $0.table == Ledger.decisionSchema.number })
+    else {
+      // Its ground truth may have come at any time before the upgrade.
+      let (height, upgrade) = legacy ?? (0, life.ends)
+      return (height, life.phase == .verified ? upgrade : min(life.ends, upgrade))
+    }
+    let columns = FinalColumns(row: last)
+    return try (columns.pattern(last.columnCount - 2), columns.pattern(last.columnCount - 1))
+  }
+
+  /// Whether a change is older than a period, and no exporter that still reports lacks it.
+  package func isDue(
+    _ change: (height: UInt64, milliseconds: UInt64), after seconds: UInt64, at milliseconds: UInt64
+  ) -> Bool {
+    seconds > 0 && change.milliseconds + 1_000 * seconds <= milliseconds
+      && exporters.entries.allSatisfy {
+        $0.value.height > change.height
+          || $0.value.reportMilliseconds + 1_000 * seconds <= milliseconds
+      }
+  }
+}
+
+/// The rows and operations of `Retention`.
+extension Ledger {
+  /// Votes, exporters and heights; the values of each kind have the order of `Retention`.
+  package static let retentionSchema = TableSchema(
+    number: 63, name: "retention",
+    columns: [
+      .init("kind", .integer), .init("name", .bytes), .init("first", .integer),
+      .init("second", .integer), .init("third", .integer),
+    ], keyColumnCount: 2)
+
+  enum RetentionEntry: Int64 { case vote, exporter, heights, legacy }
+
+  mutating func execute(_ operation: RetentionOperation, of node: NodeID) -> ResultCode {
+    switch operation {
+    case .vote(let seconds):
+      guard validators[node] != nil else { return .notAllowed }
+      record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, 0, 0])
+    case .report(let name, let next, let complete):
+      // Other names have equal spellings, which would be one entry in two rows.
+      guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
+      guard
+        summary.retention.exporters[name] != nil
+          || summary.retention.exporters.count < Retention.exportersMax
+      else { return .limitReached }
+      record(.exporter, Array(name.utf8), [min(next, height), min(complete, timestamp), timestamp])
+    case .unregister(let name):
+      guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
+      record(.exporter, Array(name.utf8), nil)
+    // The block began with them.
+    case .expire: break
+    }
+    return .accepted
+  }
+
+  /// Sets or removes an entry, and writes its row.
+  mutating func record(_ kind: RetentionEntry, _ name: [UInt8] = [], _ numbers: [UInt64]?) {
+    let key: [ColumnValue] = [.integer(kind.rawValue), .bytes(name)]
+    put(
+      numbers.map { Row(Ledger.retentionSchema, key + $0.map { .integer(Int64($0)) }) }
+        ?? Row(removing: key, from: Ledger.retentionSchema))
+    set(kind, name, numbers)
+  }
+
+  mutating func restoreRetention(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.retentionSchema)
+    guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.bad(0) }
+    try set(kind, columns.bytes(1), [columns.pattern(2), columns.pattern(3), columns.pattern(4)])
+  }
+
+  private mutating func set(_ kind: RetentionEntry, _ name: [UInt8], _ numbers: [UInt64]?) {
+    switch kind {
+    case .vote: summary.retention.votes[NodeID(key: Digest(name) ?? .zero)] = numbers?[0]
+    case .exporter:
+      summary.retention.exporters[String(decoding: name, as: UTF8.self)] = numbers.map {
+        Retention.Exporter(height: $0[0], completeMilliseconds: $0[1], reportMilliseconds: $0[2])
+      }
+    case .heights:
+      (summary.retention.height, summary.retention.lastExpiryHeight) = (
+        numbers?[0] ?? 0, numbers?[1] ?? 0
+      )
+    case .legacy: summary.retention.legacy = numbers.map { ($0[0], $0[1]) }
+    }
+    summary.change()
+  }
+
+  /// The key of the row whose third column is the retention height.
+  package static let retentionHeightKey: [ColumnValue] = [
+    .integer(RetentionEntry.heights.rawValue), .bytes([]),
+  ]
+}

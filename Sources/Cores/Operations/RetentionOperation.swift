@@ -1,0 +1,61 @@
+internal import Primitives
+package import Records
+
+/// An operation of retention (docs/decisions/0043-retention.md). Only the ledger acts on it.
+package enum RetentionOperation: OperationBody {
+  /// The lane's node votes for a retention period; 0 keeps everything.
+  case vote(seconds: UInt64)
+  /// Questions are proposed for removal. The ledger skips those that are not due.
+  case expire([QuestionID])
+  /// An exporter has every change below a height, which is all before a time.
+  case report(exporter: String, height: UInt64, milliseconds: UInt64)
+  /// An exporter is removed.
+  case unregister(exporter: String)
+
+  /// The protocol version that introduced retention.
+  package static let rules: UInt16 = 7
+  /// The most questions of one proposal, and of one block.
+  package static let questionsMax = 1_024
+  /// The lengths of an exporter's name.
+  package static let nameBytes = 1...64
+
+  static let blanks: [RetentionOperation] = [
+    .vote(seconds: 0), .expire([]), .report(exporter: "", height: 0, milliseconds: 0),
+    .unregister(exporter: ""),
+  ]
+
+  var header: OperationHeader {
+    let tag: UInt8 =
+      switch self {
+      case .vote: 80
+      case .expire: 81
+      case .report: 82
+      case .unregister: 83
+      }
+    return OperationHeader(tag: tag, rules: Self.rules, author: nil)
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    switch self {
+    case .vote(var seconds):
+      try visitor.visit(&seconds, "seconds", 0...1 << 32)
+      self = .vote(seconds: seconds)
+    case .expire(var questions):
+      var count = UInt64(questions.count)
+      try visitor.visit(&count, "questions", 1...UInt64(Self.questionsMax))
+      questions = (0..<min(Int(clamping: count), Self.questionsMax)).map {
+        $0 < questions.count ? questions[$0] : QuestionID(high: 0, low: 0)
+      }
+      for index in questions.indices { try visitor.visit(&questions[index]) }
+      self = .expire(questions)
+    case .report(var exporter, var height, var milliseconds):
+      try visitor.visit(&exporter, "name", TextRule(bytes: Self.nameBytes))
+      try visitor.visit(&height, "height", 0...1 << 62)
+      try visitor.visit(&milliseconds, "time", 0...CalendarTime.millisecondsMax)
+      self = .report(exporter: exporter, height: height, milliseconds: milliseconds)
+    case .unregister(var exporter):
+      try visitor.visit(&exporter, "name", TextRule(bytes: Self.nameBytes))
+      self = .unregister(exporter: exporter)
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package import ProgramKit
+internal import Platform
+internal import Configuration
+internal import AgentService
+internal import Postgres
+internal import JetStream
+internal import Records
+internal import JSONText
+internal import Glibc
+
+/// The `export` command.
+package enum ExportCommand {
+  /// Its description and entry point.
+  package static let verb = Subcommand(
+    "export", group: .backup, summary: "Copy final rows to PostgreSQL, NATS or a program",
+    details: """
+      Copies the swarm's history, then follows it. The sink holds the cursor, so the
+      exporter can be killed and started again at any time; run two for failover. With
+      --name, which needs the operator token or the swarm's admin token, retention waits
+      for it and nodes warn when it lags. Exits with 1 rather than skip rows.
+      """,
+    options: [
+      .value("postgres", "CONNINFO", "a libpq connection string or URI"),
+      .value("schema", "NAME", "its schema (default: swarmoracle_SWARM)"),
+      .value("nats", "URL,...", "NATS servers with JetStream"),
+      .value("stream", "NAME", "their stream (default: swarmoracle_SWARM)"),
+      .value("creds", "FILE", "a NATS credentials file"),
+      .value("exec", "COMMAND", "a shell command that reads each page as JSON lines"),
+      .value("cursor-file", "FILE", "the file that holds the cursor of --exec"),
+      .value("tables", "NAME,...", "the tables to export (default: all)"),
+      .flag("no-text", "leave out all text that users wrote"),
+      .value("after", "CURSOR", "ignore the sink's cursor; also 0 or oldest"),
+      .flag("once", "exit at the current head"),
+      .value("name", "NAME", "register under this name"),
+      .value("unregister", "NAME", "remove a registered name and exit"),
+      .value("metrics", "HOST:PORT", "serve Prometheus metrics"),
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile,
+    ],
+    examples: [
+      Subcommand.Example("export --postgres dbname=history", "follow the local cluster"),
+      Subcommand.Example("export --exec cat --cursor-file cursor --once", "print new rows"),
+    ]
+  ) { arguments, console in
+    if let name = arguments.value("unregister") { return try unregister(name, arguments, console) }
+    let (open, selection) = try (sink(arguments, console), selection(arguments))
+    if let text = arguments.value("after"), text != "0", text != "oldest", ChangeCursor(text) == nil
+    {
+      throw UsageError("--after is '\(text)': expected a cursor, 0 or oldest")
+    }
+    let (credentials, status) = (try APIOptions.credentials(arguments), Monitor(ExportStatus()))
+    if let text = arguments.value("metrics") {
+      guard let address = NetworkAddress(text) else {
+        throw UsageError("--metrics is '\(text)': expected an address such as 127.0.0.1:9187")
+      }
+      try ExportStatus.serve(status, at: address)
+    }
+    // libnats writes to sockets that the server may have closed.
+    signal(SIGPIPE, SIG_IGN)
+    let addresses = try APIOptions.endpoints(arguments)
+    let heartbeat = ExportHeartbeat(
+      connect: { addresses.map { credentials.client(lookingAt: $0, milliseconds: 10_000) } },
+      name: arguments.value("name"), status: status, console: console)
+    var exporter = Exporter(
+      source: FeedSource(heartbeat.connect(), selection: selection), open: open,
+      heartbeat: heartbeat,
+      start: arguments.value("after"), isOnce: arguments.has("once"), status: status,
+      console: console)
+    try exporter.run()
+    return ExitStatus.success
+  }
+
+  private static func unregister(_ name: String, _ arguments: ArgumentList, _ console: Console)
+    throws -> Int32
+  {
+    let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
+    guard
+      try client.get("/v1/ledger/retention")["exporters"]?.array?.contains(where: {
+        $0["name"]?.string == name
+      }) == true
+    else { throw WorkFailure("no exporter is registered as '\(name)'") }
+    _ = try client.send("DELETE", "/v1/ledger/exporters/\(APIClient.escaped(name))")
+    console.line("unregistered \(name)")
+    return ExitStatus.success
+  }
+
+  /// Names every table, so that a newer node sends none that this release would drop.
+  private static func selection(_ arguments: ArgumentList) throws -> String {
+    let all = FeedTable.all.map(\.name)
+    let wanted = arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
+    guard !wanted.isEmpty, wanted.allSatisfy(all.contains) else {
+      throw UsageError("--tables takes some of \(all.joined(separator: ","))")
+    }
+    return "tables=" + all.filter(wanted.contains).joined(separator: ",")
+      + (arguments.has("no-text") ? "&noText=true" : "")
+  }
+
+  private static func sink(_ arguments: ArgumentList, _ console: Console) throws -> () throws ->
+    any Sink
+  {
+    let kinds = ["postgres", "nats", "exec"].filter {
+      arguments.value($0)?.allSatisfy(\.isWhitespace) == false
+    }
+    guard kinds.count == 1, let target = arguments.value(kinds[0]) else {
+      throw UsageError("give exactly one of --postgres, --nats and --exec")
+    }
+    for (option, kind) in [
+      ("schema", "postgres"), ("stream", "nats"), ("creds", "nats"), ("cursor-file", "exec"),
+    ] where arguments.value(option) != nil && kind != kinds[0] {
+      throw UsageError("--\(option) requires --\(kind)")
+    }
+    let swarm = arguments.swarm ?? "main"
+    let name =
+      arguments.value("schema") ?? arguments.value("stream") ?? "swarmoracle_"
+      + swarm.replacing("-", with: "_")
+    guard (1...63).contains(name.count),
+      name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0)) })
+    else {
+      throw UsageError(
+        "'\(name)' is no name for a schema or stream: use up to 63 of A-Z a-z 0-9 _ -")
+    }
+    if kinds == ["postgres"] {
+      // Not quoted: it may hold a password.
+      guard PostgresConnection.isValid(target) else {
+        throw UsageError("--postgres takes a string such as 'host=db dbname=history', or a URI")
+      }
+      return { try PostgresSink(target, schema: name) }
+    }
+    if kinds == ["nats"] {
+      if let file = arguments.value("creds") { _ = try Files.read(file) }
+      return {
+        try JetStreamSink(
+          JetStreamConnection(
+            urls: target, stream: name, credentialsFile: arguments.value("creds")), swarm: swarm)
+      }
+    }
+    let file = try arguments.required("cursor-file")
+    _ = try ProgramSink(target, cursorFile: file, console).checkpoint
+    return { try ProgramSink(target, cursorFile: file, console) }
+  }
+}

@@ -1,0 +1,68 @@
+internal import ProgramKit
+internal import Platform
+internal import JSONText
+
+/// An exporter's reports to the swarm. They have a thread of their own, so that retention keeps
+/// waiting, and the lag stays current, while the sink is slow or down.
+struct ExportHeartbeat: Sendable {
+  let connect: @Sendable () -> [APIClient]
+  /// The registered name, if any.
+  let name: String?
+  let status: Monitor<ExportStatus>
+  let console: Console
+
+  /// Reports once. Throws only what a retry cannot fix.
+  func report() throws {
+    var nodes = connect()
+    try withAnyNode(of: &nodes) { node in
+      _ = try node.get("/v1/ledger/retention")
+      try report(to: node)
+    }
+  }
+
+  /// Goes on for as long as the process runs.
+  func start() {
+    _ = Computation<Void> {
+      var (nodes, last) = (connect(), SystemClock.nanoseconds)
+      while true {
+        SystemClock.pause(milliseconds: 1_000)
+        do {
+          try withAnyNode(of: &nodes) { node in
+            let head = try node.get("/v1/ledger/head")["finalized"]?["height"]?.integer ?? 0
+            status.update { $0.head = max($0.head, UInt64(clamping: head)) }
+            let period = try node.get("/v1/ledger/retention")["seconds"]?.integer ?? 0
+            let seconds = period > 0 ? min(period / 8, 60) : 60
+            guard (SystemClock.nanoseconds - last) / 1_000_000_000 >= seconds else { return }
+            try report(to: node)
+            last = SystemClock.nanoseconds
+          }
+        } catch {
+          complain(error)
+          SystemClock.pause(milliseconds: 10_000)
+        }
+      }
+    }
+  }
+
+  private func report(to node: APIClient) throws {
+    guard let name else { return }
+    _ = try node.send(
+      "PUT", "/v1/ledger/exporters/\(APIClient.escaped(name))?consistency=quorum",
+      status.value.cursor.map { ["cursor": .string($0)] } ?? .object([]))
+  }
+
+  /// A node that fails, such as a read-only one, moves to the end.
+  private func withAnyNode(of nodes: inout [APIClient], _ body: (APIClient) throws -> Void) throws {
+    var errors: [any Error] = []
+    for node in nodes {
+      do { return try body(node) } catch { errors.append(error) }
+      nodes.append(nodes.removeFirst())
+    }
+    if let error = errors.first(where: Exporter.isPermanent) { throw error }
+    complain(errors[0])
+  }
+
+  private func complain(_ error: any Error) {
+    if name != nil { console.error("cannot report progress: \(error)") }
+  }
+}

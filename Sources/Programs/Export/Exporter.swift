@@ -1,0 +1,112 @@
+internal import JSONText
+internal import ProgramKit
+internal import Records
+internal import Platform
+internal import Configuration
+
+/// The process that copies a swarm's change feed into a sink (docs/export.md).
+///
+/// It has no state of its own: after any failure it opens the sink again and resumes from the
+/// checkpoint there, so it can be killed at any moment. One page is in memory at a time.
+struct Exporter {
+  /// Failures in a row after which `--once` gives up.
+  private static let attemptsMax = 6
+
+  var source: FeedSource
+  let open: () throws -> any Sink
+  let heartbeat: ExportHeartbeat
+  /// A cursor that overrides the sink's, until the first page is written.
+  var start: String?
+  let isOnce: Bool
+  let status: Monitor<ExportStatus>
+  let console: Console
+  var failures = 0
+  var hasCaughtUp = false
+
+  /// Whether retrying cannot help.
+  static func isPermanent(_ error: any Error) -> Bool {
+    error is WorkFailure || error is OutputError || error is ConfigurationError
+      || (error as? APIRefusal).map { [400, 401, 403, 404, 409, 410, 422].contains($0.status) }
+        == true
+  }
+
+  /// Returns only with `isOnce`.
+  mutating func run() throws {
+    try heartbeat.report()
+    heartbeat.start()
+    var isStandby = false
+    while true {
+      do {
+        try copy()
+        return try heartbeat.report()
+      } catch is Fenced {
+        if !exchange(&isStandby, with: true) { console.error("\(Fenced()); standing by") }
+        failures = 0
+        SystemClock.pause(milliseconds: isOnce ? 200 : 3_000)
+      } catch {
+        failures += 1
+        status.update { $0.failures += 1 }
+        // One node may refuse what another serves, which the next attempt finds out.
+        if Self.isPermanent(error) && failures > 1 || isOnce && failures == Self.attemptsMax {
+          throw error
+        }
+        if !Self.isPermanent(error) { console.error("\(error); retrying") }
+        SystemClock.pause(milliseconds: min(125 << min(failures, 8), 30_000))
+      }
+    }
+  }
+
+  private mutating func copy() throws {
+    var sink = try open()
+    var cursor = try resume(sink)
+    let (began, before) = (SystemClock.nanoseconds, status.value.rows)
+    let target = try source.choose(for: cursor)
+    var due = (members: began, progress: began + 2_000_000_000)
+    status.update { ($0.head, $0.cursor) = (target, cursor) }
+    while true {
+      let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
+      if page.next.description != cursor || start != nil {
+        try sink.write(
+          ExportPage(
+            changes: page.changes,
+            next: Checkpoint(cursor: page.next.description, selection: source.selection)))
+      }
+      (cursor, start, failures) = (page.next.description, nil, 0)
+      status.update {
+        $0.rows += UInt64(page.changes.count)
+        ($0.head, $0.cursor) = (max($0.head, page.head), cursor)
+      }
+      let (now, isDone) = (SystemClock.nanoseconds, isOnce && page.next.height > target)
+      if now >= due.members {
+        try sink.write(members: source.node.get("/v1/members")["members"]?.array ?? [])
+        due.members = now + 60_000_000_000
+      }
+      if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= due.progress) {
+        let rows = status.value.rows
+        console.error(
+          "exported \(rows) rows"
+            + " (\((rows - before) * 1_000 / max((now - began) / 1_000_000, 1))/s), "
+            + "up to height \(max(page.next.height, 1) - 1) of \(page.head)")
+        due.progress = now + 2_000_000_000
+      }
+      if isDone { return }
+      // Every read makes the node commit its buffered rows.
+      if page.isLast { SystemClock.pause(milliseconds: 500) }
+    }
+  }
+
+  private func resume(_ sink: any Sink) throws -> String {
+    // `start` is the remedy for a checkpoint that cannot be read.
+    guard let checkpoint = start == nil ? try sink.checkpoint : try? sink.checkpoint else {
+      return start ?? "0"
+    }
+    guard checkpoint.selection.contains("noText") == source.selection.contains("noText") else {
+      throw WorkFailure("--no-text differs from the earlier runs: keep it, or use an empty sink")
+    }
+    guard start != nil || checkpoint.selection == source.selection else {
+      throw WorkFailure(
+        "the sink was filled with \(checkpoint.selection): keep them, or use --after oldest")
+    }
+    return start ?? checkpoint.cursor
+  }
+}

@@ -1,0 +1,75 @@
+internal import JSONText
+internal import ProgramKit
+internal import Records
+
+/// The change feed of a swarm, read from whichever node suits a cursor best.
+struct FeedSource {
+  /// A response.
+  struct Page {
+    let changes: [JSONValue]
+    let next: ChangeCursor
+    let head: UInt64
+    let floor: UInt64
+
+    var isLast: Bool { next.height > head }
+  }
+
+  let nodes: [APIClient]
+  /// The query that selects tables and columns.
+  let selection: String
+  private var chosen = (index: 0, floor: UInt64(0))
+
+  init(_ nodes: [APIClient], selection: String) {
+    (self.nodes, self.selection) = (nodes, selection)
+  }
+
+  /// The node in use.
+  var node: APIClient { nodes[chosen.index] }
+
+  /// Chooses a node that has news, then one that repeats the fewest rows, then the most advanced.
+  /// Returns the highest head.
+  @discardableResult mutating func choose(for text: String) throws -> UInt64 {
+    let cursor = ChangeCursor(text)
+    let results = nodes.map { node in
+      Result { try read(node, after: text, "limit=1", timeoutMilliseconds: 5_000) }
+    }
+    // A node that fails matters only if all do.
+    let pages = results.enumerated().compactMap { index, result in
+      (try? result.get()).map { (index: index, page: $0) }
+    }
+    func rank(_ page: Page) -> (Int, UInt64, UInt64) {
+      let repeats = page.floor >= cursor?.height ?? 0 && page.floor != cursor?.floor
+      return (page.head < cursor?.height ?? 0 ? 1 : 0, repeats ? page.floor : 0, .max - page.head)
+    }
+    let errors = results.compactMap { if case .failure(let error) = $0 { error } else { nil } }
+    guard let best = pages.min(by: { rank($0.page) < rank($1.page) }) else {
+      throw errors.first(where: Exporter.isPermanent) ?? errors[0]
+    }
+    chosen = (best.index, best.page.floor)
+    return pages.map(\.page.head).max() ?? 0
+  }
+
+  /// Reads the next page.
+  mutating func page(after cursor: String, waitSeconds: Int) throws -> Page {
+    let page = try read(node, after: cursor, "limit=4000&waitSeconds=\(waitSeconds)")
+    // The node may be cut off from the others, or have been replaced.
+    guard nodes.count > 1, page.next.description == cursor || page.floor != chosen.floor else {
+      return page
+    }
+    try choose(for: cursor)
+    return try read(node, after: cursor, "limit=4000")
+  }
+
+  private func read(
+    _ node: APIClient, after cursor: String, _ query: String, timeoutMilliseconds: Int = 20_000
+  ) throws -> Page {
+    let path = "/v1/ledger/changes?after=\(APIClient.escaped(cursor))&\(selection)&\(query)"
+    let body = try node.send("GET", path, persistence: .look(milliseconds: timeoutMilliseconds))
+    guard let changes = body["changes"]?.array,
+      let next = body["next"]?.string.flatMap({ ChangeCursor($0) }),
+      let head = body["head"]?.integer, let floor = body["floor"]?.integer
+    else { throw WorkFailure("the change feed", lacks: "changes, next, head or floor") }
+    return Page(
+      changes: changes, next: next, head: UInt64(clamping: head), floor: UInt64(clamping: floor))
+  }
+}

@@ -1,0 +1,125 @@
+internal import AgentService
+internal import Records
+
+/// The SQL of an export's schema. Every name in it is a constant or has been validated.
+enum PostgresSchema {
+  static let version = 1
+
+  static let creation =
+    FeedTable.all.map(\.creation).joined() + """
+      CREATE INDEX ON answers (question);
+      CREATE INDEX ON outcomes (\(minute("decided_at")));
+      CREATE TABLE nodes (node text PRIMARY KEY, name text NOT NULL, region text NOT NULL);
+      CREATE TABLE activity_1min (
+        minute timestamptz, node text, answers bigint NOT NULL, confidence_sum numeric NOT NULL,
+        PRIMARY KEY (minute, node));
+      CREATE TABLE export_cursor (
+        version integer PRIMARY KEY, cursor text NOT NULL, selection text NOT NULL,
+        updated_at timestamptz NOT NULL);
+      INSERT INTO export_cursor VALUES (\(version), '', '', now());
+      CREATE VIEW field_1min AS
+        SELECT minute, region, answers, mean_confidence, (
+          SELECT count(DISTINCT agent) FROM answers WHERE node = ANY (nodes)
+            AND created_at >= minute AND created_at < minute + interval '1 minute'
+        ) AS active_agents
+        FROM (
+          SELECT minute, coalesce(region, '') AS region, sum(answers) AS answers,
+            sum(confidence_sum) / sum(answers) AS mean_confidence, array_agg(node) AS nodes
+          FROM activity_1min LEFT JOIN nodes USING (node) GROUP BY 1, 2) AS totals;
+      CREATE VIEW coherence_1min AS
+        SELECT \(minute("decided_at")) AS minute, count(*) AS questions,
+          avg(margin) AS mean_margin, max(margin) AS peak_margin
+        FROM outcomes WHERE decided_at IS NOT NULL GROUP BY 1;
+      CREATE VIEW agent_accuracy_daily AS
+        SELECT date_bin('1 day', truths.created_at, 'epoch') AS day, agent,
+          count(*) AS resolved_answers,
+          count(*) FILTER (WHERE answers.answer_key = truths.answer_key) AS exact_matches
+        FROM truths JOIN answers USING (question) WHERE agent <> resolver GROUP BY 1, 2;
+      """
+
+  /// Creates the partition of a month in UTC.
+  static func partition(year: Int, month: Int) -> String {
+    """
+    CREATE TABLE IF NOT EXISTS answers_\(year)_\(month < 10 ? "0" : "")\(month) PARTITION OF answers
+    FOR VALUES FROM ('\(year)-\(month)-01 00:00Z')
+    TO ('\(year + month / 12)-\(month % 12 + 1)-01 00:00Z')
+    """
+  }
+
+  /// The last counted minute of the month `$1`, if the operator has removed its partition.
+  static let removedUntil = """
+    SELECT to_char(max(minute) AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI') FROM activity_1min
+    WHERE minute >= ($1 || '-01')::timestamp AT TIME ZONE 'UTC'
+      AND minute < (($1 || '-01')::timestamp + interval '1 month') AT TIME ZONE 'UTC'
+      AND NOT EXISTS (
+        SELECT FROM pg_inherits WHERE inhrelid = to_regclass('answers_' || replace($1, '-', '_')))
+    """
+
+  fileprivate static func minute(_ column: String) -> String {
+    "date_bin('1 minute', \(column), 'epoch')"
+  }
+}
+
+extension FeedTable {
+  /// Whether it is insert-only and partitioned by month.
+  var isPartitioned: Bool { name == "answers" }
+  /// Whether the height of a change is a further column.
+  var addsHeight: Bool { columns[0].name != "height" }
+  /// The temporary table that a page is copied into.
+  var staging: String { "pg_temp.new_\(name)" }
+
+  /// Moves the staged rows into the table. A row that comes again changes nothing.
+  var merge: String {
+    let names = (columns.map(\.name) + (addsHeight ? ["height"] : [])).joined(separator: ", ")
+    guard !isPartitioned else {
+      return """
+        WITH added AS (
+          INSERT INTO \(name) (\(names)) TABLE \(staging) ON CONFLICT DO NOTHING
+          RETURNING created_at, node, confidence)
+        INSERT INTO activity_1min AS old
+        SELECT \(PostgresSchema.minute("created_at")), coalesce(node, ''), count(*), sum(confidence)
+        FROM added GROUP BY 1, 2 ON CONFLICT (minute, node) DO UPDATE
+        SET answers = old.answers + excluded.answers,
+          confidence_sum = old.confidence_sum + excluded.confidence_sum
+        """
+    }
+    let list = { prefix in
+      columns.dropFirst(source.keyColumnCount).map { prefix + $0.name }.joined(separator: ", ")
+    }
+    return """
+      INSERT INTO \(name) AS old (\(names)) TABLE \(staging) ON CONFLICT (\(key)) DO UPDATE
+      SET (\(list("")), height) = (\(list("excluded.")), excluded.height)
+      WHERE old.height <= excluded.height
+        AND (\(list("old."))) IS DISTINCT FROM (\(list("excluded.")))
+      """
+  }
+
+  private var key: String {
+    ((isPartitioned ? ["created_at"] : []) + columns.prefix(source.keyColumnCount).map(\.name))
+      .joined(separator: ", ")
+  }
+
+  /// The columns with their types.
+  var definitions: String {
+    (columns.map { "\($0.name) \($0.kind.sql)" } + (addsHeight ? ["height bigint NOT NULL"] : []))
+      .joined(separator: ", ")
+  }
+
+  fileprivate var creation: String {
+    "CREATE TABLE \(name) (\(definitions), PRIMARY KEY (\(key)))"
+      + (isPartitioned ? " PARTITION BY RANGE (created_at);" : ";")
+  }
+}
+
+extension FeedTable.Kind {
+  fileprivate var sql: String {
+    switch self {
+    case .id: "uuid"
+    case .word, .text: "text"
+    case .words, .texts: "jsonb"
+    case .integer: "bigint"
+    case .decimal: "numeric"
+    case .time: "timestamptz"
+    }
+  }
+}

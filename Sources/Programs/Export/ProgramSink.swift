@@ -1,0 +1,57 @@
+internal import Platform
+internal import JSONText
+internal import ProgramKit
+internal import Records
+internal import Configuration
+
+/// A shell command that gets each page as JSON lines. The checkpoint is a file, which advances
+/// after the command has succeeded, so delivery is at least once.
+struct ProgramSink: Sink {
+  private struct Failure: Error, CustomStringConvertible { let description: String }
+
+  private let command: String
+  private let path: String
+  private let console: Console
+  private var stored: [UInt8]?
+
+  init(_ command: String, cursorFile path: String, _ console: Console) throws {
+    (self.command, self.path, self.console) = (command, path, console)
+    guard Files.isDirectory(Files.parent(of: try Files.absolute(path))) else {
+      throw ConfigurationError(source: path, reason: "no such directory")
+    }
+    try Files.checkWritable(Files.parent(of: path))
+    stored = Files.exists(path) ? try Files.read(path) : nil
+  }
+
+  var checkpoint: Checkpoint? {
+    get throws {
+      guard let stored, !stored.isEmpty else { return nil }
+      let words = String(decoding: stored, as: UTF8.self).trimmingPrefix("\u{feff}").split(
+        whereSeparator: \.isWhitespace
+      ).map(String.init)
+      guard words.count == 2, ChangeCursor(words[0]) != nil else {
+        throw WorkFailure("\(path) is not a cursor file")
+      }
+      return Checkpoint(cursor: words[0], selection: words[1])
+    }
+  }
+
+  mutating func write(_ page: ExportPage) throws {
+    guard Files.contents(of: path) == stored else { throw Fenced() }
+    if !page.changes.isEmpty {
+      var limits = ProgramLimits()
+      (limits.timeoutMilliseconds, limits.outputBytesMax) = (300_000, 64 << 20)
+      do throws(ProgramFault) {
+        console.write(
+          bytes: try ProgramPool.run(
+            ["/bin/sh", "-c", command], limits, on: page.changes.flatMap { $0.compact + [0x0a] }))
+      } catch {
+        throw Failure(description: "the command \(error)")
+      }
+      try console.checkWritten()
+    }
+    let bytes = Array("\(page.next.cursor) \(page.next.selection)\n".utf8)
+    try Files.replace(path, with: bytes)
+    stored = bytes
+  }
+}

@@ -1,0 +1,33 @@
+internal import JSONText
+
+/// The position of a sink in the change feed.
+struct Checkpoint: Equatable {
+  let cursor: String
+  /// The query that selects its tables and columns. The cursor says nothing about any others.
+  let selection: String
+}
+
+/// A page of the change feed.
+struct ExportPage {
+  let changes: [JSONValue]
+  let next: Checkpoint
+}
+
+/// An open destination of the change feed. After any error it is discarded and opened again.
+protocol Sink {
+  /// The checkpoint that it had when it was opened; `nil` if it was empty.
+  var checkpoint: Checkpoint? { get throws }
+  /// Makes a page durable with its checkpoint. Fails if another exporter has written meanwhile.
+  mutating func write(_ page: ExportPage) throws
+  /// Records the cluster's members, if it has a place for them.
+  func write(members: [JSONValue]) throws
+}
+
+extension Sink {
+  func write(members: [JSONValue]) {}
+}
+
+/// The finding that another exporter writes to the same sink.
+struct Fenced: Error, CustomStringConvertible {
+  var description: String { "another exporter is writing to this sink" }
+}

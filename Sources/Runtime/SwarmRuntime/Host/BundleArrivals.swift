@@ -1,0 +1,139 @@
+package import ServiceKit
+package import AgentService
+internal import GossipCore
+internal import NodeCore
+internal import Configuration
+package import Records
+package import Primitives
+internal import Wire
+internal import CoreKit
+internal import QUICTransport
+internal import Crypto
+
+/// The senders and times of a swarm's latest bundles at this node, in memory only.
+struct BundleArrivals {
+  fileprivate struct Arrival {
+    /// The first word of the lane's ID.
+    let lane: UInt64
+    let number: UInt64
+    let milliseconds: UInt64
+    /// `nil` for a bundle of this node.
+    let sender: PeerIndex?
+  }
+
+  private static let countMax = 65_536
+  private static let ownMax: UInt64 = 1_024
+
+  fileprivate var ring: [Arrival] = []
+  private var count = 0
+  fileprivate var senders: [PeerIndex: NodeID] = [:]
+  /// The phases of the latest own bundles, by number.
+  fileprivate var own: [UInt64: (stored: Instant, durable: Instant?)] = [:]
+  /// The requests to peers that are under way, with their responses.
+  var inquiries: [RequestID: (hop: Hop?, node: NodeID, isDone: Bool)] = [:]
+
+  fileprivate mutating func record(
+    _ header: BundleHeader, from sender: PeerIndex?, at milliseconds: UInt64
+  ) {
+    let arrival = Arrival(
+      lane: header.lane.digest.words.0, number: header.number, milliseconds: milliseconds,
+      sender: sender)
+    if count < Self.countMax { ring.append(arrival) } else { ring[count % Self.countMax] = arrival }
+    count += 1
+    if sender == nil, header.number > Self.ownMax { own[header.number - Self.ownMax] = nil }
+  }
+
+  /// Takes a frame of a response; false if it is to another request.
+  mutating func receive(_ frame: [UInt8], _ id: RequestID) -> Bool {
+    guard let node = inquiries[id]?.node else { return false }
+    var cursor = WireCursor()
+    // A node without a record responds with one byte.
+    if let time = try? cursor.readUInt64(frame.span.bytes), time <= CalendarTime.millisecondsMax {
+      inquiries[id]?.hop = Hop(
+        node: node, from: Digest(frame.dropFirst(8)).map { NodeID(key: $0) }, milliseconds: time)
+    }
+    return true
+  }
+}
+
+extension SwarmHost {
+  func recordArrival(of bundles: [Verified<SignedBundle>], from peer: PeerIndex) {
+    guard
+      let sender = arrivals.senders[peer]
+        ?? links.connectedPeers.first(where: { $0.index == peer })?.node
+    else { return }
+    arrivals.senders[peer] = sender
+    for header in bundles.lazy.map(\.value.header)
+    where header.number > durableHeads[header.lane]?.number ?? 0 {
+      arrivals.record(header, from: peer, at: wallMilliseconds)
+    }
+  }
+
+  /// Records when own bundles go to storage, or have become durable.
+  func recordOwn(_ bundles: [SignedBundle], isDurable: Bool) {
+    let lane = ask { $0.gossip.ownLane }
+    for header in bundles.lazy.map(\.header) where header.lane == lane {
+      if isDurable {
+        arrivals.own[header.number]?.durable = now
+      } else {
+        arrivals.own[header.number] = (now, nil)
+        arrivals.record(header, from: nil, at: wallMilliseconds)
+      }
+    }
+  }
+
+  package func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)? {
+    arrivals.own[number].flatMap { times in times.durable.map { (times.stored, $0) } }
+  }
+
+  package func hops(
+    of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void
+  ) {
+    // Replication needs the streams to peers, too.
+    guard arrivals.inquiries.count <= 16 * links.connectedPeers.count else {
+      return refuse { completion($1) }
+    }
+    var writer = WireWriter()
+    writer.write(RequestKind.arrival.rawValue)
+    writer.write(bundle.lane.digest)
+    writer.write(bundle.number)
+    var asked: [RequestID] = []
+    for peer in links.connectedPeers {
+      guard let id = links.request(writer.bytes, of: peer.index) else { continue }
+      arrivals.inquiries[id] = (nil, peer.node, false)
+      asked.append(id)
+    }
+    wait(for: .reading, until: now + .seconds(1)) { [weak self] in
+      asked.allSatisfy { self?.arrivals.inquiries[$0]?.isDone != false } ? () : nil
+    } completion: { [weak self] _ in
+      guard let self else { return completion(.success([])) }
+      for id in asked where arrivals.inquiries[id]?.isDone == false { links.cancel(id) }
+      completion(
+        .success(
+          ([hop(of: bundle)] + asked.map { self.arrivals.inquiries.removeValue(forKey: $0)?.hop })
+            .compactMap(\.self)))
+    }
+  }
+
+  func serveArrival(_ body: [UInt8], _ id: RequestID) throws(WireError) {
+    var (cursor, writer) = (WireCursor(), WireWriter())
+    let bundle = try LanePosition(
+      lane: LaneID(digest: cursor.readDigest(body.span.bytes)),
+      number: cursor.readUInt64(body.span.bytes))
+    guard let hop = hop(of: bundle) else { return links.answer(id, [0]) }
+    writer.write(hop.milliseconds)
+    links.answer(id, writer.bytes + (hop.from?.key.bytes ?? []))
+  }
+
+  private func hop(of bundle: LanePosition) -> Hop? {
+    let lane = bundle.lane.digest.words.0
+    let first = arrivals.ring.lazy.filter { $0.number == bundle.number && $0.lane == lane }.min {
+      $0.milliseconds < $1.milliseconds
+    }
+    return first.map {
+      Hop(
+        node: configuration.node, from: $0.sender.flatMap { arrivals.senders[$0] },
+        milliseconds: $0.milliseconds)
+    }
+  }
+}
