@@ -266,6 +266,16 @@ class Export(ExportCase):
         self.tool("export --unregister history")
         self.until(lambda: "exporter-behind" not in HTTP.get(f"{self.apis[0]}/ready").text)
 
+    def test_a_late_retry_does_not_register_an_exporter_again(self):
+        token = (self.home / "swarm/operator.token").read_text().strip()
+        headers = {"Authorization": f"Bearer {token}", "Idempotency-Key": "once"}
+        url = f"{self.apis[0]}/v1/ledger/exporters/history"
+        self.assertFalse(HTTP.put(url, json={}, headers=headers).raise_for_status().json()["replayed"])
+        self.assertEqual([exporter["name"] for exporter in self.retention()["exporters"]], ["history"])
+        HTTP.delete(url, headers=headers).raise_for_status()
+        self.assertTrue(HTTP.put(url, json={}, headers=headers).raise_for_status().json()["replayed"])
+        self.assertEqual(self.retention()["exporters"], [])
+
     def test_a_write_has_a_path_timings_and_a_trace(self):
         response = self.post("", {"text": "Which way did it go?"})
         self.assertEqual(re.findall(r"(\w+);dur=", response.headers["Server-Timing"]), "queue sync final total".split())

@@ -12,9 +12,11 @@ package typealias KeyedRequestID = Identifier<KeyedRequestKind>
 package struct RequestRecord: OperationBody {
   /// The first protocol version that records requests.
   package static let rules: UInt16 = 7
+  /// The sender of requests with an operator or admin token, which belong to no agent.
+  package static let noAgent = AgentID(high: 0, low: 0)
 
   /// The agent that sent the request.
-  package var agent = AgentID(high: 0, low: 0)
+  package var agent = RequestRecord.noAgent
   /// The request.
   package var request = KeyedRequestID(high: 0, low: 0)
   /// A digest of its body, which tells a retry from another request with the same key.
@@ -42,7 +44,9 @@ package struct RequestRecord: OperationBody {
 
   var header: OperationHeader {
     // A record counts only where it is all that its request writes.
-    OperationHeader(tag: 49, rules: Self.rules, author: agent, isRateLimited: operationCount == 0)
+    OperationHeader(
+      tag: 49, rules: Self.rules, author: agent == Self.noAgent ? nil : agent,
+      isRateLimited: operationCount == 0)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -242,7 +242,8 @@ extension LedgerHandler {
       try write(
         .report(
           exporter: name, height: height,
-          milliseconds: blocks.first?.block.header.timestamp ?? backend.wallMilliseconds), of: name)
+          milliseconds: blocks.first?.block.header.timestamp ?? backend.wallMilliseconds),
+        of: name, action: "putExporter")
     }
   }
 
@@ -250,19 +251,24 @@ extension LedgerHandler {
     MergedResponse<ChangedExporter, WriteReceipt>
   > {
     let name = try exporterName()
-    return try write(.unregister(exporter: name), of: name)
+    return try write(.unregister(exporter: name), of: name, action: "deleteExporter")
   }
 
-  private func write(_ operation: RetentionOperation, of name: String) throws(APIProblem)
-    -> Deferred<MergedResponse<ChangedExporter, WriteReceipt>>
+  private func write(_ operation: RetentionOperation, of name: String, action: String)
+    throws(APIProblem) -> Deferred<MergedResponse<ChangedExporter, WriteReceipt>>
   {
     var call = self
     // Only the ledger knows exporters, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
-    return try call.write([.retention(operation)], to: []) { call throws(APIProblem) in
-      try call.write(operation, of: name)
-    } done: {
-      .now(MergedResponse(ChangedExporter(name: name), $0))
+    let changed = ChangedExporter(name: name)
+    return try call.once(action, about: Array(name.utf8)) { call throws(APIProblem) in
+      try call.write([.retention(operation)], to: []) { call throws(APIProblem) in
+        try call.write(operation, of: name, action: action)
+      } done: {
+        .now(MergedResponse(changed, $0))
+      }
+    } replay: {
+      .now(MergedResponse(changed, $0.receipt))
     }
   }
 }

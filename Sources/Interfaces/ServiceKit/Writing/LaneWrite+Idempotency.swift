@@ -25,6 +25,8 @@ package struct FirstResult {
 /// record of the request follows its operations in the same bundle, so every node that has the
 /// write can answer a retry.
 extension LaneWrite {
+  private var sender: AgentID { context.credentials.agent?.agent ?? RequestRecord.noAgent }
+
   /// Runs `first`, unless a request with the same key, `action` and `subject` has written before:
   /// then `replay` answers from its record.
   ///
@@ -38,8 +40,7 @@ extension LaneWrite {
     guard let key = context.options.idempotencyKey, context.keyed == nil,
       backend.rules >= RequestRecord.rules
     else { return try first(context) }
-    let scope =
-      context.agent.agent.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
+    let scope = sender.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
     let request = KeyedRequest(
       id: RequestContext.identifier(for: key, scope: scope, kind: 11),
@@ -75,7 +76,7 @@ extension LaneWrite {
     }
     return .request(
       RequestRecord(
-        agent: context.agent.agent, request: keyed.id, fingerprint: keyed.fingerprint,
+        agent: sender, request: keyed.id, fingerprint: keyed.fingerprint,
         operationCount: UInt32(operations.count), result: result.joined(separator: " "),
         question: keyed.question))
   }
