@@ -19,7 +19,6 @@ from pathlib import Path
 import httpx2
 from local_cluster import HTTP
 from sinks import ExportCase, JetStream, Postgres, free_port
-
 from swarmoracle import SwarmOracle
 
 # The number of key columns of each table.

@@ -17,7 +17,6 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from sinks import ExportCase, JetStream, Postgres
-
 from swarmoracle import SwarmOracle
 
 

@@ -8,30 +8,33 @@ package struct TrialSwarm: Sendable {
   package let name: String
   /// The agent's token.
   package let token: String
+  private let adminToken = AgentRegistration.freshToken()
   private let nodes: [String]
 
   /// Creates it through the operator's client; `nodes` are those that its clients use.
   package init(_ name: String, _ fields: JSONValue = [:], by manager: APIClient, at nodes: [String])
     throws
   {
-    let (admin, agent) = (
-      AgentRegistration.freshToken(), AgentRegistration("trial", "Loads a swarm")
-    )
+    let agent = AgentRegistration("trial", "Loads a swarm")
     (self.name, self.nodes, token) = (name, nodes, agent.token)
     let identity: JSONValue = [
-      "name": .string(name), "adminToken": .string(admin), "maxAgents": .number(0),
+      "name": .string(name), "adminToken": .string(adminToken), "maxAgents": .number(0),
     ]
     _ = try manager.send(
       "POST", "/v1/swarms", .object([identity, fields].flatMap { $0.object ?? [] }),
       key: APIClient.freshKey(), persistence: .patient)
-    _ = try APIClient(endpoints: endpoints, token: admin, persistence: .patient).register(
-      agent, level: "final")
+    _ = try admin().register(agent, level: "final")
   }
 
   /// The swarm's address at each node.
   package var endpoints: [String] { nodes.map { APIClient.address($0, swarm: name) } }
   /// The path by which it is managed.
   package var path: String { "/v1/swarms/\(name)" }
+
+  /// Makes a client with the swarm's admin token.
+  package func admin() -> APIClient {
+    APIClient(endpoints: endpoints, token: adminToken, persistence: .patient)
+  }
 
   /// Makes a client of the agent, which starts at one node and fails over to the others.
   package func client(at node: Int = 0) -> APIClient {

@@ -50,9 +50,8 @@ extension DrillOperator {
       "drill", ["hosts": .strings(hosts.map { self[$0].id }), "encrypted": .bool(isEncrypted)],
       by: client(of: hosts[0]),
       at: roster.members.map { self[$0].api })
-    _ = try client(of: hosts[0]).send(
-      "PUT", "\(swarm.path)/settings/retentionSeconds", ["value": .number(5)], persistence: .patient
-    )
+    _ = try swarm.admin().send(
+      "PUT", "/v1/settings/retentionSeconds", ["value": .number(5)], key: APIClient.freshKey())
     var writes = SwarmWrites(swarm)
     writes.hasRetention = true
     try writes.during { try body(swarm) }
