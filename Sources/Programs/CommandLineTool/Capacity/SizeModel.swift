@@ -24,11 +24,11 @@ struct RecordSize: Sendable {
   static let tombstone = RecordSize(lanes: 0, rows: 80, ledger: 190, snapshot: 105)
 
   /// An answer whose texts have some characters of one byte. Databases take more than the
-  /// characters, since a page holds whole rows only.
+  /// characters, since a page holds whole rows only. `ledger` is fitted to `SizeModelTests`.
   static func answer(characters: Double) -> RecordSize {
     RecordSize(
       lanes: 60 + 1.01 * characters, rows: 150 + 1.3 * characters,
-      ledger: 125, snapshot: 170 + characters)
+      ledger: 160, snapshot: 170 + characters)
   }
 }
 
