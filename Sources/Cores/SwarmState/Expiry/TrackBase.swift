@@ -86,7 +86,7 @@ struct TrackBase: LiveRow {
     guard !tables.expiry.base.contains(key) else { throw Self.repeatedKey }
     tables.expiry.base[key] = row
     tables.rowHash.replace(nil, with: digest)
-    // The rows of the statistics include it already, while scores are summed up anew.
+    // The rows of the statistics include it already, while scores are recomputed.
     tables.addScore(sums, of: key.agent)
   }
 }

@@ -2,7 +2,7 @@ internal import Primitives
 internal import JSONText
 internal import ProgramKit
 
-/// What one replica of a swarm needs once a cluster has been used for some days; bytes unless
+/// The resource requirements of one replica of a swarm after some days of use; bytes unless
 /// stated otherwise.
 struct SizeEstimate: Sendable {
   /// In `log.db`: what was said, as long as history is kept.
