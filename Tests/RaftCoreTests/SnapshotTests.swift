@@ -72,6 +72,19 @@ import Testing
     #expect(rig.raft.peers.first { $0.id == Name.id(2) }?.state == .replicate)
   }
 
+  @Test func `a member whose snapshot was superseded meanwhile is offered the next at once`() throws
+  {
+    var rig = try Self.compactedLeader()
+    for number in 21...40 { rig.step(.propose([UInt8(number)], ticket: 1)) }
+    rig.sync()
+    let wanted = rig.receive(.appendAccepted(index: 40, entryTerm: 1), from: 1)
+    let next = try #require(wanted.snapshotWanted).snapshot(of: [8])
+    rig.step(.snapshotTaken(next))
+    rig.sync()
+    let effects = rig.receive(.appendAccepted(index: 20, entryTerm: 1), from: 2)
+    #expect(effects.bodies(to: 2) == [.snapshotOffer(next.head)])
+  }
+
   @Test func `B16: a member that was to fetch and fell silent is probed again`() throws {
     var rig = try Self.compactedLeader()
     for _ in 0..<240 {

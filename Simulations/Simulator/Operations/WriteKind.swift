@@ -220,11 +220,8 @@ extension WriteKind {
 
   private static let lock = WriteKind(name: "lock", levels: [nil]) { write in
     let name = controlName("lock", write)
-    let expiry = write.world.now + .seconds(2)
     write.order(.grantLease(ttlMilliseconds: 2_000)) { outcome in
       guard case .leaseGranted(let lease, _) = outcome else { return write.fail("\(outcome)") }
-      // A grant may take longer than its TTL; a client then asks for another lease.
-      guard write.world.now < expiry else { return write.reject() }
       write.order(.acquireLock(name: name, lease: lease, wait: false)) { _ in
         write.order(.revokeLease(lease)) { _ in
           write.acknowledge(.lock(name: name)) { $0 == .lock(nil) }

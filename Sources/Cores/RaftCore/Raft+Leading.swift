@@ -123,7 +123,12 @@ extension Raft {
     case .probe:
       if index >= before { progress[place].replicate() }
     case .snapshot:
-      if progress[place].match >= log.baseIndex { progress[place].replicate() }
+      if progress[place].match >= log.baseIndex {
+        progress[place].replicate()
+      } else if progress[place].match >= progress[place].snapshot?.head.index ?? .max {
+        // The log was compacted meanwhile, so the probe offers the newer snapshot.
+        progress[place].probe()
+      }
     case .replicate:
       break
     }
