@@ -78,6 +78,19 @@ struct CatalogTests {
     #expect(try ask(first, .recall("note 7", nil)) == ask(second, .recall("note 7", nil)))
   }
 
+  @Test func `one background round evaluates several spaces and keeps them apart`() throws {
+    let shelf = try Shelf()
+    var scribe = Scribe()
+    try scribe.remember(["green tea"], at: shelf)
+    try scribe.remember(["black tea"], by: Scribe.ben, at: shelf, from: 9_000)
+    let before = shelf.engine.evaluationCount
+    shelf.engine.beginRound()
+    #expect(try shelf.engine.workInBackground().isCurrent)
+    #expect(try shelf.engine.recall("tea", in: space).count == 1)
+    #expect(try shelf.engine.recall("tea", in: .own(of: Scribe.ben)) == [memory(9_000)])
+    #expect(shelf.engine.evaluationCount == before + 2)
+  }
+
   @Test func `after a restart only recall waits, in slices, and nothing is evaluated again`() throws
   {
     let shelf = try Shelf()

@@ -19,6 +19,8 @@ struct IndexingState {
 
   /// Units that a round spends on the facts, and on each space.
   private static let slice = 320
+  /// The entries that a round evaluates in the background, in all spaces together.
+  static let evaluationsPerRound = slice / Cost.evaluation.rawValue
 
   /// The last fact that is cataloged.
   var row: Int64 = 0
@@ -72,11 +74,8 @@ extension MemoryEngine {
     var isCurrent = false
     do {
       try catalogFacts()
-      indexing.lastStale =
-        try catalog.staleSpace(after: indexing.lastStale) ?? catalog.staleSpace(after: nil)
-      if let space = indexing.lastStale {
-        try evaluateAll(in: space)
-        if try catalog.staleSpace(after: nil) != nil { return (false, true) }
+      if try evaluateNextSpaces(), try catalog.staleSpace(after: nil) != nil {
+        return (false, true)
       }
       isCurrent = true
       try loadWanted()
@@ -176,27 +175,55 @@ extension MemoryEngine {
   /// Evaluates every stale entry of a space.
   func evaluateAll(in space: SpaceID) throws {
     try catalogFacts()
-    let (known, owner) = (try catalog.summary(of: space), directory.space(space)?.owner)
-    // The owner's deletions apply only once the space's description has arrived.
-    if known.count > 0, known.owner != owner, !directory.isForgotten(space) {
-      try catalog.change { (writer) throws(SQLiteError) in
-        try writer.markAll(in: space, owner: owner)
-      }
-    }
+    try followOwner(of: space)
     while try catalog.entries(.stale, in: space, limit: 1).first != nil {
       let limit = try indexing.allowance(.evaluation, for: space)
       let stale = try catalog.entries(.stale, in: space, limit: limit)
-      try evaluate(stale, in: space)
+      try evaluate(stale)
       try post(in: space)
-      indexing.evaluationCount += UInt64(stale.count)
       indexing.spend(stale.count, .evaluation, for: space)
     }
   }
 
-  private func evaluate(_ entries: [CatalogEntry], in space: SpaceID) throws {
-    let reader = directory.isForgotten(space) ? nil : try reader(of: space)
-    let summaries = try entries.map { try reader?.memory($0.memory) }
-    let outcomes = try summaries.map { try outcome(of: $0, reader) }
+  /// Evaluates stale entries of the next spaces in one transaction, since many agents leave one
+  /// each. Returns whether any space had some.
+  private func evaluateNextSpaces() throws -> Bool {
+    var (spaces, stale) = ([SpaceID](), [CatalogEntry]())
+    var next = try catalog.staleSpace(after: indexing.lastStale) ?? catalog.staleSpace(after: nil)
+    guard next != nil else { return false }
+    while let space = next, stale.count < IndexingState.evaluationsPerRound {
+      indexing.lastStale = space
+      // It throws only if requests have used up the space's slice; others may still have theirs.
+      if let allowance = try? indexing.allowance(.evaluation, for: space) {
+        try followOwner(of: space)
+        let limit = min(allowance, IndexingState.evaluationsPerRound - stale.count)
+        let found = try catalog.entries(.stale, in: space, limit: limit)
+        indexing.spend(found.count, .evaluation, for: space)
+        stale += found
+        spaces.append(space)
+      }
+      next = try catalog.staleSpace(after: space)
+    }
+    if !stale.isEmpty { try evaluate(stale) }
+    for space in spaces { try post(in: space) }
+    return true
+  }
+
+  /// The owner's deletions apply only once the space's description has arrived.
+  private func followOwner(of space: SpaceID) throws {
+    let (known, owner) = (try catalog.summary(of: space), directory.space(space)?.owner)
+    guard known.count > 0, known.owner != owner, !directory.isForgotten(space) else { return }
+    try catalog.change { (writer) throws(SQLiteError) in
+      try writer.markAll(in: space, owner: owner)
+    }
+  }
+
+  private func evaluate(_ entries: [CatalogEntry]) throws {
+    let readers = try entries.map {
+      directory.isForgotten($0.space) ? nil : try reader(of: $0.space)
+    }
+    let summaries = try zip(entries, readers).map { try $1?.memory($0.memory) }
+    let outcomes = try zip(summaries, readers).map(outcome)
     var ready: Set<Int64> = []
     try catalog.change { (writer) throws(SQLiteError) in
       ready = []
@@ -214,12 +241,15 @@ extension MemoryEngine {
         }
       }
       // A copy shares the fate and the uses of its original.
-      let copies = summaries.flatMap { $0?.original == nil ? $0?.copies ?? [] : [] }
-      guard !copies.isEmpty else { return }
-      try writer.mark(copies, in: space, owner: directory.space(space)?.owner)
+      for case let summary? in summaries where summary.original == nil && !summary.copies.isEmpty {
+        let space = summary.card.space
+        try writer.mark(summary.copies, in: space, owner: directory.space(space)?.owner)
+      }
     }
-    guard let index = indexing.indexes[space] else { return }
-    for (entry, outcome) in zip(entries, outcomes) where entry.id <= index.loadedThrough ?? .max {
+    indexing.evaluationCount += UInt64(entries.count)
+    for (entry, outcome) in zip(entries, outcomes) {
+      guard let index = indexing.indexes[entry.space], entry.id <= index.loadedThrough ?? .max
+      else { continue }
       if case .readable(let record, let labels, _) = outcome, ready.contains(entry.id) {
         index.insert(entry.memory, record, labels, vector: try vector(of: entry))
       } else {

@@ -25,7 +25,8 @@ final class MemoryWorker: Sendable {
   /// Requests that may wait for indexing.
   private static let waitingMax = 512
 
-  /// The longest rest behind a slice.
+  /// The longest rest behind a slice. A current catalog rests as long, so that its next
+  /// transaction serves many writes.
   private static let restNanosecondsMax: UInt64 = 100_000_000
 
   private let queue = Worker<Work>(jobsMax: queuedMax)
@@ -101,7 +102,9 @@ final class MemoryWorker: Sendable {
       let before = maintenance.statistics
       let events = maintenance.step(at: now)
       let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
-      restEnd = isUrgent ? 0 : end + min(2 * (end - begin), Self.restNanosecondsMax)
+      let idle = progress.hasMore ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
+      let rest = max(2 * (end - begin), idle)
+      restEnd = isUrgent ? 0 : end + min(rest, Self.restNanosecondsMax)
       due =
         isUrgent || progress.hasMore
         ? restEnd
