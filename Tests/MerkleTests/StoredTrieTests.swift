@@ -17,7 +17,13 @@ import Testing
     let table: Mutex<[TrieSection]>
     var sectionCount: Int { table.withLock { $0.count } }
 
-    func sections(at indexes: Range<Int>) -> [TrieSection] { table.withLock { Array($0[indexes]) } }
+    /// The sections and the leaves that were read.
+    let reads = Mutex((sections: 0, leaves: 0))
+
+    func sections(at indexes: Range<Int>) -> [TrieSection] {
+      reads.withLock { $0.sections += indexes.count }
+      return table.withLock { Array($0[indexes]) }
+    }
 
     init(_ sections: [TrieSection], _ leaves: [TriePart.Leaf], _ damage: Damage? = nil) {
       table = Mutex(sections)
@@ -26,6 +32,7 @@ import Testing
     }
 
     func leaves(at places: Range<Int>) throws(TrieFault) -> [TriePart.Leaf] {
+      reads.withLock { $0.leaves += places.count }
       var found = Array(leaves[places])
       switch damage {
       case nil: break
@@ -99,6 +106,24 @@ import Testing
       for edit in edits.prefix(5) { try compare(copy.plain, copy.stored, edit.key) }
       if random.next() % 10 == 0 { (plain, stored) = copy }
     }
+  }
+
+  @Test func `an edit reads one section, and repeated ones stop reading their page`() throws {
+    var random = Xoshiro256(seed: 1)
+    let keys = (0..<2_000).map { _ in Digest(words: random.next(), 0, 0, 0) }.sorted()
+    var plain = SparseMerkleTrie(keys.map { TriePart.Leaf(key: $0, value: $0) })
+    var stored = try StoredTrieTests.moved(plain)
+    let file = try #require(stored.file as? File)
+    for round in 0..<12 {
+      file.reads.withLock { $0 = (0, 0) }
+      let edits = [TrieEdit(key: keys[700], value: keys[round])]
+      #expect(try plain.apply(edits) == stored.apply(edits) && plain.root == stored.root)
+      let reads = file.reads.withLock { $0 }
+      #expect((reads.sections == 0) == (round >= 8))
+      // The eighth edit expands the page.
+      if round != 7 { #expect(reads.leaves <= TrieSection.leavesMax) }
+    }
+    #expect(try StoredTrieTests.moved(stored).root == plain.root)
   }
 
   /// Asks trees for what edits have left, and for what they have not.

@@ -11,8 +11,8 @@ package struct StorageOptions: Sendable {
   package var logCacheBytes = 8 * 1_048_576
   /// Page cache of the writer's connection to the rows, in bytes.
   package var stateCacheBytes = 64 * 1_048_576
-  /// Page cache of each reader's connection to one file, in bytes.
-  package var readerCacheBytes = 8 * 1_048_576
+  /// Page cache of each reader's connection to one file, in bytes. Every commit empties it.
+  package var readerCacheBytes = 2 * 1_048_576
   /// Pages in a write-ahead log from which on it is moved into its database.
   package var checkpointPages = 16_384
   /// The longest time for which so many rows wait in memory, in nanoseconds.

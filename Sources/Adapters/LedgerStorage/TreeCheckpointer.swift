@@ -22,7 +22,7 @@ package struct TreeCheckpointer {
     package var rowsMin = SparseMerkleTrie.memoryMax
     /// Changes after which the next one is written at the latest, unless that is less than a 64th
     /// of the rows: memory holds all of them, and a start applies them.
-    package var changesMax = 262_144
+    package var changesMax = 131_072
     /// Bytes of the disk that a file leaves to others.
     package var roomLeft = TreeFile.roomLeft
 
