@@ -21,7 +21,7 @@ struct RecordSize: Sendable {
   static let truth = RecordSize(lanes: 40, rows: 180, ledger: 730, snapshot: 400)
 
   /// The remains of a question that retention has removed.
-  static let tombstone = RecordSize(lanes: 0, rows: 80, ledger: 190, snapshot: 105)
+  static let tombstone = RecordSize(lanes: 0, rows: 80, ledger: 250, snapshot: 105)
 
   /// An answer whose texts have some characters of one byte. Databases take more than the
   /// characters, since a page holds whole rows only. `ledger` is fitted to `SizeModelTests`.
