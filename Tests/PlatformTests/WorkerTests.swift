@@ -12,6 +12,15 @@ struct WorkerTests {
     #expect(worker.nextBatch(timeoutNanoseconds: 0) == [])
   }
 
+  @Test func `a worker is idle only once its thread has come back for more`() {
+    let worker = Worker<Int>()
+    for job in 1...2 {
+      #expect(worker.submit(job) == .accepted && !worker.isIdle)
+      #expect(worker.next() == job && !worker.isIdle)
+      #expect(worker.nextBatch(timeoutNanoseconds: 0) == [] && worker.isIdle)
+    }
+  }
+
   @Test func `a full queue accepts only essential jobs`() {
     let worker = Worker<Int>(jobsMax: 1)
     #expect(worker.submit(1) == .accepted)

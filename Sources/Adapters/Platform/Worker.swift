@@ -33,6 +33,8 @@ package final class Worker<Job: Sendable>: Sendable {
     var outbox: [Job] = []
     var weight = 0
     var isClosed = false
+    /// Whether a thread has found the queue empty since the last job was submitted.
+    var isIdle = false
 
     var count: Int { inbox.count + outbox.count }
   }
@@ -69,6 +71,9 @@ package final class Worker<Job: Sendable>: Sendable {
   /// Whether the worker is stopping, for a long job that should end early.
   package var isClosed: Bool { queue.read { $0.isClosed } }
 
+  /// Whether a worker with one thread has finished every job that was submitted.
+  package var isIdle: Bool { queue.read { $0.isIdle } }
+
   /// Queues a job without blocking. One that `isEssential` is accepted by a full queue too.
   package func submit(_ job: consuming Job, isEssential: Bool = false) -> Admission {
     var job = Optional(job)
@@ -78,13 +83,17 @@ package final class Worker<Job: Sendable>: Sendable {
       else { return .busy }
       queue.weight += weigh(job)
       queue.inbox.append(job)
+      queue.isIdle = false
       return .accepted
     }
   }
 
   /// Waits for the oldest job; `nil` once the queue is closed and empty.
   package func next() -> Job? {
-    queue.wait { queue -> Job?? in queue.count > 0 || queue.isClosed ? .some(pop(&queue)) : nil }
+    queue.wait { queue -> Job?? in
+      queue.isIdle = queue.count == 0
+      return queue.count > 0 || queue.isClosed ? .some(pop(&queue)) : nil
+    }
   }
 
   /// Waits for jobs and returns the oldest `limit`; none after `timeoutNanoseconds`, and `nil` once
@@ -92,6 +101,7 @@ package final class Worker<Job: Sendable>: Sendable {
   package func nextBatch(limit: Int = .max, timeoutNanoseconds: UInt64? = nil) -> [Job]? {
     func batch(_ queue: inout Queue) -> [Job]?? {
       if queue.count > 0 { return pop(&queue, limit: limit) }
+      queue.isIdle = true
       return queue.isClosed ? .some(nil) : nil
     }
     guard let timeoutNanoseconds else { return queue.wait(batch) }

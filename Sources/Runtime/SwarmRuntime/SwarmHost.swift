@@ -62,6 +62,7 @@ package final class SwarmHost {
   var counters = SwarmCounters()
   var retention = RetentionDuties()
   var arrivals = BundleArrivals()
+  private var inlineBudget = InlineBudget()
   /// The heads of all lanes as they are on the disk, and the hash over the rows that go with them.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()
   private var durableRowSet: [UInt8] = []
@@ -141,6 +142,13 @@ package final class SwarmHost {
   /// Gives the swarm one event.
   package func step(_ event: consuming SwarmEvent) { node.step(.swarm(index, event)) }
 
+  /// Whether the loop may verify a frame whose verifier was just seen idle. With an empty inbox it
+  /// then overtakes no earlier one.
+  func admitInline(_ frame: [UInt8]) -> Bool {
+    stores?.inbox.isEmpty == true
+      && inlineBudget.admit(bytes: frame.count, turnStart: loop.now(), turnAge: loop.age)
+  }
+
   private func readInbox() {
     guard let inbox = stores?.inbox else { return }
     for message in inbox.removeAll() where isOpen {
@@ -204,8 +212,8 @@ package final class SwarmHost {
   /// Whether peers are to be held back: too much of what they sent is not yet verified, applied or
   /// durable.
   package var isBacklogged: Bool {
-    guard let stores else { return false }
-    return stores.verifier.pendingBytes > SwarmHost.inputBytesMax || isStorageLoaded
+    guard let verifier = stores?.verifier else { return false }
+    return verifier.pendingBytes > SwarmHost.inputBytesMax || isStorageLoaded
       || ask { $0.isLoaded } || isDiskFull
   }
 
@@ -255,7 +263,7 @@ package final class SwarmHost {
 
   /// Whether storage holds so much that more must wait; well below where it refuses.
   var isStorageLoaded: Bool {
-    guard let storage = stores?.storage else { return false }
+    guard !batchesInFlight.isEmpty, let storage = stores?.storage else { return false }
     guard stepsHeld.isEmpty else { return true }
     let statistics = storage.statistics
     return statistics.pendingBatches > storage.options.queuedBatchesMax / 4

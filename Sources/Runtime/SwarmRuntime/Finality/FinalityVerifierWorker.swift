@@ -33,18 +33,19 @@ final class FinalityVerifierWorker: Sendable {
     case lack(ValidatorSet, epoch: UInt64)
   }
 
-  private let chain: ChainID
+  /// Never contended: the loop takes it only while the thread is idle.
+  private let verifier: Mutex<FinalityVerifier>
   private let worker = Worker<Job>(weightMax: pendingBytesMax) {
     if case .frame(let bytes, _) = $0 { weight(bytes) } else { 0 }
   }
   /// Bytes that each peer has submitted since the thread last emptied the queue.
   private let byteCounts = Mutex<[PeerIndex: Int]>([:])
 
-  /// Own votes that the thread learns when it next wakes.
+  /// Own votes that the verifier learns before the next frame.
   private let ownVotes = Mutex<[Vote]>([])
 
   init(chain: ChainID) {
-    self.chain = chain
+    verifier = Mutex(FinalityVerifier(chain: chain))
   }
 
   private static func weight(_ bytes: [UInt8]) -> Int { bytes.count + 128 }
@@ -85,30 +86,36 @@ final class FinalityVerifierWorker: Sendable {
     return isWithinShare && worker.submit(.frame(bytes, from: peer)) == .accepted
   }
 
+  /// Whether everything that was submitted has been reported.
+  var isIdle: Bool { worker.isIdle }
+
   func stop() { worker.cancel() }
 
   func start(reportingTo inbox: SwarmInbox) {
     worker.start { [self] worker in
-      var verifier = FinalityVerifier(chain: chain)
       while let jobs = worker.nextBatch() {
         byteCounts.withLock { $0.removeAll(keepingCapacity: true) }
-        for vote in ownVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
         for job in jobs {
           switch job {
-          case .learn(let set, let epoch): verifier.learn(set, epoch: epoch)
-          case .lack(let set, let epoch): verifier.lack(set, epoch: epoch)
+          case .learn(let set, let epoch): verifier.withLock { $0.learn(set, epoch: epoch) }
+          case .lack(let set, let epoch): verifier.withLock { $0.lack(set, epoch: epoch) }
           case .frame(let bytes, let peer):
-            for finding in Self.judge(bytes, from: peer, &verifier) {
-              inbox.post(.finality(finding))
-            }
+            for finding in judge(bytes, from: peer) { inbox.post(.finality(finding)) }
           }
         }
       }
     }
   }
 
-  /// Decodes and checks one frame.
-  static func judge(
+  /// Decodes and checks one frame on the calling thread.
+  func judge(_ bytes: [UInt8], from peer: PeerIndex) -> [Finding] {
+    verifier.withLock { verifier in
+      for vote in ownVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
+      return Self.judge(bytes, from: peer, &verifier)
+    }
+  }
+
+  private static func judge(
     _ bytes: [UInt8], from peer: PeerIndex, _ verifier: inout FinalityVerifier
   ) -> [Finding] {
     do throws(WireError) {

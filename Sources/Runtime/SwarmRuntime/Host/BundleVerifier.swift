@@ -8,9 +8,8 @@ internal import Wire
 
 /// Decodes and verifies bundles on a thread of its own, in the order they came.
 ///
-/// A signature takes some fifty microseconds to check: too long for the loop, which would answer
-/// nobody meanwhile. Everything hostile on the bundle paths ends here: what leaves this verifier is
-/// `Verified`.
+/// A signature takes some fifty microseconds to check: too long for a busy loop (`InlineBudget`).
+/// Everything hostile on the bundle paths ends here: what leaves this verifier is `Verified`.
 final class BundleVerifier: Sendable {
   /// What came from a peer.
   enum Job: Sendable {
@@ -41,6 +40,9 @@ final class BundleVerifier: Sendable {
     byteCount.add(BundleVerifier.byteCount(of: job), ordering: .relaxed)
     _ = worker.submit(job)
   }
+
+  /// Whether everything that was submitted has been reported.
+  var isIdle: Bool { worker.isIdle }
 
   func stop() { worker.cancel() }
 

@@ -147,9 +147,14 @@ extension SwarmHost {
   /// The first byte of a BFT message on the consensus channel.
   package static let finalityTag = FinalityVerifierWorker.frameTag
 
-  /// Takes a frame of agreement without its tag; the gate's thread judges it.
+  /// Takes a frame of agreement without its tag.
   package func receiveFinality(_ bytes: [UInt8], from index: PeerIndex) {
-    if stores?.gate.submit(bytes, from: index) == false { counters.finalityFramesDropped += 1 }
+    guard let gate = stores?.gate else { return }
+    if gate.isIdle, admitInline(bytes) {
+      for finding in gate.judge(bytes, from: index) { handle(finding) }
+    } else if !gate.submit(bytes, from: index) {
+      counters.finalityFramesDropped += 1
+    }
   }
 
   func handle(_ finding: FinalityVerifierWorker.Finding) {

@@ -14,7 +14,10 @@ internal import Telemetry
 extension SwarmHost {
   /// Takes a frame that should be a bundle.
   package func receiveBundle(_ frame: [UInt8], from peer: PeerIndex) {
-    stores?.verifier.submit(.frames([frame], from: peer, .pushed))
+    guard let verifier = stores?.verifier else { return }
+    let job = BundleVerifier.Job.frames([frame], from: peer, .pushed)
+    guard verifier.isIdle, admitInline(frame) else { return verifier.submit(job) }
+    for finding in BundleVerifier.judge(job) { handle(finding) }
   }
 
   /// Decodes and validates a frame that should be a message of gossip.

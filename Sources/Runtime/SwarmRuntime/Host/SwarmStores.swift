@@ -98,6 +98,8 @@ final class SwarmInbox: Sendable {
   /// The first damage that any thread has found, of the lanes before the rows.
   var damage: StorageDamage? { state.withLock { $0.damage } }
 
+  var isEmpty: Bool { state.withLock { $0.messages.isEmpty } }
+
   /// Wakes the loop through a mailbox from now on, and at once for what has come already.
   func attach(_ doorbell: Mailbox<Bool>) {
     state.withLock { $0.doorbell = doorbell }
