@@ -102,7 +102,9 @@ final class MemoryWorker: Sendable {
       let before = maintenance.statistics
       let events = maintenance.step(at: now)
       let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
-      let idle = progress.hasMore ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
+      // Recalls wait for vectors, and embedding starts only from here.
+      let isAwaited = progress.hasMore || engine.model != nil
+      let idle = isAwaited ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
       let rest = max(2 * (end - begin), idle)
       restEnd = isUrgent ? 0 : end + min(rest, Self.restNanosecondsMax)
       due =
