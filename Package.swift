@@ -25,6 +25,12 @@ let cSettings: [CSetting] = [
 /// for `waitingModules`.
 let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
+/// Calls into a shared Swift runtime cost a node several percent of its CPU time. The libraries are
+/// named since the objects, which the tests share, are compiled for the shared runtime.
+let staticRuntime = LinkerSetting.unsafeFlags(
+  ["-static-stdlib", "-lFoundationEssentials", "-l_FoundationCShims", "-l_FoundationCollections"],
+  .when(configuration: .release))
+
 /// Modules that mostly wait for other processes, and of which no node or benchmark runs anything.
 let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode"]
 
@@ -326,7 +332,7 @@ let programs: [Target] = [
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
     path: "Sources/Programs/swarmoracle", swiftSettings: settings,
-    linkerSettings: [.linkedLibrary("jemalloc")]),
+    linkerSettings: [.linkedLibrary("jemalloc"), staticRuntime]),
 ]
 
 // swift-format-ignore
