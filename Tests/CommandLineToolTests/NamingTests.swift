@@ -79,7 +79,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   @Test func `select a validator for removal only with force`() throws {
     let validators = #"{"validators":[{"node":"ffff0000bb","status":"active"}]}"#
     let node = try ScriptedNode { request in
-      (200, request.path == "/v1/validators" ? validators : Self.members)
+      (200, request.path == "/v1/ledger/validators" ? validators : Self.members)
     }
     let refused = node.run("member remove node-2")
     #expect(refused.status == 1 && refused.errors.contains("is a BFT validator"), "\(refused)")

@@ -57,7 +57,7 @@ enum MemberVerbs {
 
   /// Whether finality counts on a node. A node that cannot list the validators blocks no removal.
   private static func isValidator(_ id: String, _ client: APIClient) -> Bool {
-    guard let reply = try? client.get("/v1/validators") else { return false }
+    guard let reply = try? client.get("/v1/ledger/validators") else { return false }
     let validators: [JSONValue] = reply["validators"]?.array ?? []
     return validators.contains { $0["node"]?.string == id }
   }
