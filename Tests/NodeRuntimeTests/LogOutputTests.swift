@@ -38,6 +38,23 @@ struct LogOutputTests {
     #expect(told.reduce(0, +) == UInt64(lost))
   }
 
+  @Test func `lines are written in order, whole, and at most PIPE_BUF at a time`() throws {
+    var ends: [Int32] = [0, 0]
+    // Each read of this socket returns exactly one write.
+    try #require(socketpair(AF_UNIX, Int32(SOCK_SEQPACKET.rawValue), 0, &ends) == 0)
+    defer { close(ends[0]) }
+    let logger = LogOutput(descriptor: ends[1]).logger(level: .info)
+    for number in 0..<500 { logger.log(.info, "line", [LogField("n", "a \(number)")]) }
+
+    var lines: [String] = []
+    while lines.count < 500 {
+      let written = read(ends[0]) { !$0.isEmpty }
+      try #require(written.utf8.count <= 4_096 && written.hasSuffix("\n"))
+      lines += written.split(separator: "\n").map { String($0.dropFirst(24)) }
+    }
+    #expect(lines == (0..<500).map { " INFO line n=\"a \($0)\"" })
+  }
+
   @Test func `an output that is gone loses lines and nothing else`() throws {
     var ends: [Int32] = [0, 0]
     try #require(pipe(&ends) == 0)

@@ -23,7 +23,9 @@ package final class LogOutput: Sendable {
 
   /// The pause after a batch. Meanwhile the event loop queues lines without waking a thread for
   /// each.
-  private static let batchNanoseconds: UInt64 = 2_000_000
+  private static let batchNanoseconds: UInt64 = 10_000_000
+  /// `PIPE_BUF`: writes up to this size are not interleaved with those of other processes.
+  private static let atomicBytes = 4_096
 
   private let queue = Monitor(Queue())
 
@@ -82,13 +84,18 @@ package final class LogOutput: Sendable {
   }
 
   private static func write(_ lines: [[UInt8]], to descriptor: Int32, _ queue: Monitor<Queue>) {
-    for line in lines {
-      // One call per line keeps lines of different processes whole. An output that is full, closed
-      // or gone must not stop a node.
-      let isWritten = (try? ByteStream(descriptor, name: "the log").write(line)) != nil
+    var rest = lines[...]
+    while var bytes = rest.popFirst() {
+      var count: UInt64 = 1
+      while let next = rest.first, bytes.count + next.count <= atomicBytes {
+        bytes += rest.removeFirst()
+        count += 1
+      }
+      // An output that is full, closed or gone must not stop a node.
+      let isWritten = (try? ByteStream(descriptor, name: "the log").write(bytes)) != nil
       queue.update { queue in
-        queue.byteCount = max(0, queue.byteCount - line.count)
-        if !isWritten { queue.droppedEver += 1 }
+        queue.byteCount = max(0, queue.byteCount - bytes.count)
+        if !isWritten { queue.droppedEver += count }
       }
     }
   }
@@ -96,12 +103,21 @@ package final class LogOutput: Sendable {
   private static func text(
     _ level: LogLevel, _ message: StaticString, _ fields: [LogField]
   ) -> [UInt8] {
-    var text = CalendarTime.text(milliseconds: SystemClock.wallMilliseconds)
-    text += " \(name(level)) \(message)"
+    var line: [UInt8] = []
+    line.reserveCapacity(160)
+    line += CalendarTime.text(milliseconds: SystemClock.wallMilliseconds).utf8
+    line.append(0x20)
+    line += name(level).utf8
+    line.append(0x20)
+    message.withUTF8Buffer { line += $0 }
     for field in fields {
-      text += " \(field.name)=\(quoted(field.value))"
+      line.append(0x20)
+      line += field.name.description.utf8
+      line.append(UInt8(ascii: "="))
+      line += quoted(field.value).utf8
     }
-    return Array((text + "\n").utf8)
+    line.append(0x0a)
+    return line
   }
 
   private static func name(_ level: LogLevel) -> String {
