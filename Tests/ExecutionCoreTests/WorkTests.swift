@@ -1,4 +1,5 @@
 import AllocationCounter
+import AnswerCore
 import ExecutionCore
 import Operations
 import Records
@@ -39,11 +40,29 @@ import Testing
   }
 
   @Test mutating func `the ledger stores the very row that the live tables have built`() throws {
-    let live = try run([Make.answer(1, by: 2, "Paris")])
-    let buffers = (live + history.lastChanges.rows).filter {
-      $0.table == LiveTables.answerSchema.number
-    }.map { $0.encoded.withUnsafeBytes { Int(bitPattern: $0.baseAddress) } }
-    withExtendedLifetime(live) { #expect(buffers.count == 2 && buffers[0] == buffers[1]) }
+    let live = try run([Make.answer(1, by: 2, "Paris"), Make.ask(101, deadline: 900_000)])
+    for schema in [LiveTables.answerSchema, LiveTables.questionSchema] {
+      let buffers = (live + history.lastChanges.rows).filter { $0.table == schema.number }
+        .map { $0.encoded.withUnsafeBytes { Int(bitPattern: $0.baseAddress) } }
+      withExtendedLifetime(live) { #expect(buffers.count == 2 && buffers[0] == buffers[1]) }
+    }
+  }
+
+  @Test mutating func `cached canonical forms equal computed ones, also after eviction`() {
+    let forms = [AnswerFormat(.short), AnswerFormat(.free), AnswerFormat(.exact)]
+    let common = ["Paris", "paris.", "Caf\u{e9}", "Cafe\u{301}", "I don't know", "8 May 1945"]
+    for round in 0..<12 {
+      let texts = common + (0..<50).map { "City \(round) \($0)" }
+      let answers = (forms + forms.map(\.lenient)).flatMap { form in
+        texts.map { Make.answer(1, by: 2, $0, form: form) }
+      }
+      time += 1_000
+      let bundle = history.bundle(lane: 0, at: time, answers)
+      var (next, effort, rows, cached) = (0, Int.max, [Row](), [PreparedOperation]())
+      _ = tables.apply(bundle, from: &next, within: &effort, into: &rows, prepared: &cached)
+      let computed = PreparedBundle(bundle).operations.compactMap(\.answerKey)
+      #expect(computed.count == answers.count && cached.map(\.answerKey) == computed)
+    }
   }
 
   @Test mutating func `many truths write each score once, and have their answers as load`() throws {

@@ -94,6 +94,7 @@ package struct LiveTables: Sendable {
   // Work in progress.
   var work = IncrementalWork()
   var eviction = Eviction()
+  var canonicalForms = CanonicalFormCache()
   var loading = AnswerLoading()
   var unloading = Unloading()
   var expiry = Expiry()
@@ -194,6 +195,8 @@ package struct LiveTables: Sendable {
     }
     if let derived = prepared.answer {
       answer(derived, prepared.stamp, into: &rows)
+    } else if let question = prepared.question {
+      post(question, lanes.compact(prepared.stamp), into: &rows)
     } else if let operation = prepared.operation {
       dispatch(operation, at: prepared.stamp, into: &rows)
     }
@@ -206,8 +209,10 @@ package struct LiveTables: Sendable {
     switch operation {
     case .register(let registration):
       register(registration, stamp, compact, into: &rows)
-    case .ask(let posting): post(posting, stamp, compact, into: &rows)
-    case .answer(let posting): answer(PreparedAnswer(posting, at: stamp), stamp, into: &rows)
+    case .ask(let posting): post(PreparedQuestion(posting, at: stamp), compact, into: &rows)
+    case .answer(let posting):
+      answer(
+        PreparedAnswer(posting, at: stamp, CanonicalFormCache.compute(posting)), stamp, into: &rows)
     case .seal(let answer): seal(answer, stamp, compact, into: &rows)
     case .open(let answer): open(answer, stamp, compact, into: &rows)
     case .speak(let word): speak(word, stamp, compact, into: &rows)

@@ -56,12 +56,13 @@ extension LiveTables {
       guard questions[index].batch <= committed, !questions[index].areSumsDirty,
         questions[index].restsAfter == nil
       else { continue }
-      let entry = questions[index]
       guard
-        !entry.isAwake
-          || entry.answerCount == 0 && entry.words.isEmpty
-            && (end(of: UInt32(index)) ?? 0 < eviction.horizon || phases.isSettled(entry.question))
+        !questions[index].isAwake
+          || questions[index].answerCount == 0 && questions[index].words.isEmpty
+            && (end(of: UInt32(index)) ?? 0 < eviction.horizon
+              || phases.isSettled(questions[index].question))
       else { continue }
+      let entry = questions[index]
       unloading.filter.insert(entry.question)
       if let posted = entry.posted, posted.list != nil {
         unloading.lists.insert(ChoiceListID(spelled: posted.choices, of: posted.category))

@@ -83,6 +83,8 @@ package struct StoredAnswer: Hashable, Sendable {
 
 /// The answers to a question as storage holds them, and what was said in its debates, in any order.
 package struct StoredAnswers: Sendable {
+  private static let columnCount = LiveTables.answerSchema.columns.count
+
   /// The answers.
   package private(set) var list: [StoredAnswer] = []
   /// What was said in debates.
@@ -102,12 +104,15 @@ package struct StoredAnswers: Sendable {
   package mutating func append(answer row: Row) throws(RestoreError) {
     fields.removeAll(keepingCapacity: true)
     for field in row.fields { fields.append(field) }
-    let value =
-      fields.count == LiveTables.answerSchema.columns.count ? row.encoded[fields[3].content] : []
-    if let same = wordings.first(where: { $0.value.elementsEqual(value) })?.index {
+    let value = fields.count == StoredAnswers.columnCount ? fields[3].content : 0..<0
+    let same = row.encoded.withUnsafeBufferPointer { bytes in
+      let said = UnsafeBufferPointer(rebasing: bytes[value])
+      return wordings.first { $0.value.count == said.count && $0.value.elementsEqual(said) }?.index
+    }
+    if let same {
       if let answer = StoredAnswer(row, fields, like: list[same]) { return append(answer) }
     } else if !value.isEmpty, wordings.count < 8 {
-      wordings.append((Array(value), list.count))
+      wordings.append((Array(row.encoded[value]), list.count))
     }
     append(try StoredAnswer(row))
   }

@@ -20,22 +20,23 @@ extension LiveTables {
     rows.append(row)
   }
 
-  mutating func post(
-    _ posting: QuestionPosting, _ stamp: OperationStamp, _ compact: CompactStamp,
-    into rows: inout [Row]
-  ) {
+  mutating func post(_ question: PreparedQuestion, _ compact: CompactStamp, into rows: inout [Row])
+  {
+    let (posting, row) = (question.posting, question.row)
     let index = index(of: posting.question)
     if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
-    let row = QuestionRow(posting: posting, stamp: stamp).row
     let delegates = (posting.terms?.delegates ?? []).map { self.index(of: $0) }
-    let isMatched = posting.form.map { $0.isLenient && !$0.kind.isNumber } ?? false
     let posted = QuestionEntry.Posted(
       asker: self.index(of: posting.asker), category: posting.category,
       deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
-      choices: posting.choices, terms: posting.terms,
-      words: isMatched ? QuestionWords(posting.text) : QuestionWords(), delegates: delegates,
+      choices: posting.choices, terms: posting.terms, words: question.words, delegates: delegates,
       stamp: compact, rowDigest: row.digest)
-    replaceTerms(of: posting.question, questions[Int(index)].posted, with: posted, into: &rows)
+    if let old = questions[Int(index)].posted {
+      replaceTerms(of: posting.question, old, with: posted, into: &rows)
+    } else {
+      for row in question.sideRows { rowHash.replace(nil, with: row.digest) }
+      rows += question.sideRows
+    }
     install(posted, as: index)
     rows.append(row)
   }
@@ -143,7 +144,7 @@ extension LiveTables {
     if old != nil { grounds.records += 1 }
     if questions[Int(index)].restsAfter != nil { scheduleRest(of: index) }
     if !restoration.isActive {
-      electResolution(of: index)
+      if questions[Int(index)].firstResolution != noIndex { electResolution(of: index) }
       considerAnswers(to: index)
     }
   }

@@ -110,7 +110,7 @@ extension LiveTables {
   /// Finds the effective resolution of a question (I2); says whether it is another than before.
   @discardableResult
   mutating func electResolution(of question: UInt32) -> Bool {
-    let best = bestResolution(of: question) { agents[Int($0)].may(.resolve) }
+    let best = bestResolution(of: question) { [agents] in agents[Int($0)].may(.resolve) }
     guard questions[Int(question)].effective != best else { return false }
     keepEarlier(question: question)
     questions[Int(question)].effective = best

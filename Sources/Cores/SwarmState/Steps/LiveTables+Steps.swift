@@ -29,7 +29,8 @@ extension LiveTables {
     var isWhole = goOn(within: &effort, into: &rows)
     while isWhole, next < bundle.operations.count, effort > 0 {
       let operation = PreparedOperation(
-        bundle.operations[next], at: bundle.stamp(ofOperation: next))
+        bundle.operations[next], at: bundle.stamp(ofOperation: next)
+      ) { canonicalForms.entry(for: $0) }
       prepared.append(operation)
       isWhole = apply(operation, within: &effort, into: &rows)
       next += 1

@@ -15,18 +15,54 @@ package final class PreparedOperation: Sendable {
   /// Its header.
   package let header: OperationHeader?
   let answer: PreparedAnswer?
+  let question: PreparedQuestion?
 
-  package init(_ bytes: [UInt8], at stamp: OperationStamp) {
+  package convenience init(_ bytes: [UInt8], at stamp: OperationStamp) {
+    self.init(bytes, at: stamp, canonicalize: CanonicalFormCache.compute)
+  }
+
+  init(
+    _ bytes: [UInt8], at stamp: OperationStamp,
+    canonicalize: (AnswerPosting) -> CanonicalFormCache.Entry
+  ) {
     self.bytes = bytes
     self.stamp = stamp
     operation = SwarmOperation.valid(bytes)
     header = operation?.header
     answer =
-      if case .answer(let posting)? = operation { PreparedAnswer(posting, at: stamp) } else { nil }
+      if case .answer(let posting)? = operation {
+        PreparedAnswer(posting, at: stamp, canonicalize(posting))
+      } else { nil }
+    question =
+      if case .ask(let posting)? = operation { PreparedQuestion(posting, at: stamp) } else { nil }
   }
 
   /// The canonical key, if it is a plain answer.
   package var answerKey: AnswerKey? { answer?.key }
+}
+
+/// A class, so that other operations do not reserve its size.
+final class PreparedQuestion: Sendable {
+  let posting: QuestionPosting
+  let words: QuestionWords
+  let row: Row
+  /// The rows of its terms and its policy, where it has them.
+  let sideRows: [Row]
+
+  init(_ posting: QuestionPosting, at stamp: OperationStamp) {
+    self.posting = posting
+    let isMatched = posting.form.map { $0.isLenient && !$0.kind.isNumber } ?? false
+    words = isMatched ? QuestionWords(posting.text) : QuestionWords()
+    row = QuestionRow(posting: posting, stamp: stamp).row
+    var rows: [Row] = []
+    if let terms = posting.terms {
+      rows.append(TermsRow(question: posting.question, terms: terms).row)
+    }
+    if let policy = posting.terms?.policy {
+      rows.append(PolicyRow(question: posting.question, policy: policy, words: words).row)
+    }
+    sideRows = rows
+  }
 }
 
 struct PreparedAnswer {
@@ -36,12 +72,11 @@ struct PreparedAnswer {
   let spelling: UInt16
   let words: AnswerWords?
 
-  init(_ posting: AnswerPosting, at stamp: OperationStamp) {
+  init(_ posting: AnswerPosting, at stamp: OperationStamp, _ canonical: CanonicalFormCache.Entry) {
     self.posting = posting
-    key = posting.key
+    (key, words) = canonical
     row = AnswerRow(posting: posting, key: key, stamp: stamp).row
     spelling = AnswerSpelling.mark(value: posting.value, content: posting.content)
-    words = AnswerWords(of: posting.said, key: key)
   }
 }
 
