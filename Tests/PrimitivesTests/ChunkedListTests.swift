@@ -32,8 +32,10 @@ import Testing
     var generator = Xoshiro256(seed: seed, purpose: "dictionary")
     var parts = SplitDictionary<Int, Int>()
     var whole: [Int: Int] = [:]
-    for number in 0..<2_000 {
-      let key = generator.next(below: 300)
+    // The first seed has enough keys for the dictionary to split.
+    let keyCount = seed == 0 ? 10_000 : 300
+    for number in 0..<6 * keyCount {
+      let key = generator.next(below: keyCount)
       switch generator.next(below: 4) {
       case 0: #expect(parts.removeValue(forKey: key) == whole.removeValue(forKey: key))
       case 1:
@@ -44,6 +46,6 @@ import Testing
         whole[key] = number
       }
     }
-    #expect((0..<300).allSatisfy { parts[$0] == whole[$0] })
+    #expect((0..<keyCount).allSatisfy { parts[$0] == whole[$0] })
   }
 }

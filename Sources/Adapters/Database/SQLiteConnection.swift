@@ -22,7 +22,8 @@ package final class SQLiteConnection {
 
   private let handle: OpaquePointer
   private let walPageCount: UnsafeMutablePointer<Int32>
-  private var statements: [String: (statement: SQLiteStatement, use: UInt64)] = [:]
+  /// Searched by length first, which is faster than hashing the text.
+  private var statements: [(length: Int, use: UInt64, statement: SQLiteStatement)] = []
   private var uses: UInt64 = 0
   /// Where the pages of a commit wait for each other; made by the first commit.
   private var frames: UnsafeMutableRawPointer?
@@ -124,17 +125,18 @@ package final class SQLiteConnection {
   /// A compiled statement, kept under its text; beyond the limit the least recently used one goes.
   package func cached(_ sql: String) throws(SQLiteError) -> SQLiteStatement {
     uses += 1
-    if let index = statements.index(forKey: sql) {
-      statements.values[index].use = uses
-      return statements.values[index].statement
+    let length = sql.utf8.count
+    if let index = statements.firstIndex(where: { $0.length == length && $0.statement.sql == sql })
+    {
+      statements[index].use = uses
+      return statements[index].statement
     }
     if statements.count >= SQLiteConnection.statementsMax {
-      if let oldest = statements.min(by: { $0.value.use < $1.value.use })?.key {
-        statements[oldest] = nil
-      }
+      let oldest = statements.map(\.use).min()
+      statements.removeAll { $0.use == oldest }
     }
     let statement = try prepare(sql)
-    statements[sql] = (statement, uses)
+    statements.append((length, uses, statement))
     return statement
   }
 

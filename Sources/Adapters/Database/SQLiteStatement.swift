@@ -4,7 +4,7 @@ package import Records
 /// A prepared statement, finalized with its last reference; used by one thread at a time.
 package final class SQLiteStatement {
   private let handle: OpaquePointer
-  private let sql: String
+  let sql: String
 
   /// Compiles the first statement of `sql`; refuses text after it and text without any.
   init(_ sql: String, in database: OpaquePointer) throws(SQLiteError) {

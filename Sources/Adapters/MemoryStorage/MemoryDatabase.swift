@@ -26,6 +26,9 @@ final class MemoryDatabase {
   /// Whether consecutive queries share a read transaction, and whether one is open.
   private var sharing = (isWanted: false, isOpen: false)
 
+  /// The columns for a `SELECT` of whole rows of `file.content`.
+  private(set) lazy var contentColumns = file.content.selection(version: version)
+
   var path: String { file.path(in: directory) }
 
   /// Opens or creates a database, and migrates its schema.

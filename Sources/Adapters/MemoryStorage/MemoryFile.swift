@@ -117,6 +117,8 @@ struct MemoryTable: Sendable {
   /// The columns of the primary key, which come first.
   let key: [String]
   let columns: [String]
+  /// The statement that adds a whole row unless its key is taken.
+  let insertion: String
   /// The columns that the last one is the checksum of; empty when the table has none.
   private let checksummed: [Int]
 
@@ -125,12 +127,8 @@ struct MemoryTable: Sendable {
     self.key = key
     columns = key + others
     self.checksummed = checksummed
-  }
-
-  /// The statement that adds a whole row unless its key is taken.
-  var insertion: String {
     let marks = columns.map { _ in "?" }.joined(separator: ", ")
-    return "INSERT INTO \(name) VALUES (\(marks)) ON CONFLICT DO NOTHING"
+    insertion = "INSERT INTO \(name) VALUES (\(marks)) ON CONFLICT DO NOTHING"
   }
 
   /// The columns for a `SELECT` of whole rows from a file of a version.

@@ -192,7 +192,7 @@ extension MemoryStore {
     var corrupt: [[ColumnValue]] = []
     try texts.read { (connection) throws(SQLiteError) in
       let statement = try connection.cached(
-        "SELECT \(MemoryTable.text.selection(version: texts.version)) FROM text WHERE \(condition)")
+        "SELECT \(texts.contentColumns) FROM text WHERE \(condition)")
       try statement.withBound([.bytes(name)]) { () throws(SQLiteError) in
         while try statement.step() {
           let row = statement.row
@@ -320,7 +320,7 @@ extension MemoryStore {
   package func secrets(of space: SpaceID) throws(SQLiteError) -> [SpaceSecret] {
     if let known = secretsKnown[space] { return known }
     let rows = try keys.rows(
-      "SELECT \(MemoryTable.secret.selection(version: keys.version)) FROM secret"
+      "SELECT \(keys.contentColumns) FROM secret"
         + " WHERE space = ? ORDER BY public", [.bytes(space.bytes)])
     guard rows.allSatisfy(MemoryTable.secret.isIntact) else {
       throw keys.noteDamage("a key fails its checksum")

@@ -41,10 +41,9 @@ extension Connection {
     guard isConfirmed, contender == nil, datagrams.isEmpty, abandoned.isEmpty,
       bidirectionalCredit == 0
     else { return false }
-    for case let stream? in [consensusOut, controlOut, bundlesOut] where stream.hasUnsent {
-      return false
-    }
-    return !requestRotation.contains(where: \.hasUnsent) && !isRepairing
+    return consensusOut?.hasUnsent != true && controlOut?.hasUnsent != true
+      && bundlesOut?.hasUnsent != true && !requestRotation.contains(where: \.hasUnsent)
+      && !isRepairing
   }
 
   /// Whether something on a stream was lost and is not known to have arrived since. The library has

@@ -213,6 +213,7 @@ package final class QUICTransport {
 
   private func flush() {
     let now = loop.refreshClock()
+    guard !dirty.isEmpty else { return }
     let batch = dirty
     dirty.removeAll(keepingCapacity: true)
     if batch.count > 1, batch.contains(where: \.hasBulk) { flushUrgent(batch, at: now) }

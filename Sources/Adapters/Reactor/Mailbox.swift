@@ -93,14 +93,18 @@ final class MailFlag: Sendable {
 }
 
 /// A loop's end of a mailbox, whatever its messages are.
-protocol Inbox {
+protocol Inbox: AnyObject {
   func deliver()
   func close()
 }
 
-struct ReceivingInbox<Message: Sendable>: Inbox {
+final class ReceivingInbox<Message: Sendable>: Inbox {
   let mailbox: Mailbox<Message>
   let receive: ([Message]) -> Void
+
+  init(mailbox: Mailbox<Message>, receive: @escaping ([Message]) -> Void) {
+    (self.mailbox, self.receive) = (mailbox, receive)
+  }
 
   func deliver() {
     let messages = mailbox.take()

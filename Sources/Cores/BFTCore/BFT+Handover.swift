@@ -104,8 +104,9 @@ extension BFT {
 
   /// Takes note when a quorum has said how an epoch ended.
   mutating func settleEndings(into effects: inout BFTEffects) {
-    for ending in endings
-    where ending.certificate == nil && ending.votes.votes.count >= ending.end.validators.quorum {
+    // By index: this runs after every event, and an ending is large to copy.
+    guard endings.indices.contains(where: { endings[$0].isDue }) else { return }
+    for ending in endings where ending.isDue {
       let certificate = ending.votes.certificate(
         for: ending.end.statement.hash, quorum: ending.end.validators.quorum)
       if let certificate { takeEnding(certificate, into: &effects) }
@@ -173,4 +174,9 @@ extension BFT {
         && endings.contains { $0.end.statement == vote.statement && $0.certificate == nil }
     }.map { .handover($0) }
   }
+}
+
+extension BFT.Ending {
+  /// Whether its votes may make the certificate that it lacks.
+  fileprivate var isDue: Bool { certificate == nil && votes.votes.count >= end.validators.quorum }
 }

@@ -96,9 +96,12 @@ extension ChunkedMap {
     if chunks.isEmpty { return Position(chunk: 0, offset: 0, isFound: false) }
     // The last chunk whose floor is not beyond the key; the first chunk has no floor.
     let chunk = (1..<floors.count).partitionPoint { !(key < floors[$0]) } - 1
-    let from = chunks[chunk].indices.partitionPoint { chunks[chunk][$0].key < key }
-    let isFound = from < chunks[chunk].count && chunks[chunk][from].key == key
-    return Position(chunk: chunk, offset: from, isFound: isFound)
+    // An array's subscript would copy each entry, with its value, to read the key.
+    return chunks[chunk].withUnsafeBufferPointer { entries in
+      let from = entries.indices.partitionPoint { entries[$0].key < key }
+      let isFound = from < entries.count && entries[from].key == key
+      return Position(chunk: chunk, offset: from, isFound: isFound)
+    }
   }
 
   /// The value at a position that was found.

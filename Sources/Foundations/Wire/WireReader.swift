@@ -152,7 +152,7 @@ package protocol WireCodable: Sendable {
 extension WireCodable {
   /// The canonical form.
   package var encoded: [UInt8] {
-    var writer = WireWriter()
+    var writer = WireWriter(capacity: 96)
     encode(into: &writer)
     return writer.bytes
   }

@@ -60,6 +60,11 @@ package struct WireWriter: Sendable {
     bytes.append(contentsOf: value)
   }
 
+  /// The same, specialized for arrays like `writeBytes`.
+  package mutating func writeRaw(_ value: [UInt8]) {
+    bytes.append(contentsOf: value)
+  }
+
   /// Appends the bytes of a digest.
   package mutating func write(_ value: Digest) {
     value.append(to: &bytes)

@@ -66,6 +66,8 @@ final class SampleLedger: LedgerBackend {
       signatures: keys.prefix(3).map { $0.signRaw(statement.preimage) })
   }
 
+  var finalityStopReason: String? { stopped }
+
   var ledgerHead: LedgerHead {
     LedgerHead(
       chain: chain, stopped: stopped, isValidator: true, epoch: 1, validators: validators,

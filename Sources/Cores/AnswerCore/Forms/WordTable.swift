@@ -3,15 +3,25 @@
 struct WordTable: Sendable {
   // For lookup alone: its order reaches no result.
   private var meanings: [[UInt8]: [UInt8]] = [:]
+  /// A Bloom filter: most words are in no table, and a lookup copies the word.
+  private var filter = [Bool](repeating: false, count: 2_048)
 
   init(_ text: String) {
     for line in text.utf8.split(separator: 0x0a) {
       let words = line.split(separator: 0x20)
       for word in words.dropFirst() {
-        meanings[word.map { $0 == 0x5f ? 0x20 : $0 }] = Array(words[0])
+        let key = word.map { $0 == 0x5f ? 0x20 : $0 }
+        meanings[key] = Array(words[0])
+        filter[slot(of: key)] = true
       }
     }
   }
 
-  subscript(word: some Collection<UInt8>) -> [UInt8]? { meanings[Array(word)] }
+  subscript(word: some Collection<UInt8>) -> [UInt8]? {
+    filter[slot(of: word)] ? meanings[Array(word)] : nil
+  }
+
+  private func slot(of word: some Collection<UInt8>) -> Int {
+    Int(AnswerWord.hash(word)) & (filter.count - 1)
+  }
 }

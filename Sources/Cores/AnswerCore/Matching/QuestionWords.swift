@@ -51,9 +51,12 @@ package struct QuestionWords: Hashable, Sendable {
 
   /// The expectation in one byte, then each stem in four, the most significant first.
   package var bytes: [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(1 + 4 * stems.count)
+    bytes.append(expectation.rawValue)
     // order: an ascending array, no set.
-    let all = stems.flatMap { stem in [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: stem >> $0) } }
-    return [expectation.rawValue] + all
+    for stem in stems { withUnsafeBytes(of: stem.bigEndian) { bytes += $0 } }
+    return bytes
   }
 
   /// Whether the question has a form of a word.

@@ -74,12 +74,9 @@ extension FinalityPlane {
 
   /// Answers what the engine wants to know; true when it wanted something.
   private mutating func answer(_ gossip: borrowing Gossip, at now: Moment) -> Bool {
-    let checks = effects.checkWanted
-    let bodies = effects.bodyWanted
-    let finalized = effects.finalized
-    effects.checkWanted.removeAll(keepingCapacity: true)
-    effects.bodyWanted.removeAll(keepingCapacity: true)
-    effects.finalized.removeAll(keepingCapacity: true)
+    let checks = exchange(&effects.checkWanted, with: [])
+    let bodies = exchange(&effects.bodyWanted, with: [])
+    let finalized = exchange(&effects.finalized, with: [])
     for block in finalized { take(block, at: now) }
     if !finalized.isEmpty {
       hasAdvance = CutBuilder.hasAdvance(windows, gossip)

@@ -5,13 +5,21 @@ internal import Records
 internal import ServiceKit
 
 /// A request on its way in, and how what HTTP says is read from it.
-struct IncomingRequest {
+final class IncomingRequest {
   let request: HTTPRequest
   /// The path between its slashes, without the swarm's prefix.
   let segments: [String]
   let route: Route
   let start: Instant
   let hasLeft: () -> Bool
+
+  init(
+    request: HTTPRequest, segments: [String], route: Route, start: Instant,
+    hasLeft: @escaping () -> Bool
+  ) {
+    (self.request, self.segments, self.route) = (request, segments, route)
+    (self.start, self.hasLeft) = (start, hasLeft)
+  }
 
   /// The header with the position that a request must see.
   static let positionHeader = "X-Position"

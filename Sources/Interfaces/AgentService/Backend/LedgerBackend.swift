@@ -11,6 +11,8 @@ package import SwarmQueries
 package protocol LedgerBackend: ReceiptBackend {
   /// What the node knows of the chain at present; answered from memory.
   var ledgerHead: LedgerHead { get }
+  /// The same as `ledgerHead.stopped`, cheap enough for every write.
+  var finalityStopReason: String? { get }
 
   /// Gives final blocks from a height on, ascending and gapless, at most `count` of them (1 to 64);
   /// fewer, or none, where the chain ends.

@@ -27,7 +27,8 @@ extension AgentService {
     {
       body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
-    return try Deferred.attempt(run).map { [self, body] result throws(APIProblem) in
+    return try Deferred.attempt(run).map {
+      [self, body, names = call.names] result throws(APIProblem) in
       let (outcome, made): (String, String?) =
         switch result {
         case .success(let output): ("done", output.newName)
@@ -35,7 +36,8 @@ extension AgentService {
         }
       onOperatorAction(
         OperatorAction(
-          operation: endpoint.name, subject: made ?? call.names.joined(separator: "/"), body: body,
+          operation: endpoint.name,
+          subject: made ?? (names.count == 1 ? names[0] : names.joined(separator: "/")), body: body,
           outcome: outcome))
       return try result.get()
     }

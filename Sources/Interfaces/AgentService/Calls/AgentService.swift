@@ -150,7 +150,7 @@ package final class AgentService {
     try call.checkSession(for: endpoint.name, values)
     // Keep-alives and progress reports are frequent, and change nothing that an auditor looks for.
     guard call.credentials.isOperator, endpoint.takesKey,
-      !["keepLease", "putExporter"].contains(endpoint.name)
+      endpoint.name != "keepLease", endpoint.name != "putExporter"
     else {
       guard backend.hasUnloaded, let question = call.names.first.flatMap({ QuestionID(text: $0) })
       else {

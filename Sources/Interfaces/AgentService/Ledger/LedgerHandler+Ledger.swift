@@ -94,7 +94,7 @@ extension AgentService {
   /// The final ledger, when new blocks become final at present.
   func runningFinality() throws(APIProblem) -> any LedgerBackend {
     let ledger = try finalLedger()
-    if let reason = ledger.ledgerHead.stopped {
+    if let reason = ledger.finalityStopReason {
       throw APIProblem(
         .noFinality,
         "finality has stopped on this node: \(reason); use consistency quorum, or another node",

@@ -35,7 +35,7 @@ struct QuestionStanding {
 
 extension AgentService {
   /// Whether this node takes part in a ledger that settles questions.
-  package var isFinalizing: Bool { finality.map { $0.ledgerHead.stopped == nil } ?? false }
+  package var isFinalizing: Bool { finality.map { $0.finalityStopReason == nil } ?? false }
 
 }
 

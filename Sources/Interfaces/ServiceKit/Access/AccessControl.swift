@@ -104,7 +104,7 @@ package final class AccessControl {
     key token: [UInt8], takesOperator: Bool
   ) throws(APIProblem) -> Deferred<Credentials> {
     let digest = Blake2b.hash(token, .bearerToken)
-    let secret = Blake2b.hash(token, .answerSalt)
+    var secret: Digest { Blake2b.hash(token, .answerSalt) }
     if let agent = backend.agent(forTokenDigest: digest) {
       return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
     }

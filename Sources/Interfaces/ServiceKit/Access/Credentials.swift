@@ -5,7 +5,9 @@ package import Records
 package import SwarmState
 
 /// Who sent a request, as far as its token shows.
-package struct Credentials {
+///
+/// A class, since every continuation of a request captures it.
+package final class Credentials: Sendable {
   /// The agent whose token came, where agents are asked for one.
   package let agent: AgentSummary?
   /// The session whose token that was; `nil` when it was the agent's own key.

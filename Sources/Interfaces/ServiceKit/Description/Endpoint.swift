@@ -92,7 +92,7 @@ package struct HTTPBinding: Sendable {
 /// All APIs work from this list, and so do their descriptions.
 ///
 /// Safe: what an endpoint holds beside values are functions that capture nothing.
-package struct Endpoint<Handler>: @unchecked Sendable {
+package final class Endpoint<Handler>: @unchecked Sendable {
   /// Its name in descriptions and metrics.
   package let name: String
   /// Its route; `nil` when an API serves it.
@@ -117,12 +117,23 @@ package struct Endpoint<Handler>: @unchecked Sendable {
   package let problems: [ProblemKind]
   /// Handles a request whose values have passed the rules.
   package let run: (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
+
+  private init(
+    name: String, binding: HTTPBinding?, summary: String, access: Access, use: EndpointKind,
+    query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool, takesKey: Bool,
+    problems: [ProblemKind],
+    run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
+  ) {
+    (self.name, self.binding, self.summary, self.access) = (name, binding, summary, access)
+    (self.use, self.query, self.body, self.result) = (use, query, body, result)
+    (self.isSecret, self.takesKey, self.problems, self.run) = (isSecret, takesKey, problems, run)
+  }
 }
 
 extension Endpoint {
   /// An endpoint whose requests say something beside their names. `changesNode` marks one that
   /// changes something without writing to a lane or to the Raft log.
-  package init<Input: Request, Result: Response>(
+  package convenience init<Input: Request, Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
     _ use: EndpointKind = .node,
     isSecret: Bool = false, changesNode: Bool = false, problems: [ProblemKind] = [],
@@ -139,7 +150,7 @@ extension Endpoint {
   }
 
   /// An endpoint whose requests say nothing more.
-  package init<Result: Response>(
+  package convenience init<Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
     _ use: EndpointKind = .node,
     isSecret: Bool = false, problems: [ProblemKind] = [],
@@ -154,7 +165,7 @@ extension Endpoint {
   }
 
   /// An endpoint that an API serves by itself: what it gives is in a form of that API.
-  package init(
+  package convenience init(
     ofProtocol name: String, _ summary: String, _ access: Access = .open, query: [FieldRule] = [],
     problems: [ProblemKind] = []
   ) {
@@ -165,7 +176,7 @@ extension Endpoint {
     }
   }
 
-  private init(
+  private convenience init(
     _ name: String, _ binding: HTTPBinding?, _ summary: String, _ access: Access,
     _ use: EndpointKind, _ isSecret: Bool,
     _ problems: [ProblemKind], query: [FieldRule], body: ObjectRule?, result: Shape?,

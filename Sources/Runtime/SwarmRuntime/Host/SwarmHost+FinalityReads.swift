@@ -34,7 +34,7 @@ extension SwarmHost: LedgerBackend {
       preconditionFailure("a node runs without finality")
     }
     return LedgerHead(
-      chain: setup.chain, stopped: finalityHindrance?.reason,
+      chain: setup.chain, stopped: finalityStopReason,
       isValidator: engine.isValidator, epoch: engine.epoch, validators: engine.validators,
       lastHeight: engine.epochLastHeight, isEnding: engine.isEnding,
       changes: engine.proposedChanges, view: engine.view, finalized: engine.finalized,
@@ -47,15 +47,19 @@ extension SwarmHost: LedgerBackend {
   /// standstill: as long as a write waits when it does not say how long.
   private static let finalityPatience = TimeSpan.seconds(5)
 
+  package var finalityStopReason: String? { finalityHindrance?.reason }
+
   /// What keeps blocks from becoming final at present.
   var finalityHindrance: TroubleFinding? {
-    guard let plane = machine.finality else { return nil }
-    if let reason = plane.engine.standstill {
-      return (plane.engine.breach == nil ? .ledgerDiffers : .finalityHalted, reason)
+    guard let plane = ask({ $0.finality?.liveness }) else { return nil }
+    if let reason = plane.standstill {
+      return (plane.isBreached ? .finalityHalted : .ledgerDiffers, reason)
     }
-    if plane.engine.isAmnesiac { return (.votesLost, lostVotesReason(plane.engine)) }
+    if plane.isAmnesiac, let engine = machine.finality?.engine {
+      return (.votesLost, lostVotesReason(engine))
+    }
     let waited = plane.waitingSince.map(moment.instant.since) ?? .zero
-    let validators = plane.engine.validators
+    let validators = plane.validators
     let present = validators.members.count { links.isInReach($0) }
     guard present >= validators.quorum else {
       // Who restarts is back in a moment: a write waits for it.
@@ -371,4 +375,14 @@ extension Result where Failure == any Error {
     guard case .failure(let error) = self else { return nil }
     return LedgerDamage(error)
   }
+}
+
+extension FinalityPlane {
+  /// The fields that tell whether blocks become final, to be read without a copy of the core.
+  fileprivate var liveness:
+    (
+      standstill: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
+      validators: ValidatorSet
+    )
+  { (engine.standstill, engine.breach != nil, engine.isAmnesiac, waitingSince, engine.validators) }
 }
