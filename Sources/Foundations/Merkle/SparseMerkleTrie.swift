@@ -116,15 +116,15 @@ package struct SparseMerkleTrie: Sendable {
   package func value(of key: Digest) throws(TrieFault) -> Digest? {
     var part = top
     var depth = 0
-    while true {
-      switch part {
-      case .empty: return nil
-      case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
-      case .inner(let node): (part, depth) = (key.bit(depth) ? node.right : node.left, depth + 1)
-      case .page(let page): (part, depth) = try page.section(of: key)
-      case .stored(let stored):
-        return try stored.leaves(below: depth, beside: key).first { $0.key == key }?.value
-      }
+    while let node = try part.expand() {
+      part = key.bit(depth) ? node.right : node.left
+      depth += 1
+    }
+    switch part {
+    case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
+    case .stored(let stored):
+      return try stored.leaves(below: depth, beside: key).first { $0.key == key }?.value
+    case .empty, .inner, .page: return nil
     }
   }
 }

@@ -63,11 +63,8 @@ struct TrieEditor {
     if amount.after == amount.before { return .page(page) }
     let count = Int(page.count) + edits[some].count { $0.value != nil } - found[some].count { $0 }
     let next = SparseMerkleTrie.Page(
-      page.extent, in: page.file, edited: edited, count: count,
-      updates: page.updates + (count == page.count ? 1 : 0), hash: amount.after.hash)
-    let staysPaged =
-      count > TrieSection.leavesMax && next.updates < SparseMerkleTrie.Page.updatesMax
-    return staysPaged ? .page(next) : try next.expanded()
+      page.extent, in: page.file, edited: edited, count: count, hash: amount.after.hash)
+    return count > TrieSection.leavesMax ? .page(next) : try next.expanded()
   }
 
   /// Edits the next subtree of a page, and returns its hashes.

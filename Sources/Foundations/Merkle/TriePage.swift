@@ -24,44 +24,20 @@ extension SparseMerkleTrie {
 
     /// The most leaves that it has in the file. An edit hashes each of its sections once.
     static let leavesMax = 64
-    /// The updates after which it stays expanded, as a page with an account does that changes in
-    /// every block. Its nodes take about the memory of so many insertions.
-    static let updatesMax: UInt32 = 8
 
     let file: any TrieFile
     let extent: Extent
     let count: UInt32
-    /// The batches that changed it without changing its count.
-    let updates: UInt32
     /// The parts that replace sections, by ascending index in the file.
     let edited: [(index: Int, part: Part)]
     let hash: Digest
 
     init(
       _ extent: Extent, in file: any TrieFile, edited: [(index: Int, part: Part)], count: Int,
-      updates: UInt32 = 0, hash: Digest
+      hash: Digest
     ) {
       (self.file, self.extent, self.edited) = (file, extent, edited)
-      (self.count, self.updates, self.hash) = (UInt32(count), updates, hash)
-    }
-
-    /// The section that would hold a key, and its depth, checked against the hash.
-    func section(of key: Digest) throws(TrieFault) -> (part: Part, depth: Int) {
-      var (reader, found) = (SectionReader(self), (part: Part.empty, depth: 0))
-      func visit(_ depth: Int, isOnPath: Bool) throws(TrieFault) -> TriePart {
-        guard let entry = try reader.entry(depth: depth) else {
-          return .joined(
-            try visit(depth + 1, isOnPath: isOnPath && !key.bit(depth)),
-            try visit(depth + 1, isOnPath: isOnPath && key.bit(depth)))
-        }
-        guard isOnPath else { return entry.amount }
-        found = (try reader.part(of: entry), depth)
-        return found.part.amount
-      }
-      guard try visit(Int(extent.depth), isOnPath: true).hash == hash else {
-        throw SectionReader.fault
-      }
-      return found
+      (self.count, self.hash) = (UInt32(count), hash)
     }
 
     /// The same subtree with its nodes in memory, checked against the hash.
