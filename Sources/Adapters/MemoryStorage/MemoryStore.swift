@@ -30,6 +30,8 @@ package final class MemoryStore {
   private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
   /// Whether no text that somebody relies on has yet to come to the disk.
   package private(set) var isSynced = true
+  /// The number of transactions so far, by which a reader knows that nothing has changed.
+  package private(set) var changeCount: UInt64 = 0
   /// Why nothing more is accepted.
   private var failure: SQLiteError?
   /// Corrupt texts that were deleted since the store was opened.
@@ -84,6 +86,7 @@ package final class MemoryStore {
   ) throws(SQLiteError) {
     if let failure { throw failure }
     if isReliedOn, database === texts { isSynced = false }
+    changeCount += 1
     try database.change(body)
   }
 

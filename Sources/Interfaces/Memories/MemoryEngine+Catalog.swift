@@ -30,6 +30,8 @@ struct IndexingState {
   var recalledFromDisk: Set<SpaceID> = []
   /// The space whose entries were last evaluated in the background.
   var lastStale: SpaceID?
+  /// The space that was last found without stale entries, and as of when.
+  var evaluated: (space: SpaceID, spaceRow: Int64, changeCount: UInt64)?
   /// Spaces whose indexes are to be loaded in the background.
   var wanted: [SpaceID] = []
   // For lookup alone.
@@ -162,9 +164,10 @@ extension MemoryEngine {
   }
 
   private func updateCache(_ operation: MemoryOperation, _ fact: StoredFact) {
-    guard !cached.isEmpty, let memory = operation.memory else { return }
+    guard !cached.isEmpty || !recent.isEmpty, let memory = operation.memory else { return }
     for name in Set([memory] + operation.mentioned) {
       let reference = MemoryReference(name, in: fact.space)
+      recent[reference] = nil
       if case .restore = operation { cached[reference] = nil }
       cached[reference]?.take(operation, at: fact.stamp)
     }
@@ -175,6 +178,7 @@ extension MemoryEngine {
   /// Evaluates every stale entry of a space.
   func evaluateAll(in space: SpaceID) throws {
     try catalogFacts()
+    if let last = indexing.evaluated, last == (space, spaceRow, store.changeCount) { return }
     try followOwner(of: space)
     while try catalog.entries(.stale, in: space, limit: 1).first != nil {
       let limit = try indexing.allowance(.evaluation, for: space)
@@ -183,6 +187,7 @@ extension MemoryEngine {
       try post(in: space)
       indexing.spend(stale.count, .evaluation, for: space)
     }
+    indexing.evaluated = (space, spaceRow, store.changeCount)
   }
 
   /// Evaluates stale entries of the next spaces in one transaction, since many agents leave one

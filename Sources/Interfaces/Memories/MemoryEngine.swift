@@ -63,6 +63,7 @@ package final class MemoryEngine {
   /// From so many facts on the contents of a memory are cached, and how many memories' are.
   private static let cachedFrom = 64
   private static let cachedMax = 1_024
+  private static let recentMax = 256
 
   let facts: FactReader
   /// Texts and keys.
@@ -70,13 +71,15 @@ package final class MemoryEngine {
   /// The replication protocol, which also knows all spaces.
   package internal(set) var replication: MemoryReplication
   /// The last rows that were followed.
-  private var spaceRow: Int64 = 0
+  private(set) var spaceRow: Int64 = 0
   private(set) var memoryRow: Int64 = 0
   private var followedChanges: UInt64?
   /// Spaces that were described since `takeOwners`.
   private var described: [SpaceID] = []
   /// The contents of memories with many facts, as of `indexing.row`. For lookup alone.
   var cached: [MemoryReference: SpaceContents] = [:]
+  /// The same for other memories that were read lately: a recall reads each several times.
+  var recent: [MemoryReference: SpaceContents] = [:]
   var indexing = IndexingState()
   /// The exports of memories that fill more than a page, the least recently used first.
   var exports: [SpaceExport] = []
@@ -163,7 +166,7 @@ package final class MemoryEngine {
   }
 
   private func contents(about memory: MemoryReference) throws -> SpaceContents {
-    if let known = cached[memory] { return known }
+    if let known = cached[memory] ?? recent[memory] { return known }
     var contents = SpaceContents(space: memory.space, owner: nil)
     var taken: Set<Int64> = []
     var (names, done) = ([memory.memory], Set<MemoryID>())
@@ -180,6 +183,9 @@ package final class MemoryEngine {
     if taken.count >= MemoryEngine.cachedFrom, done.count == 1 {
       if cached.count >= MemoryEngine.cachedMax { cached = [:] }
       cached[memory] = contents
+    } else if !taken.isEmpty, done.count == 1 {
+      if recent.count >= MemoryEngine.recentMax { recent.removeAll(keepingCapacity: true) }
+      recent[memory] = contents
     }
     return contents
   }
