@@ -26,9 +26,13 @@ let cSettings: [CSetting] = [
 let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// Calls into a shared Swift runtime cost a node several percent of its CPU time. The libraries are
-/// named since the objects, which the tests share, are compiled for the shared runtime.
+/// named since the objects, which the tests share, are compiled for the shared runtime. The
+/// default linker would warn about the runtime's own code.
 let staticRuntime = LinkerSetting.unsafeFlags(
-  ["-static-stdlib", "-lFoundationEssentials", "-l_FoundationCShims", "-l_FoundationCollections"],
+  [
+    "-static-stdlib", "-use-ld=lld", "-lFoundationEssentials", "-l_FoundationCShims",
+    "-l_FoundationCollections",
+  ],
   .when(configuration: .release))
 
 /// Modules that mostly wait for other processes, and of which no node or benchmark runs anything.
