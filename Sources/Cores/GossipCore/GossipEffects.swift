@@ -83,16 +83,22 @@ package struct GossipEffects: Sendable {
 
   package init() {}
 
+  /// Whether nothing is asked for.
+  package var isEmpty: Bool {
+    sends.isEmpty && disconnects.isEmpty && pulls.isEmpty && handedOn.isEmpty && delivered.isEmpty
+      && tiles.isEmpty && proofs.isEmpty && headersWanted.isEmpty && ownLaneAhead == nil
+  }
+
   /// Forgets everything and keeps the room.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    disconnects.removeAll(keepingCapacity: true)
-    pulls.removeAll(keepingCapacity: true)
-    handedOn.removeAll(keepingCapacity: true)
-    delivered.removeAll(keepingCapacity: true)
-    tiles.removeAll(keepingCapacity: true)
-    proofs.removeAll(keepingCapacity: true)
-    headersWanted.removeAll(keepingCapacity: true)
+    sends.clear()
+    disconnects.clear()
+    pulls.clear()
+    handedOn.clear()
+    delivered.clear()
+    tiles.clear()
+    proofs.clear()
+    headersWanted.clear()
     ownLaneAhead = nil
   }
 }

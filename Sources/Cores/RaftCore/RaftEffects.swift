@@ -1,3 +1,4 @@
+internal import Primitives
 package import Records
 
 /// What a member is.
@@ -131,12 +132,12 @@ package struct RaftEffects: Sendable {
 
   /// Forgets everything and keeps the room.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
+    sends.clear()
     write = nil
     restored = nil
-    committed.removeAll(keepingCapacity: true)
-    answers.removeAll(keepingCapacity: true)
+    committed.clear()
+    answers.clear()
     snapshotWanted = nil
-    notices.removeAll(keepingCapacity: true)
+    notices.clear()
   }
 }

@@ -1,11 +1,11 @@
 extension ChunkedMap: Sequence {
   /// Walks entries in ascending order of key.
   public struct Iterator: IteratorProtocol, Sequence, Sendable {
-    @usableFromInline let chunks: [[Element]]
+    @usableFromInline let chunks: [[Slot]]
     @usableFromInline var chunk: Int
     @usableFromInline var offset: Int
 
-    @inlinable init(chunks: [[Element]], chunk: Int, offset: Int) {
+    @inlinable init(chunks: [[Slot]], chunk: Int, offset: Int) {
       self.chunks = chunks
       self.chunk = chunk
       self.offset = offset
@@ -16,7 +16,7 @@ extension ChunkedMap: Sequence {
       while chunk < chunks.count {
         if offset < chunks[chunk].count {
           offset += 1
-          return chunks[chunk][offset - 1]
+          return chunks[chunk][offset - 1].element
         }
         chunk += 1
         offset = 0

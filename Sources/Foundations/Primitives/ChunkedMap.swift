@@ -17,6 +17,19 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
   /// An entry.
   public typealias Element = (key: Key, value: Value)
 
+  /// An entry as it is stored. Not a tuple, which generic code copies whole to read its key.
+  @usableFromInline struct Slot: Sendable {
+    @usableFromInline let key: Key
+    @usableFromInline var value: Value
+
+    @inlinable init(_ key: Key, _ value: Value) {
+      self.key = key
+      self.value = value
+    }
+
+    @inlinable var element: Element { (key, value) }
+  }
+
   /// The most entries of a chunk.
   @inlinable public static var chunkMax: Int { 128 }
   /// A chunk with fewer entries is joined with a neighbour if both are short enough.
@@ -25,7 +38,7 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
   /// splitting do not alternate.
   @inlinable static var joinedMax: Int { 96 }
 
-  @usableFromInline var chunks: [[Element]] = []
+  @usableFromInline var chunks: [[Slot]] = []
   @usableFromInline var floors: [Key] = []
 
   /// The number of entries.
@@ -59,10 +72,10 @@ public struct ChunkedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable 
   @inlinable public var isEmpty: Bool { storedCount == 0 }
 
   /// The entry with the smallest key.
-  @inlinable public var first: Element? { chunks.first?[0] }
+  @inlinable public var first: Element? { chunks.first?[0].element }
 
   /// The entry with the greatest key.
-  @inlinable public var last: Element? { chunks.last?.last }
+  @inlinable public var last: Element? { chunks.last?.last?.element }
 
   /// The value at `key`; assigning `nil` removes it.
   @inlinable public subscript(key: Key) -> Value? {
@@ -96,12 +109,9 @@ extension ChunkedMap {
     if chunks.isEmpty { return Position(chunk: 0, offset: 0, isFound: false) }
     // The last chunk whose floor is not beyond the key; the first chunk has no floor.
     let chunk = (1..<floors.count).partitionPoint { !(key < floors[$0]) } - 1
-    // An array's subscript would copy each entry, with its value, to read the key.
-    return chunks[chunk].withUnsafeBufferPointer { entries in
-      let from = entries.indices.partitionPoint { entries[$0].key < key }
-      let isFound = from < entries.count && entries[from].key == key
-      return Position(chunk: chunk, offset: from, isFound: isFound)
-    }
+    let from = chunks[chunk].indices.partitionPoint { chunks[chunk][$0].key < key }
+    let isFound = from < chunks[chunk].count && chunks[chunk][from].key == key
+    return Position(chunk: chunk, offset: from, isFound: isFound)
   }
 
   /// The value at a position that was found.
@@ -121,33 +131,35 @@ extension ChunkedMap {
     precondition(!position.isFound, "an entry is there")
     storedCount += 1
     if chunks.isEmpty {
-      chunks.append([(key, value)])
+      chunks.append([Slot(key, value)])
       floors.append(key)
       return
     }
     let size = chunks[position.chunk].count
     if size < Self.chunkMax {
-      chunks[position.chunk].insert((key, value), at: position.offset)
+      chunks[position.chunk].insert(Slot(key, value), at: position.offset)
       return
     }
     if position.chunk == chunks.count - 1 && position.offset == size {
       // What grows at its end fills its chunks.
-      chunks.append([(key, value)])
+      chunks.append([Slot(key, value)])
       floors.append(key)
       return
     }
     split(position.chunk)
     let half = chunks[position.chunk].count
     if position.offset <= half {
-      chunks[position.chunk].insert((key, value), at: position.offset)
+      chunks[position.chunk].insert(Slot(key, value), at: position.offset)
     } else {
-      chunks[position.chunk + 1].insert((key, value), at: position.offset - half)
+      chunks[position.chunk + 1].insert(Slot(key, value), at: position.offset - half)
     }
   }
 
   /// Adds an entry behind all others.
   @inlinable public mutating func append(_ key: Key, _ value: Value) {
-    if let last { precondition(last.key < key, "an entry appended out of order") }
+    if let chunk = chunks.last {
+      precondition(chunk[chunk.count - 1].key < key, "an entry appended out of order")
+    }
     let chunk = Swift.max(chunks.count - 1, 0)
     insert(
       key, value,
@@ -197,7 +209,7 @@ extension ChunkedMap {
   /// Cuts a chunk into halves.
   @inlinable mutating func split(_ chunk: Int) {
     let half = chunks[chunk].count / 2
-    var upper: [Element] = []
+    var upper: [Slot] = []
     upper.reserveCapacity(Self.chunkMax)
     upper.append(contentsOf: chunks[chunk][half...])
     chunks[chunk].removeSubrange(half...)

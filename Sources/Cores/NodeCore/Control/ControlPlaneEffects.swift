@@ -2,6 +2,7 @@ package import ControlCore
 package import CoordinatorCore
 package import CoreKit
 package import MembershipCore
+internal import Primitives
 package import RaftCore
 package import Records
 
@@ -61,16 +62,16 @@ package struct ControlPlaneEffects: Sendable {
 
   /// Forgets everything and keeps the room.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    disconnects.removeAll(keepingCapacity: true)
-    outdated.removeAll(keepingCapacity: true)
+    sends.clear()
+    disconnects.clear()
+    outdated.clear()
     write = nil
-    replies.removeAll(keepingCapacity: true)
+    replies.clear()
     snapshotWanted = nil
-    notices.removeAll(keepingCapacity: true)
+    notices.clear()
     comparePeer = nil
     routes = nil
-    applied.removeAll(keepingCapacity: true)
+    applied.clear()
   }
 }
 

@@ -45,10 +45,10 @@ extension FinalityPlane {
       precondition(out.journal == nil, "a journal step is made before the last one was taken")
       out.journal = step
     }
-    effects.sends.removeAll(keepingCapacity: true)
-    effects.blocksWanted.removeAll(keepingCapacity: true)
-    effects.comparisonsWanted.removeAll(keepingCapacity: true)
-    effects.notices.removeAll(keepingCapacity: true)
+    effects.sends.clear()
+    effects.blocksWanted.clear()
+    effects.comparisonsWanted.clear()
+    effects.notices.clear()
     effects.journal = nil
     unansweredAt =
       effects.checkWanted.isEmpty && effects.bodyWanted.isEmpty && effects.finalized.isEmpty
@@ -123,7 +123,7 @@ extension FinalityPlane {
   /// Judges the blocks again whose cut may be held by now: of each what it lacked is remembered.
   private mutating func judgeAwaited(_ gossip: borrowing Gossip, at now: Moment) {
     let cuts = awaited
-    awaited.removeAll(keepingCapacity: true)
+    awaited.clear()
     for cut in cuts where cut.block.header.height > engine.finalized.height {
       if isBacklogged || cut.isLacking(gossip) {
         awaited.append(cut)

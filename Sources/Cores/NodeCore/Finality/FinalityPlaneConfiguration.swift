@@ -166,13 +166,13 @@ package struct FinalityPlaneEffects: Sendable {
 
   /// Forgets everything and keeps the room.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
+    sends.clear()
     journal = nil
-    execute.removeAll(keepingCapacity: true)
-    outlinesWanted.removeAll(keepingCapacity: true)
-    blocksWanted.removeAll(keepingCapacity: true)
-    comparisonsWanted.removeAll(keepingCapacity: true)
-    notices.removeAll(keepingCapacity: true)
+    execute.clear()
+    outlinesWanted.clear()
+    blocksWanted.clear()
+    comparisonsWanted.clear()
+    notices.clear()
     withdrawal = nil
   }
 }

@@ -1,5 +1,6 @@
 package import CoreKit
 package import GossipCore
+internal import Primitives
 package import Records
 package import SwarmState
 
@@ -86,16 +87,16 @@ package struct SwarmEffects: Sendable {
 
   /// Forgets everything and keeps the room.
   package mutating func removeAll() {
-    sends.removeAll(keepingCapacity: true)
-    pushes.removeAll(keepingCapacity: true)
-    pulls.removeAll(keepingCapacity: true)
-    headersWanted.removeAll(keepingCapacity: true)
-    disconnects.removeAll(keepingCapacity: true)
-    answersWanted.removeAll(keepingCapacity: true)
+    sends.clear()
+    pushes.clear()
+    pulls.clear()
+    headersWanted.clear()
+    disconnects.clear()
+    answersWanted.clear()
     batch = nil
-    prepared.removeAll(keepingCapacity: true)
-    prune.removeAll(keepingCapacity: true)
-    notices.removeAll(keepingCapacity: true)
+    prepared.clear()
+    prune.clear()
+    notices.clear()
     finality.removeAll()
   }
 }

@@ -309,6 +309,7 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Moves what gossip asked for into the swarm's effects, and applies what it delivered.
   mutating func takeGossip(at now: Moment, into effects: inout SwarmEffects) {
+    guard !gossipEffects.isEmpty else { return applyDelivered(at: now, into: &effects) }
     effects.sends.append(contentsOf: gossipEffects.sends)
     effects.disconnects.append(contentsOf: gossipEffects.disconnects)
     effects.pulls.append(contentsOf: gossipEffects.pulls)

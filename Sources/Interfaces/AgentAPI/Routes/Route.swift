@@ -153,7 +153,8 @@ final class Route: Sendable {
       case .name: names.append(segments[index])
       case .names: names += segments[index...]
       case .rest where index == segments.count - 1: names.append(segments[index])
-      case .rest: names.append(segments[index...].joined(separator: "/"))
+      // Joining is specialized for arrays only.
+      case .rest: names.append(Array(segments[index...]).joined(separator: "/"))
       }
     }
     return names
