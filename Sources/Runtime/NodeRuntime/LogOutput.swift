@@ -23,7 +23,7 @@ package final class LogOutput: Sendable {
 
   /// The pause after a batch. Meanwhile the event loop queues lines without waking a thread for
   /// each.
-  private static let batchNanoseconds: UInt64 = 10_000_000
+  private static let batchNanoseconds: UInt64 = 2_000_000
   /// `PIPE_BUF`: writes up to this size are not interleaved with those of other processes.
   private static let atomicBytes = 4_096
 
