@@ -45,7 +45,8 @@ trap leave_as_found EXIT
 step 'installed' apt-get install -q -y "$package"
 step 'depends on the certificates of public CAs' \
   bash -c 'dpkg-deb --field "$0" Depends | grep -w ca-certificates' "$package"
-step 'has no library search path' bash -c 'readelf -d "$0" | awk "/R(UN)?PATH/ { exit 1 } END { if (!NR) exit 1 }"' "$program"
+step 'has no library search path' \
+  bash -c 'readelf -d "$0" | awk "/R(UN)?PATH/ { exit 1 } END { if (!NR) exit 1 }"' "$program"
 step 'needs no library of Swift' bash -c '! ldd "$0" | grep -iE "swift|not found"' "$program"
 
 # A directory like any other, which is not the repository.
