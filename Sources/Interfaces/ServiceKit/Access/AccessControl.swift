@@ -43,9 +43,9 @@ package final class AccessControl {
     _ token: () throws(APIProblem) -> [UInt8], for access: Access
   ) throws(APIProblem) -> Deferred<Credentials> {
     switch access {
-    case .always: return .now(Credentials())
+    case .always: return .now(.anonymous)
     case .open:
-      guard isOn(.reads) else { return .now(Credentials()) }
+      guard isOn(.reads) else { return .now(.anonymous) }
       // Its own problem would say that the endpoint always needs a token.
       guard let token = try? token() else { throw AccessControl.closedReads }
       return try identify(bearer: token, takesOperator: true, takesGuest: true)

@@ -8,6 +8,9 @@ package import SwarmState
 ///
 /// A class, since every continuation of a request captures it.
 package final class Credentials: Sendable {
+  /// Those of a request without a token, shared so that it allocates none.
+  static let anonymous = Credentials()
+
   /// The agent whose token came, where agents are asked for one.
   package let agent: AgentSummary?
   /// The session whose token that was; `nil` when it was the agent's own key.
