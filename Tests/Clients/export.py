@@ -191,6 +191,27 @@ class Export(ExportCase):
             self.assertEqual(self.ask(), waiting.result().changes[0].row["id"])
         self.assertEqual(HTTP.get(f"{self.apis[0]}/v1/ledger/changes?after=1.1.0.0").status_code, 409)
 
+    def test_a_backfill_skips_no_prefetched_page_when_its_sink_and_its_node_fail(self):
+        asker = SwarmOracle(self.apis[0], token=self.token)
+        questions = [asker.questions.ask("Which city is meant?").id for _ in range(200)]
+        items = [{"question": question, "value": "Paris"} for question in questions]
+        for number in range(45):
+            agent = self.register(f"agent-{number}")
+            with SwarmOracle(self.apis[0], token=agent["apiKey"]) as client:
+                self.assertFalse(client.answers.submit_many(agent["id"], items, consistency="final").refused)
+        for node in range(4):
+            self.ask(node)
+        expected = [change for change in self.feed([0], limit=4000) if change["table"] == "answers"]
+        self.assertEqual(len(expected), 9000)
+        pid = json.loads((self.home / "swarm/cluster.json").read_text())["nodes"][0]["pid"]
+        # Every page fails once, and the node dies while the first is written.
+        (self.home / "sink").write_text(
+            f"#!/bin/sh\nmkdir failed && exit 1\nrmdir failed\ntest -e rows || kill -9 {pid}\ncat >>rows\n"
+        )
+        (self.home / "sink").chmod(0o755)
+        self.tool("export --exec ./sink --cursor-file cursor --tables answers --once")
+        self.assertEqual(list(map(json.loads, (self.home / "rows").read_text().splitlines())), expected)
+
     def test_expiry_keeps_records_and_proofs_across_restarts_snapshots_and_backups(self):
         body = {"text": "Which city is meant?", "minimumAnswers": 1}
         question = self.settle(question=self.post("", body, key="once").json()["id"])

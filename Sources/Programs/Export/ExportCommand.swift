@@ -61,7 +61,7 @@ package enum ExportCommand {
       connect: { addresses.map { credentials.client(lookingAt: $0, milliseconds: 10_000) } },
       name: arguments.value("name"), status: status, console: console)
     var exporter = Exporter(
-      source: FeedSource(heartbeat.connect(), selection: selection), open: open,
+      source: FeedSource(heartbeat.connect, selection: selection), open: open,
       heartbeat: heartbeat,
       start: arguments.value("after"), isOnce: arguments.has("once"), status: status,
       console: console)

@@ -7,7 +7,7 @@ internal import Configuration
 /// The process that copies a swarm's change feed into a sink (docs/export.md).
 ///
 /// It has no state of its own: after any failure it opens the sink again and resumes from the
-/// checkpoint there, so it can be killed at any moment. One page is in memory at a time.
+/// checkpoint there, so it can be killed at any moment. At most two pages are in memory.
 struct Exporter {
   /// Failures in a row after which `--once` gives up.
   private static let attemptsMax = 6

@@ -1,6 +1,7 @@
 internal import JSONText
 internal import ProgramKit
 internal import Records
+internal import Platform
 
 /// The change feed of a swarm, read from whichever node suits a cursor best.
 struct FeedSource {
@@ -14,13 +15,15 @@ struct FeedSource {
     var isLast: Bool { next.height > head }
   }
 
-  let nodes: [APIClient]
+  private let connect: @Sendable () -> [APIClient]
+  private let nodes: [APIClient]
   /// The query that selects tables and columns.
   let selection: String
   private var chosen = (index: 0, floor: UInt64(0))
+  private var prefetch: (cursor: String, page: Computation<Page>)?
 
-  init(_ nodes: [APIClient], selection: String) {
-    (self.nodes, self.selection) = (nodes, selection)
+  init(_ connect: @escaping @Sendable () -> [APIClient], selection: String) {
+    (self.connect, nodes, self.selection) = (connect, connect(), selection)
   }
 
   /// The node in use.
@@ -29,9 +32,13 @@ struct FeedSource {
   /// Chooses a node that has news, then one that repeats the fewest rows, then the most advanced.
   /// Returns the highest head.
   @discardableResult mutating func choose(for text: String) throws -> UInt64 {
+    // Its result is of no use now; waiting for it keeps retries from piling up reads.
+    _ = try? prefetch.take()?.page.value()
     let cursor = ChangeCursor(text)
     let results = nodes.map { node in
-      Result { try read(node, after: text, "limit=1", timeoutMilliseconds: 5_000) }
+      Result {
+        try Self.read(node, after: text, "\(selection)&limit=1", timeoutMilliseconds: 5_000)
+      }
     }
     // A node that fails matters only if all do.
     let pages = results.enumerated().compactMap { index, result in
@@ -49,21 +56,32 @@ struct FeedSource {
     return pages.map(\.page.head).max() ?? 0
   }
 
-  /// Reads the next page.
+  /// Reads a page. If more follow, the next is prefetched while the caller writes this one.
   mutating func page(after cursor: String, waitSeconds: Int) throws -> Page {
-    let page = try read(node, after: cursor, "limit=4000&waitSeconds=\(waitSeconds)")
+    let query = "\(selection)&limit=4000"
+    var page =
+      if let prefetch = prefetch.take(), prefetch.cursor == cursor {
+        try prefetch.page.value()
+      } else {
+        try Self.read(node, after: cursor, "\(query)&waitSeconds=\(waitSeconds)")
+      }
     // The node may be cut off from the others, or have been replaced.
-    guard nodes.count > 1, page.next.description == cursor || page.floor != chosen.floor else {
-      return page
+    if nodes.count > 1, page.next.description == cursor || page.floor != chosen.floor {
+      try choose(for: cursor)
+      page = try Self.read(node, after: cursor, query)
     }
-    try choose(for: cursor)
-    return try read(node, after: cursor, "limit=4000")
+    if !page.isLast {
+      // A client serves one thread, so the prefetch has its own.
+      let (connect, index, next) = (connect, chosen.index, page.next.description)
+      prefetch = (next, Computation { try Self.read(connect()[index], after: next, query) })
+    }
+    return page
   }
 
-  private func read(
+  private static func read(
     _ node: APIClient, after cursor: String, _ query: String, timeoutMilliseconds: Int = 20_000
   ) throws -> Page {
-    let path = "/v1/ledger/changes?after=\(APIClient.escaped(cursor))&\(selection)&\(query)"
+    let path = "/v1/ledger/changes?after=\(APIClient.escaped(cursor))&\(query)"
     let body = try node.send("GET", path, persistence: .look(milliseconds: timeoutMilliseconds))
     guard let changes = body["changes"]?.array,
       let next = body["next"]?.string.flatMap({ ChangeCursor($0) }),
