@@ -107,8 +107,8 @@ struct JSONReader {
   private static func repeatedKey(_ members: [JSONMember]) -> Int? {
     if members.count <= pairwiseMembersMax {
       for index in members.indices.dropFirst() {
-        let key = members[index].key.utf8
-        for earlier in members[..<index] where earlier.key.utf8.elementsEqual(key) {
+        let key = members[index].key
+        for earlier in members[..<index] where earlier.hasKey(key) {
           return index
         }
       }
@@ -118,7 +118,7 @@ struct JSONReader {
       members[$0].key.utf8.lexicographicallyPrecedes(members[$1].key.utf8)
     }
     for (left, right) in zip(order, order.dropFirst())
-    where members[left].key.utf8.elementsEqual(members[right].key.utf8) {
+    where members[left].hasKey(members[right].key) {
       return max(left, right)
     }
     return nil

@@ -31,9 +31,14 @@ package struct JSONMember: Equatable, Sendable {
     self.value = value
   }
 
-  /// Compares keys by bytes, as RFC 8259 section 8.3 advises, not by canonical equivalence.
+  /// Compares by bytes, as RFC 8259 section 8.3 advises, not by canonical equivalence.
+  func hasKey(_ other: String) -> Bool {
+    key.utf8.count == other.utf8.count && key.utf8.elementsEqual(other.utf8)
+  }
+
+  /// Compares keys by bytes.
   package static func == (left: JSONMember, right: JSONMember) -> Bool {
-    left.key.utf8.elementsEqual(right.key.utf8) && left.value == right.value
+    left.hasKey(right.key) && left.value == right.value
   }
 }
 
@@ -41,7 +46,7 @@ extension JSONValue {
   /// The value behind `key` when this is an object that has it; keys are compared by bytes.
   package subscript(_ key: String) -> JSONValue? {
     guard case .object(let members) = self else { return nil }
-    for member in members where member.key.utf8.elementsEqual(key.utf8) { return member.value }
+    for member in members where member.hasKey(key) { return member.value }
     return nil
   }
 
