@@ -33,7 +33,11 @@ import Testing
     let report = tool.transcript("doctor", place)
     #expect(report.status == 0, "\(report.output)")
     #expect(report.output.hasSuffix("the files are valid, but node-1 is down\n"))
-    #expect(tool.transcript("doctor", directory.file("swarm")).output == report.output)
+    // Other tests write to the same disk between the two reports.
+    let outputs = [report, tool.transcript("doctor", directory.file("swarm"))].map {
+      $0.output.replacing(/\d+ MiB free/, with: "N MiB free")
+    }
+    #expect(outputs[0] == outputs[1])
     #expect(tool.transcript("doctor", directory.path).errors.contains("not a node directory"))
   }
 
