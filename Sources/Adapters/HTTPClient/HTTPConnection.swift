@@ -55,6 +55,13 @@ package final class HTTPConnection {
     if let certificateAuthorityPath { set(CURLOPT_CAINFO, certificateAuthorityPath) }
     if !checksNames { set(CURLOPT_SSL_VERIFYHOST, 0) }
     check(ccurl_set_error_buffer(handle, errorText))
+    check(ccurl_set_socket_maker(handle, Self.makeSocket, nil))
+  }
+
+  /// Child processes would inherit the connections that libcurl opens by itself.
+  private static let makeSocket: curl_opensocket_callback = { _, _, address in
+    guard let address = address?.pointee else { return CURL_SOCKET_BAD }
+    return socket(address.family, address.socktype | Int32(SOCK_CLOEXEC.rawValue), address.protocol)
   }
 
   deinit {
