@@ -191,6 +191,13 @@ class Export(ExportCase):
             self.assertEqual(self.ask(), waiting.result().changes[0].row["id"])
         self.assertEqual(HTTP.get(f"{self.apis[0]}/v1/ledger/changes?after=1.1.0.0").status_code, 409)
 
+    def test_a_program_inherits_no_connection(self):
+        (self.home / "sink").write_text("#!/bin/sh\ncat >rows\nls -l /proc/self/fd/ >open\ncat /proc/net/tcp >tcp\n")
+        (self.home / "sink").chmod(0o755)
+        self.tool("export --exec ./sink --cursor-file cursor --once")
+        connections = {line.split()[9] for line in (self.home / "tcp").read_text().splitlines()[1:]}
+        self.assertFalse(connections & set(re.findall(r"socket:\[(\d+)", (self.home / "open").read_text())))
+
     def test_a_backfill_skips_no_prefetched_page_when_its_sink_and_its_node_fail(self):
         asker = SwarmOracle(self.apis[0], token=self.token)
         questions = [asker.questions.ask("Which city is meant?").id for _ in range(200)]
@@ -237,6 +244,8 @@ class Export(ExportCase):
 
         levels = ["", "?consistency=final"]
         before = record(0)
+        export = "export --exec cat --cursor-file cursor --once --after oldest"
+        self.assertIn("without --name", self.tool(export))
         self.retain(1)
         check(0)
         self.tool("cluster kill 2")
@@ -258,9 +267,23 @@ class Export(ExportCase):
         check(0)
         self.assertRegex(self.tool(f"settings {self.operator}"), r"retentionSeconds +0")
         self.assertEqual(HTTP.get(f"{self.apis[0]}/v1/ledger/changes").status_code, 410)
+        self.assertIn("before a restore", self.tool(export, 1))
         self.settle()
         self.retain(1)
         self.until(lambda: self.retention()["expiredQuestions"] == 2)
+
+    def test_added_tables_need_a_backfill_which_fences_the_earlier_exporter(self):
+        database = Postgres(self)
+        self.settle()
+        earlier = self.exporter(f"{database.flags} --tables truths")
+        self.until(lambda: database.count("truths"))
+        cursor = database.query("SELECT cursor FROM export_cursor")[0]["cursor"]
+        self.assertIn("--after oldest", self.tool(f"export {database.flags} --once --after {cursor}", 1))
+        self.tool(f"export {database.flags} --once --after 0")
+        self.settle()
+        self.until(lambda: earlier.process.poll() == 1)
+        self.tool(f"export {database.flags} --once")
+        self.assertEqual(database.count("answers"), 2)
 
     def test_a_lagging_exporter_raises_a_condition_and_never_skips(self):
         database, port = Postgres(self), free_port()

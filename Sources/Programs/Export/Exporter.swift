@@ -34,6 +34,9 @@ struct Exporter {
   mutating func run() throws {
     try heartbeat.report()
     heartbeat.start()
+    if start == "oldest", heartbeat.name == nil {
+      console.error("warning: without --name, rows that expire during the backfill are skipped too")
+    }
     var isStandby = false
     while true {
       do {
@@ -58,13 +61,20 @@ struct Exporter {
 
   private mutating func copy() throws {
     var sink = try open()
-    var cursor = try resume(sink)
+    // `start` is the remedy for a checkpoint that cannot be read.
+    let checkpoint = start == nil ? try sink.checkpoint : try? sink.checkpoint
+    try checkpoint.map(checkSelection)
+    var cursor = start ?? checkpoint?.cursor ?? "0"
     let (began, before) = (SystemClock.nanoseconds, status.value.rows)
     let target = try source.choose(for: cursor)
     var due = (members: began, progress: began + 2_000_000_000)
     status.update { ($0.head, $0.cursor) = (target, cursor) }
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
+      // With `start` no node sees the sink's cursor, and heights of two chains do not compare.
+      if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.chain != page.next.chain {
+        throw WorkFailure("the sink is from another swarm, or from before a restore: use a new one")
+      }
       if page.next.description != cursor || start != nil {
         try sink.write(
           ExportPage(
@@ -95,18 +105,14 @@ struct Exporter {
     }
   }
 
-  private func resume(_ sink: any Sink) throws -> String {
-    // `start` is the remedy for a checkpoint that cannot be read.
-    guard let checkpoint = start == nil ? try sink.checkpoint : try? sink.checkpoint else {
-      return start ?? "0"
-    }
+  private func checkSelection(of checkpoint: Checkpoint) throws {
     guard checkpoint.selection.contains("noText") == source.selection.contains("noText") else {
       throw WorkFailure("--no-text differs from the earlier runs: keep it, or use an empty sink")
     }
-    guard start != nil || checkpoint.selection == source.selection else {
+    // Any other cursor would skip the earlier rows of added tables.
+    guard start == "0" || start == "oldest" || checkpoint.selection == source.selection else {
       throw WorkFailure(
         "the sink was filled with \(checkpoint.selection): keep them, or use --after oldest")
     }
-    return start ?? checkpoint.cursor
   }
 }

@@ -2,6 +2,7 @@ internal import JSONText
 internal import ProgramKit
 internal import Records
 internal import Platform
+internal import Synchronization
 
 /// The change feed of a swarm, read from whichever node suits a cursor best.
 struct FeedSource {
@@ -15,15 +16,23 @@ struct FeedSource {
     var isLast: Bool { next.height > head }
   }
 
-  private let connect: @Sendable () -> [APIClient]
+  /// A client serves one thread at a time, so prefetches have their own.
+  private final class PrefetchClients: Sendable {
+    let nodes: Mutex<[APIClient]>
+
+    init(_ nodes: sending [APIClient]) { self.nodes = Mutex(nodes) }
+  }
+
+  private let prefetchClients: PrefetchClients
   private let nodes: [APIClient]
   /// The query that selects tables and columns.
   let selection: String
   private var chosen = (index: 0, floor: UInt64(0))
   private var prefetch: (cursor: String, page: Computation<Page>)?
 
-  init(_ connect: @escaping @Sendable () -> [APIClient], selection: String) {
-    (self.connect, nodes, self.selection) = (connect, connect(), selection)
+  init(_ connect: @Sendable () -> [APIClient], selection: String) {
+    prefetchClients = PrefetchClients(connect())
+    (nodes, self.selection) = (connect(), selection)
   }
 
   /// The node in use.
@@ -71,9 +80,11 @@ struct FeedSource {
       page = try Self.read(node, after: cursor, query)
     }
     if !page.isLast {
-      // A client serves one thread, so the prefetch has its own.
-      let (connect, index, next) = (connect, chosen.index, page.next.description)
-      prefetch = (next, Computation { try Self.read(connect()[index], after: next, query) })
+      let (clients, index, next) = (prefetchClients, chosen.index, page.next.description)
+      let read = Computation {
+        try clients.nodes.withLock { try Self.read($0[index], after: next, query) }
+      }
+      prefetch = (next, read)
     }
     return page
   }

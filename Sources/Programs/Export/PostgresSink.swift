@@ -4,7 +4,7 @@ internal import AgentService
 internal import ProgramKit
 
 /// A schema in PostgreSQL. A page and its cursor are one transaction, which begins with a
-/// compare-and-set of the cursor.
+/// compare-and-set of the checkpoint.
 final class PostgresSink: Sink {
   private let connection: PostgresConnection
   private(set) var checkpoint: Checkpoint?
@@ -37,9 +37,9 @@ final class PostgresSink: Sink {
       try connection.execute(PostgresSchema.creation)
     }
     guard
-      let row = try connection.query("SELECT version, cursor, selection FROM export_cursor").first,
-      row[0] == "\(PostgresSchema.version)"
-    else {
+      let row = try connection.query("SELECT version, cursor, selection FROM export_cursor").first
+    else { throw WorkFailure("\(schema).export_cursor is empty: export into another schema") }
+    guard row[0] == "\(PostgresSchema.version)" else {
       throw WorkFailure("schema \(schema) was not written by this release: use a newer one")
     }
     if !row[1].isEmpty { checkpoint = Checkpoint(cursor: row[1], selection: row[2]) }
@@ -54,8 +54,11 @@ final class PostgresSink: Sink {
     try connection.execute("BEGIN")
     let moved = try connection.query(
       "UPDATE export_cursor SET cursor = $2, selection = $3, updated_at = now()"
-        + " WHERE cursor = $1 RETURNING 1",
-      [checkpoint?.cursor ?? "", page.next.cursor, page.next.selection])
+        + " WHERE cursor = $1 AND selection = $4 RETURNING 1",
+      [
+        checkpoint?.cursor ?? "", page.next.cursor, page.next.selection,
+        checkpoint?.selection ?? "",
+      ])
     guard !moved.isEmpty else { throw Fenced() }
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
@@ -69,7 +72,6 @@ final class PostgresSink: Sink {
         for column in table.columns { Self.append(row?[column.name], to: &lines) }
         if table.addsHeight { Self.append(change["height"], to: &lines) }
         lines[lines.count - 1] = UInt8(ascii: "\n")
-
       }
       try connection.copy(lines, into: table.staging)
       try connection.execute(table.merge)
