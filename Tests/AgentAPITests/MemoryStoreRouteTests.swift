@@ -27,6 +27,18 @@ struct MemoryStoreRouteTests {
     #expect(scene.listed() == ["Batch 5", "Batch 4", "Other"])
   }
 
+  @Test func `a complete replica recalls the same in one visit to its engine`() {
+    scene.rememberMany(0..<12) { #""text":"Note \#($0) about tea","key":"k\#($0 % 9)""# }
+    _ = scene.remember("Green tea wants cooler water", common)
+    let query =
+      #"{"query":"tea 7","spaces":["own","common"],"limit":5,"at":"2030-01-01T00:00:00Z"}"#
+    let asked = scene.must(.post, "/v1/memories/recall", query)
+    scene.memories.recallsAlone = true
+    let visits = scene.memories.visitCount
+    #expect(scene.must(.post, "/v1/memories/recall", query).compact == asked.compact)
+    #expect(asked.texts.count > 1 && scene.memories.visitCount == visits + 1)
+  }
+
   @Test func `of versions that did not see each other the last counts, and none comes back`() {
     scene.remember("First", #","key":"k""#)
     scene.memories.isHeld = false

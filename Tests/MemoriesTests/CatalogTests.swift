@@ -31,6 +31,32 @@ struct CatalogTests {
     return 0
   }
 
+  @Test(arguments: [0, 255, 256, 600])
+  func `a cached memory is forgotten, however many facts arrive with that`(others: Int) throws {
+    var (scribe, shelf) = (Scribe(), try Shelf())
+    try scribe.remember(["tea", "coffee"], at: shelf)
+    #expect(try list(shelf) == [memory(1), memory(2)])
+    let operations = ((0..<others).map { $0 + 10 } + [1]).map {
+      MemoryOperation.forget(Forgetting(agent: Scribe.ann, space: space, memory: memory($0)))
+    }
+    try shelf.apply(scribe.write(operations).map { (operation: $0.0, stamp: $0.1) })
+    #expect(try list(shelf) == [memory(2)])
+    try Shelf.settle([shelf])
+    #expect(try shelf.engine.store.text(of: memory(1)) == nil)
+  }
+
+  @Test func `a replica answers alone only with every text`() throws {
+    var scribe = Scribe()
+    let (first, second) = (try Shelf(1, of: 2), try Shelf(2, of: 2))
+    try second.take(try scribe.remember(["green tea"], at: first).parcel)
+    let late = try scribe.remember(["a pot for tea"], at: first, from: 2)
+    try second.apply(scribe.facts)
+    let question = SpaceQuery(space, .recall("tea", nil), atMilliseconds: 2_000)
+    #expect(try second.engine.answerAlone([question])?.count == nil)
+    try second.take(late.parcel)
+    #expect(try second.engine.answerAlone([question])?.first?.findings.count == 2)
+  }
+
   @Test(arguments: 0..<12 as Range<UInt64>)
   func `lists, sessions and recall follow from the facts, however they arrive`(seed: UInt64) throws
   {

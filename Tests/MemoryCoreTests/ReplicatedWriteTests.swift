@@ -23,6 +23,22 @@ struct ReplicatedWriteTests {
     }
   }
 
+  @Test func `a stream of local writes shares requests, and is not fetched as well`() throws {
+    var cluster = try ReplicaCluster(3)
+    let space = try cluster.makeSpace()
+    try cluster.write(in: space, at: 0)
+    try cluster.run(.seconds(2))
+    let (start, before) = (cluster.now, cluster.requestCount)
+    var cards: [MemoryMetadata] = []
+    while cluster.now < start + .seconds(2) {
+      cards.append(try cluster.write(in: space, at: 0, isQuorum: false))
+      try cluster.run(.milliseconds(10))
+    }
+    try cluster.run(.milliseconds(200))
+    #expect(cards.count >= 100 && cards.allSatisfy { cluster.readers(of: $0).count == 3 })
+    #expect(cluster.requestCount - before <= 2 * (2_000 / 80 + 10))
+  }
+
   @Test func `a replica without the key does not count toward the quorum`() throws {
     var cluster = try ReplicaCluster(4)
     let space = try cluster.makeSpace()

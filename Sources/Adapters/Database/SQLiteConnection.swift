@@ -144,21 +144,26 @@ package final class SQLiteConnection {
   package func transaction<Result>(
     _ body: () throws(SQLiteError) -> Result
   ) throws(SQLiteError) -> Result {
-    try cached("BEGIN IMMEDIATE").run()
+    try beginWrite()
     do throws(SQLiteError) {
       let result = try body()
       try commit()
       return result
     } catch {
-      // Some failures have already rolled back; a second failure adds nothing to the first.
-      _ = unsafe sqlite3_exec(handle, "ROLLBACK", nil, nil, nil)
+      rollBack()
       throw error
     }
   }
 
+  /// Begins a transaction that takes the write lock at once.
+  package func beginWrite() throws(SQLiteError) { try cached("BEGIN IMMEDIATE").run() }
+
+  /// Undoes the open transaction, if a failure has not done so already.
+  package func rollBack() { _ = unsafe sqlite3_exec(handle, "ROLLBACK", nil, nil, nil) }
+
   /// Ends a transaction that has written. Its pages go to the kernel together: two calls for each
   /// were a fifth of all that a busy node does.
-  private func commit() throws(SQLiteError) {
+  package func commit() throws(SQLiteError) {
     let statement = try cached("COMMIT")
     let room = frames ?? .allocate(byteCount: SQLiteConnection.framesBytes, alignment: 64)
     frames = room

@@ -73,6 +73,13 @@ package final class Reader {
     try state.rows(sql, parameters, limit: limit)
   }
 
+  /// Like `rows`, without flushing: for `StorageOptions.promptTables`, whose rows never wait.
+  package func promptRows(
+    _ sql: String, parameters: [ColumnValue], limit: Int
+  ) throws -> [[ColumnValue]] {
+    try committed.rows(sql, parameters, limit: limit)
+  }
+
   /// The wire forms of the bundles `from` to `to` of a lane, in order, until `bytesMax` is reached;
   /// at least one when there is one. Stops at the end of the lane; of what lies at or below the
   /// lane's base nothing is held. Each bundle's place, hashes and columns are checked, its

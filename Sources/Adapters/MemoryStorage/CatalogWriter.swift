@@ -12,15 +12,15 @@ package import Records
 package final class CatalogWriter {
   let catalog: MemoryCatalog
   var postings = PostingChanges()
-  /// The statements that ran, to be replayed on the copy of a rewrite.
-  var statements: [(sql: String, values: [ColumnValue])] = []
+  /// The statements that ran, to be replayed after a rollback or on the copy of a rewrite.
+  var statements: [MemoryDatabase.Statement] = []
 
   init(_ catalog: MemoryCatalog) { self.catalog = catalog }
 
   func run(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) {
     let texts = catalog.store.texts
     try texts.connection.run(sql, values)
-    if texts.rewrite != nil { statements.append((sql, values)) }
+    statements.append((sql, values))
   }
 
   // MARK: Marks

@@ -268,7 +268,8 @@ extension MemoryStore {
     isReliedOn: Bool = false, _ body: (CatalogWriter) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     let writer = CatalogWriter(catalog)
-    try change(texts, isReliedOn: isReliedOn) { (connection) throws(SQLiteError) in
+    let replay = { writer.statements }
+    try change(texts, isReliedOn: isReliedOn, replay: replay) { (connection) throws(SQLiteError) in
       if connection === texts.connection {
         (writer.statements, writer.postings) = ([], PostingChanges())
         try body(writer)

@@ -3,7 +3,16 @@ internal import Platform
 internal import Records
 
 /// The connection to one memory database: transactions, checkpoints, and detection of damage.
+///
+/// Derived changes can be *deferred*: they stay in the open transaction until the next commit. Any
+/// error rolls that back, and the next transaction replays them, so queries always see them.
 final class MemoryDatabase {
+  typealias Statement = (sql: String, values: [ColumnValue])
+
+  private enum Transaction { case reading, writing }
+
+  /// The most deferred statements; their pages fit the cache.
+  private static let deferredMax = 256
   /// Pages in a write-ahead log from which on it is checkpointed.
   private static let checkpointPages = 4_096
 
@@ -23,8 +32,11 @@ final class MemoryDatabase {
   var rewrite: Rewrite?
   /// Whether something may be in the write-ahead log, including what was deleted since.
   private var hasLog = true
-  /// Whether consecutive queries share a read transaction, and whether one is open.
-  private var sharing = (isWanted: false, isOpen: false)
+  /// Whether queries and derived changes share a transaction. Nothing else writes, so queries see
+  /// the same either way.
+  var isBatching = false
+  private var transaction: Transaction?
+  private var deferred: [Statement] = []
 
   /// The columns for a `SELECT` of whole rows of `file.content`.
   private(set) lazy var contentColumns = file.content.selection(version: version)
@@ -76,26 +88,46 @@ final class MemoryDatabase {
     return found
   }
 
-  /// Sets whether queries share a read transaction, which saves each the locking of the file, and
-  /// returns the previous setting. Nothing else writes, so they see the same either way.
-  @discardableResult
-  func shareReads(_ isWanted: Bool) -> Bool {
-    if sharing.isOpen { connection.endRead() }
-    return exchange(&sharing, with: (isWanted, false)).isWanted
-  }
-
   /// Runs queries, and takes note if they meet damage.
   func read<Value>(
     _ body: (SQLiteConnection) throws(SQLiteError) -> Value
   ) throws(SQLiteError) -> Value {
-    do throws(SQLiteError) {
-      if sharing.isWanted, !sharing.isOpen {
+    try guarded { () throws(SQLiteError) in
+      if !deferred.isEmpty { try beginWrite() }
+      if isBatching, transaction == nil {
         try connection.beginRead()
-        sharing.isOpen = true
+        transaction = .reading
       }
       return try body(connection)
+    }
+  }
+
+  /// Ends the open transaction, with all deferred changes.
+  func commit() throws(SQLiteError) {
+    try guarded { () throws(SQLiteError) in
+      if !deferred.isEmpty { try beginWrite() }
+      if transaction != nil { try connection.commit() }
+      (transaction, deferred) = (nil, [])
+    }
+  }
+
+  private func beginWrite() throws(SQLiteError) {
+    guard transaction != .writing else { return }
+    if transaction.take() != nil { connection.endRead() }
+    try connection.beginWrite()
+    (transaction, hasLog) = (.writing, true)
+    for (sql, values) in deferred { try connection.run(sql, values) }
+  }
+
+  private func guarded<Value>(_ body: () throws(SQLiteError) -> Value) throws(SQLiteError) -> Value
+  {
+    do throws(SQLiteError) {
+      return try body()
     } catch {
+      if transaction.take() != nil { connection.rollBack() }
       if error.isCorruption { note(damage: error) }
+      // Damage has the catalog rebuilt.
+      if damage != nil { deferred = [] }
       throw error
     }
   }
@@ -120,21 +152,25 @@ final class MemoryDatabase {
   }
 
   /// Runs a transaction, waiting while the disk is full. During a rewrite `body` runs on the copy,
-  /// too.
-  func change(_ body: (SQLiteConnection) throws(SQLiteError) -> Void) throws(SQLiteError) {
+  /// too. The change may be deferred if `replay` returns the statements that `body` ran.
+  func change(
+    replay: (() -> [Statement])? = nil, _ body: (SQLiteConnection) throws(SQLiteError) -> Void
+  ) throws(SQLiteError) {
     // A write to a damaged file might not be salvaged, so it must not be acknowledged.
     if let damage { throw damage }
-    let wasShared = shareReads(false)
-    defer { shareReads(wasShared) }
-    hasLog = true
-    try read { (connection) throws(SQLiteError) in
-      try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
-        do throws(SQLiteError) {
-          try connection.transaction { () throws(SQLiteError) in try body(connection) }
-        } catch {
-          if error.isDiskFull { removeRewrite() }
-          throw error
+    try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
+      do throws(SQLiteError) {
+        try guarded { () throws(SQLiteError) in
+          try beginWrite()
+          try body(connection)
         }
+        guard isBatching, rewrite == nil, let statements = replay?(),
+          deferred.count + statements.count <= MemoryDatabase.deferredMax
+        else { return try commit() }
+        deferred += statements
+      } catch {
+        if error.isDiskFull { removeRewrite() }
+        throw error
       }
     }
     changeRewrite(body)
@@ -142,10 +178,10 @@ final class MemoryDatabase {
   }
 
   /// Checkpoints a long write-ahead log. Without room it stays: its transactions are committed.
-  private func checkpointIfDue() throws(SQLiteError) {
-    guard connection.walPages > MemoryDatabase.checkpointPages else { return }
+  func checkpointIfDue() throws(SQLiteError) {
+    guard transaction == nil, connection.walPages > MemoryDatabase.checkpointPages else { return }
     do throws(SQLiteError) {
-      _ = try read { (connection) throws(SQLiteError) in try connection.checkpointPassively() }
+      _ = try guarded { () throws(SQLiteError) in try connection.checkpointPassively() }
     } catch  where error.isDiskFull || error.isBusy {
       if error.isDiskFull { reserve?.noteFull() }
     }
@@ -154,10 +190,9 @@ final class MemoryDatabase {
   /// Moves the write-ahead log into the database, syncs that, and empties the log.
   func truncateLog() throws(SQLiteError) {
     guard hasLog else { return }
-    let wasShared = shareReads(false)
-    defer { shareReads(wasShared) }
     do throws(SQLiteError) {
-      try read { (connection) throws(SQLiteError) in try connection.checkpointAndTruncate() }
+      try commit()
+      try guarded { () throws(SQLiteError) in try connection.checkpointAndTruncate() }
     } catch {
       if error.isDiskFull { reserve?.noteFull() }
       throw error

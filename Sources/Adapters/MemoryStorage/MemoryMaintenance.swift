@@ -116,6 +116,7 @@ package struct MemoryMaintenance {
 
   /// Does a step of rewriting or vacuuming; false when there is none to do.
   private mutating func compact(at now: UInt64) throws -> Bool {
+    try store.endBatch()
     for database in [store.keys, store.texts] {
       if try database.needsRewrite() {
         let before = database.byteCount

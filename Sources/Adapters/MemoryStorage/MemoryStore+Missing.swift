@@ -21,17 +21,16 @@ extension MemoryStore {
     ending: [(memory: MemoryID, milliseconds: UInt64)] = []
   ) throws(SQLiteError) {
     // To scan everything again is decided once; how far a scan has come is found out again.
-    try change(texts, isReliedOn: place?.row == 0) { (connection) throws(SQLiteError) in
-      let insert = try connection.cached(MemoryTable.missing.insertion)
-      for entry in missing {
-        try insert.run([.bytes(entry.memory.bytes), .bytes(entry.space.bytes)])
+    try changeCatalog(isReliedOn: place?.row == 0) { (writer) throws(SQLiteError) in
+      for (memory, space) in missing {
+        try writer.run(MemoryTable.missing.insertion, [.bytes(memory.bytes), .bytes(space.bytes)])
       }
-      let end = try connection.cached(MemoryTable.ending.insertion)
-      for entry in ending {
-        try end.run([.integer(Int64(clamping: entry.milliseconds)), .bytes(entry.memory.bytes)])
+      for (memory, time) in ending {
+        try writer.run(
+          MemoryTable.ending.insertion, [.integer(Int64(clamping: time)), .bytes(memory.bytes)])
       }
       guard let place else { return }
-      try connection.run(
+      try writer.run(
         "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(place.row), .bytes(place.mark)])
     }
   }

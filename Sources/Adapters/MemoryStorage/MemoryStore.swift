@@ -72,22 +72,27 @@ package final class MemoryStore {
     isSynced = true
   }
 
-  /// Runs many requests with fewer transactions. Maintenance must not be among them.
-  package func sharingReads<Value>(_ body: () -> Value) -> Value {
-    texts.shareReads(true)
-    defer { texts.shareReads(false) }
-    return body()
+  /// Lets the following queries and catalog changes share a transaction, until `endBatch`.
+  package func beginBatch() { texts.isBatching = true }
+
+  /// Commits the catalog's changes; after an error the next commit includes them.
+  package func endBatch() throws(SQLiteError) {
+    texts.isBatching = false
+    if let failure { throw failure }
+    try texts.commit()
+    try texts.checkpointIfDue()
   }
 
   /// Changes a database. What nobody relies on is found out again when a crash loses it.
   func change(
     _ database: MemoryDatabase, isReliedOn: Bool = true,
+    replay: (() -> [MemoryDatabase.Statement])? = nil,
     _ body: (SQLiteConnection) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     if let failure { throw failure }
     if isReliedOn, database === texts { isSynced = false }
     changeCount += 1
-    try database.change(body)
+    try database.change(replay: isReliedOn ? nil : replay, body)
   }
 
   /// Moves what was written into the databases, and empties the write-ahead logs.

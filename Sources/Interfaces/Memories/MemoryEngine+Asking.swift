@@ -108,6 +108,38 @@ extension MemoryEngine {
     return answer
   }
 
+  /// Answers questions to which no other replica could add anything; otherwise `nil`.
+  package func answerAlone(_ questions: [SpaceQuery]) throws -> [SpaceAnswer]? {
+    guard replication.view.isCaughtUp else { return nil }
+    do {
+      // Before any search, which would be repeated.
+      for question in questions {
+        guard replication.isReplica(of: question.space) else { return nil }
+        try evaluateAll(in: question.space)
+        guard try catalog.unreadableCount(in: question.space) == 0 else { return nil }
+      }
+      let answers = try questions.map(answer)
+      return zip(answers, questions).allSatisfy { $0.lacking(of: $1) == 0 } ? answers : nil
+    } catch MemoryEngineFault.notHeld, MemoryEngineFault.indexing {
+      return nil
+    }
+  }
+
+  /// The card of each finding in some spaces; `nil` for one that was forgotten.
+  package func summaries(of findings: [SpaceFinding], in spaces: [SpaceID]) throws
+    -> [MemorySummary?]
+  {
+    let readers = try spaces.map(reader)
+    return try findings.map { finding in
+      try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
+    }
+  }
+
+  /// The text of a memory, if this node can read it.
+  package func text(of memory: MemorySummary) throws -> [UInt8]? {
+    try texts(of: [memory.textID], in: memory.card.space).first?.text
+  }
+
   /// The number of recent entries that are checked for a write that a query should wait for.
   private static var latestLookedAt: Int { 16 }
 

@@ -120,13 +120,10 @@ extension MemoryEngine {
 
   /// Brings the catalog to the last fact that was followed.
   func catalogFacts() throws {
-    while indexing.row < memoryRow {
+    while indexing.row < followed.lastRow {
       let limit = try indexing.allowance(.fact, for: nil)
-      let found = try facts.facts(
-        in: LiveTables.memoryFactSchema, after: indexing.row, limit: limit
-      )
-      .filter { $0.row <= memoryRow }
-      guard let last = found.last else { return indexing.row = memoryRow }
+      let found = try followed.facts(after: indexing.row, limit: limit)
+      guard let last = found.last else { return indexing.row = followed.lastRow }
       let operations = found.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
@@ -179,12 +176,12 @@ extension MemoryEngine {
   func evaluateAll(in space: SpaceID) throws {
     try catalogFacts()
     if let last = indexing.evaluated, last == (space, spaceRow, store.changeCount) { return }
-    try followOwner(of: space)
-    while try catalog.entries(.stale, in: space, limit: 1).first != nil {
+    let count = try followOwner(of: space)
+    while count > 0, try catalog.entries(.stale, in: space, limit: 1).first != nil {
       let limit = try indexing.allowance(.evaluation, for: space)
       let stale = try catalog.entries(.stale, in: space, limit: limit)
       try evaluate(stale)
-      try post(in: space)
+      if count >= MemoryEngine.postedAtOnce { try post(in: space) }
       indexing.spend(stale.count, .evaluation, for: space)
     }
     indexing.evaluated = (space, spaceRow, store.changeCount)
@@ -200,12 +197,12 @@ extension MemoryEngine {
       indexing.lastStale = space
       // It throws only if requests have used up the space's slice; others may still have theirs.
       if let allowance = try? indexing.allowance(.evaluation, for: space) {
-        try followOwner(of: space)
+        let count = try followOwner(of: space)
         let limit = min(allowance, IndexingState.evaluationsPerRound - stale.count)
         let found = try catalog.entries(.stale, in: space, limit: limit)
         indexing.spend(found.count, .evaluation, for: space)
         stale += found
-        spaces.append(space)
+        if count >= MemoryEngine.postedAtOnce { spaces.append(space) }
       }
       next = try catalog.staleSpace(after: space)
     }
@@ -214,13 +211,16 @@ extension MemoryEngine {
     return true
   }
 
-  /// The owner's deletions apply only once the space's description has arrived.
-  private func followOwner(of space: SpaceID) throws {
+  /// The owner's deletions apply only once the space's description has arrived. Returns the number
+  /// of entries.
+  private func followOwner(of space: SpaceID) throws -> Int {
     let (known, owner) = (try catalog.summary(of: space), directory.space(space)?.owner)
-    guard known.count > 0, known.owner != owner, !directory.isForgotten(space) else { return }
-    try catalog.change { (writer) throws(SQLiteError) in
-      try writer.markAll(in: space, owner: owner)
+    if known.count > 0, known.owner != owner, !directory.isForgotten(space) {
+      try catalog.change { (writer) throws(SQLiteError) in
+        try writer.markAll(in: space, owner: owner)
+      }
     }
+    return known.count
   }
 
   private func evaluate(_ entries: [CatalogEntry]) throws {

@@ -9,7 +9,7 @@ internal import TextSearch
 /// The inverted index on disk, which answers recalls while the search index of a large space loads.
 extension MemoryEngine {
   /// Entries that are posted together; fewer wait, and a recall reads them one by one.
-  private static let postedAtOnce = 512
+  static let postedAtOnce = 512
   /// Terms beyond which a batch takes no further entries.
   private static let postedTermsMax = 16_384
 

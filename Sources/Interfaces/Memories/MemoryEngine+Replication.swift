@@ -21,13 +21,18 @@ extension MemoryEngine {
     try withCore(&effects) { try $0.handle(event, at: now, store: &$1, into: &$2) }
   }
 
+  /// Queues parcels that need no confirmation; the next event sends them.
+  package func enqueue(_ parcels: [ReplicaBatch]) {
+    for parcel in parcels { replication.enqueue(parcel) }
+  }
+
   /// Lends the core its store, then updates the indexes, also after an error.
   func withCore<Value>(
     _ effects: inout ReplicationEffects,
     _ body: (inout MemoryReplication, inout StoredReplicas, inout ReplicationEffects) throws ->
       Value
   ) throws -> Value {
-    var replicas = StoredReplicas(reader: facts, lastRow: memoryRow, store: store)
+    var replicas = StoredReplicas(reader: facts, followed: followed, store: store)
     let result = Result { try body(&replication, &replicas, &effects) }
     for space in effects.changedKeys {
       if try store.secrets(of: space).isEmpty { closeIndex(of: space) } else { try unlock(space) }
@@ -43,21 +48,20 @@ extension MemoryEngine {
 /// The live tables and the memory databases as a `ReplicaStore`.
 struct StoredReplicas: ReplicaStore {
   let reader: FactReader
-  /// The last fact that the engine has followed. Later ones may precede their descriptions.
-  let lastRow: Int64
+  /// Facts that the engine has not followed yet may precede their descriptions.
+  let followed: FollowedFacts
   let store: MemoryStore
 
   func facts(after row: Int64, limit: Int) throws -> [MemoryFact] {
-    guard row < lastRow else { return [] }
-    return followed(try reader.facts(in: LiveTables.memoryFactSchema, after: row, limit: limit))
+    decoded(try followed.facts(after: row, limit: limit))
   }
 
   func facts(about memory: MemoryReference) throws -> [MemoryFact] {
-    followed(try reader.lifecycle(of: memory.memory).filter { $0.fact.space == memory.space })
+    decoded(try followed.lifecycle(of: memory.memory).filter { $0.fact.space == memory.space })
   }
 
-  private func followed(_ found: [FactReader.Found]) -> [MemoryFact] {
-    found.filter { $0.row <= lastRow }.map {
+  private func decoded(_ found: [FactReader.Found]) -> [MemoryFact] {
+    found.map {
       MemoryFact(row: $0.row, operation: $0.fact.content, stamp: $0.fact.stamp)
     }
   }

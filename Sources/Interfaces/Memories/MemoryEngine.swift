@@ -66,13 +66,13 @@ package final class MemoryEngine {
   private static let recentMax = 256
 
   let facts: FactReader
+  let followed: FollowedFacts
   /// Texts and keys.
   package let store: MemoryStore
   /// The replication protocol, which also knows all spaces.
   package internal(set) var replication: MemoryReplication
-  /// The last rows that were followed.
+  /// The last row about spaces that was followed.
   private(set) var spaceRow: Int64 = 0
-  private(set) var memoryRow: Int64 = 0
   private var followedChanges: UInt64?
   /// Spaces that were described since `takeOwners`.
   private var described: [SpaceID] = []
@@ -95,6 +95,7 @@ package final class MemoryEngine {
   ) throws {
     self.model = model
     facts = FactReader(rows: rows)
+    followed = FollowedFacts(facts)
     self.store = store
     replication = MemoryReplication(node: node, view: view)
     try follow()
@@ -102,6 +103,9 @@ package final class MemoryEngine {
   }
 
   var catalog: MemoryCatalog { store.catalog }
+
+  /// The row of the last fact about a memory that was followed.
+  package var followedRow: Int64 { followed.lastRow }
 
   /// Whether everything that was written is on the disk.
   package var isSynced: Bool { store.isSynced }
@@ -124,8 +128,11 @@ package final class MemoryEngine {
 
   /// Takes what has come to the disk since the last time.
   package func follow() throws {
-    // Read first, so that no card is taken without the description that precedes it.
-    let lastRow = try facts.lastRow(of: LiveTables.memoryFactSchema)
+    // No card is taken without the description that precedes it.
+    try followed.follow(after: followSpaces)
+  }
+
+  private func followSpaces() throws {
     while true {
       let found = try facts.facts(
         in: LiveTables.spaceFactSchema, after: spaceRow, limit: MemoryEngine.factsAtOnce)
@@ -135,7 +142,6 @@ package final class MemoryEngine {
       }
       if found.count < MemoryEngine.factsAtOnce { break }
     }
-    memoryRow = lastRow
   }
 
   private func take(_ operation: MemoryOperation, at stamp: OperationStamp) {
@@ -173,7 +179,7 @@ package final class MemoryEngine {
     while let name = names.popLast() {
       guard done.insert(name).inserted else { continue }
       let mentions = try catalog.mentions(of: name).flatMap { try facts.fact(at: $0) }
-      for (row, fact) in try facts.facts(about: name, limit: .max) + mentions
+      for (row, fact) in try followed.facts(about: name) + mentions
       where row <= indexing.row && fact.space == memory.space && taken.insert(row).inserted {
         if let operation = fact.content { contents.take(operation, at: fact.stamp) }
       }

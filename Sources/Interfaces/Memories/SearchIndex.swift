@@ -142,7 +142,8 @@ final class SearchIndex {
 
   /// Memories that say nearly what a text says, the nearest first.
   func similar(to words: String) -> [(memory: MemoryID, similarity: Int32)] {
-    index.similar(to: PreparedText(words), from: SearchIndex.similarFrom, count: 3).map {
+    guard count > 0 else { return [] }
+    return index.similar(to: PreparedText(words), from: SearchIndex.similarFrom, count: 3).map {
       (MemoryID($0.name), $0.similarity)
     }
   }

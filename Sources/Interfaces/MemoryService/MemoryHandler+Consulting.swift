@@ -92,12 +92,7 @@ extension MemoryHandler {
   func summaries(
     of findings: [SpaceFinding], in spaces: [SpaceID]
   ) throws(APIProblem) -> Deferred<[MemorySummary?]> {
-    try consult { engine in
-      let readers = try spaces.map { try engine.reader(of: $0) }
-      return try findings.map { finding in
-        try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
-      }
-    }
+    try consult { try $0.summaries(of: findings, in: spaces) }
   }
 
   /// Shows memories with their texts, or fails if no replica answers.

@@ -52,6 +52,51 @@ private struct RecallRequest: Request {
   ]
 }
 
+/// The parameters of a recall that the engine's thread needs.
+private struct Search: Sendable {
+  let query: String
+  let filter: MemoryFilter
+  let isExtended: Bool
+  let atMilliseconds: UInt64
+  let halfLifeMilliseconds: UInt64?
+  let limit: Int
+  let minimumScore: Int64
+
+  func questions(in spaces: [SpaceID], _ embedding: Embedding?) -> [SpaceQuery] {
+    spaces.map { space in
+      var question = SpaceQuery(space, .recall(query, embedding), atMilliseconds: atMilliseconds)
+      (question.filter, question.isExtended) = (filter, isExtended)
+      return question
+    }
+  }
+
+  func best(of answers: [SpaceAnswer]) -> [SpaceFinding] {
+    SpaceFinding.ranked(
+      answers, halfLifeMilliseconds: halfLifeMilliseconds, atMilliseconds: atMilliseconds
+    ).prefix(limit).filter { $0.number >= minimumScore }
+  }
+
+  /// Does the whole recall in one visit to the engine; `nil` if it needs a model or another node.
+  func runLocally(in spaces: [SpaceID], _ engine: MemoryEngine) throws -> SearchResult? {
+    guard engine.model == nil, let answers = try engine.answerAlone(questions(in: spaces, nil))
+    else { return nil }
+    let best = best(of: answers)
+    var views: [MemoryView] = []
+    for case let summary? in try engine.summaries(of: best, in: spaces) {
+      guard let text = try engine.text(of: summary) else { return nil }
+      views.append(MemoryView(summary: summary, words: MemoryContent(stored: text)))
+    }
+    return SearchResult(answers: answers, best: best, views: views)
+  }
+}
+
+private struct SearchResult: Sendable {
+  /// One for each space; `nil` where no replica answered.
+  let answers: [SpaceAnswer?]
+  let best: [SpaceFinding]
+  let views: [MemoryView]
+}
+
 private struct RecallView: DescribedObject {
   let memories: [MemoryView]
   let atMilliseconds: UInt64
@@ -124,25 +169,35 @@ extension MemoryHandler {
     var filter = try request.conditions.filter()
     filter.ignoresValidity = request.ignoreValidity
     filter.ignoresNeighbours = request.ignoreContext
-    let (agent, wanted) = (agent.agent, names)
-    let spaces = try consult { engine in
-      try wanted.map { name in
-        let space = name.space(of: agent, in: engine.directory)
-        try engine.require(.read, of: agent, in: space)
-        return space
+    if filter.isExtended { try requireKeyRules() }
+    let search = Search(
+      query: request.query, filter: filter, isExtended: hasKeyRules, atMilliseconds: now,
+      halfLifeMilliseconds: request.recencyDays.map { $0 * 86_400_000 }, limit: request.limit,
+      minimumScore: request.minimumScore.number)
+    return try consult { [agent = agent.agent, names] engine in
+      let spaces = names.map { $0.space(of: agent, in: engine.directory) }
+      for space in spaces { try engine.require(.read, of: agent, in: space) }
+      return (spaces: spaces, result: try search.runLocally(in: spaces, engine))
+    }.then { local throws(APIProblem) in
+      let result: Deferred<SearchResult> =
+        if let result = local.result { .now(result) } else { try run(search, in: local.spaces) }
+      return try result.map { result throws(APIProblem) in
+        try show(result, of: local.spaces, request, now)
       }
     }
-    return try spaces.then { spaces throws(APIProblem) in
-      try embed(request.query).then { embedding throws(APIProblem) in
-        let questions = spaces.map { space in
-          var question = SpaceQuery(
-            space, .recall(request.query, embedding), atMilliseconds: now)
-          question.filter = filter
-          return question
-        }
-        return try ask(questions)
-      }.then { answers throws(APIProblem) in
-        try show(answers, of: spaces, request, now)
+  }
+
+  /// Searches at whichever replicas have the spaces.
+  private func run(_ search: Search, in spaces: [SpaceID]) throws(APIProblem) -> Deferred<
+    SearchResult
+  > {
+    try embed(search.query).then { embedding throws(APIProblem) in
+      try ask(search.questions(in: spaces, embedding))
+    }.then { answers throws(APIProblem) in
+      guard answers.contains(where: { $0 != nil }) else { throw Self.nobodyHolds }
+      let best = search.best(of: answers.compactMap(\.self))
+      return try view(best, in: spaces).map {
+        SearchResult(answers: answers, best: best, views: $0)
       }
     }
   }
@@ -155,32 +210,26 @@ extension MemoryHandler {
   }
 
   private func show(
-    _ answers: [SpaceAnswer?], of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
-  ) throws(APIProblem) -> Deferred<RecallView> {
-    let found = answers.compactMap(\.self)
-    guard !found.isEmpty else { throw Self.nobodyHolds }
-    let halfLife = request.recencyDays.map { $0 * 86_400_000 }
-    let best = SpaceFinding.ranked(found, halfLifeMilliseconds: halfLife, atMilliseconds: now)
-      .prefix(request.limit).filter { $0.number >= request.minimumScore.number }
-    let scores = Dictionary(best.map { ($0.memory, $0.number) }) { first, _ in first }
-    let unreachable = zip(spaces, answers).filter { $0.1 == nil }.map(\.0)
-    let (asOf, hasModel) = (backend.lanesRoot, try memoryBackend().hasEmbeddingModel)
-    return try view(best, in: spaces).map { views in
-      var room = request.maxCharacters
-      var shown: [MemoryView] = []
-      for var view in views where room > 0 {
-        view.score = Millionths(Int64(scores[view.summary.textID] ?? 0))
-        view.isCut = view.words.cut(toCharacters: &room)
-        shown.append(view)
-      }
-      return RecallView(
-        memories: shown, atMilliseconds: now, asOf: asOf,
-        searched: found.reduce(0) { $0 + UInt64($1.searched) },
-        missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
-        omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
-        unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
-        isApproximate: found.contains(where: \.isApproximate), unreachable: unreachable)
+    _ result: SearchResult, of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
+  ) throws(APIProblem) -> RecallView {
+    let found = result.answers.compactMap(\.self)
+    let scores = Dictionary(result.best.map { ($0.memory, $0.number) }) { first, _ in first }
+    let hasModel = try memoryBackend().hasEmbeddingModel
+    var room = request.maxCharacters
+    var shown: [MemoryView] = []
+    for var view in result.views where room > 0 {
+      view.score = Millionths(Int64(scores[view.summary.textID] ?? 0))
+      view.isCut = view.words.cut(toCharacters: &room)
+      shown.append(view)
     }
+    return RecallView(
+      memories: shown, atMilliseconds: now, asOf: backend.lanesRoot,
+      searched: found.reduce(0) { $0 + UInt64($1.searched) },
+      missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
+      omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
+      unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
+      isApproximate: found.contains(where: \.isApproximate),
+      unreachable: zip(spaces, result.answers).filter { $0.1 == nil }.map(\.0))
   }
 }
 

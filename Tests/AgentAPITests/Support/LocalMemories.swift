@@ -1,3 +1,4 @@
+import CoreKit
 import Crypto
 import Foundation
 import Memories
@@ -23,6 +24,8 @@ final class LocalMemories: MemoryBackend {
   /// A model that never answers.
   var hasEmbeddingModel = false
   var isDiskFull = false
+  var recallsAlone = false
+  private(set) var visitCount = 0
   private(set) var handed: [ReplicaBatch] = []
 
   init(_ node: TestNode) throws {
@@ -49,11 +52,20 @@ final class LocalMemories: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    node.later { [engine, now = node.wallMilliseconds] in
+    var view = engine.replication.view
+    // Otherwise the engine leaves recalls to `ask`.
+    view.isCaughtUp = recallsAlone
+    node.later { [engine, view, now = node.wallMilliseconds] in
       engine.now = now
       completion(
         Result {
           try engine.follow()
+          if engine.replication.view != view {
+            var effects = ReplicationEffects()
+            let moment = Moment(instant: .origin, wallMilliseconds: now)
+            try engine.handle(.cluster(view), at: moment, into: &effects)
+          }
+          self.visitCount += 1
           return try work(engine)
         }.mapError { error in
           (error as? MemoryEngineFault).map { .engine($0) } ?? .failed("\(error)")

@@ -1,5 +1,5 @@
 internal import CoreKit
-internal import Primitives
+package import Primitives
 internal import Records
 internal import Wire
 
@@ -56,6 +56,8 @@ struct Transfers: Sendable {
     var inFlightCount = 0
     /// When shipments that nobody waits for may be sent.
     var batchDue = Instant.origin
+    /// The pause that ends then.
+    var batchPause = TimeSpan.zero
 
     var canSend: Bool { !shipments.isEmpty && inFlightCount < Outbox.inFlightMax }
   }
@@ -81,10 +83,22 @@ struct Transfers: Sendable {
 /// Sending parcels. A replica syncs its disk once for a request, so queued parcels share one.
 extension MemoryReplication {
   private static let requestTimeout = TimeSpan.seconds(10)
-  /// The least interval between requests that nobody waits for.
-  private static let batchPause = TimeSpan.milliseconds(20)
+  /// The interval between requests that nobody waits for. It doubles while parcels keep coming.
+  private static let batchPauses = TimeSpan.milliseconds(20)...TimeSpan.milliseconds(80)
   /// Bytes queued for one member beyond which parcels are dropped; the member fetches them later.
   private static let outboxBytesMax = 32 << 20
+
+  /// The end of the last pause between requests that nobody waits for.
+  package var batchDue: Instant {
+    transfers.outboxes.entries.lazy.map(\.value.batchDue).max() ?? .origin
+  }
+
+  /// Queues the parcel of a write that needs no confirmation. A step must follow.
+  package mutating func enqueue(_ parcel: ReplicaBatch) {
+    for member in parcel.spaces.first.map(holders) ?? [] where member != node {
+      _ = ship(parcel, to: member, for: nil)
+    }
+  }
 
   /// Queues a parcel for a member.
   mutating func ship(_ parcel: ReplicaBatch, to member: NodeID, for owner: TransferOwner?)
@@ -133,7 +147,11 @@ extension MemoryReplication {
         outbox.shipments.removeFirst(count)
         outbox.byteCount -= byteCount
         outbox.inFlightCount += 1
-        outbox.batchDue = now.instant + MemoryReplication.batchPause
+        let pauses = MemoryReplication.batchPauses
+        let doubled = TimeSpan(nanoseconds: 2 * outbox.batchPause.nanoseconds)
+        let isBusy = now.instant < outbox.batchDue + outbox.batchPause
+        outbox.batchPause = isBusy ? min(doubled, pauses.upperBound) : pauses.lowerBound
+        outbox.batchDue = now.instant + outbox.batchPause
       }
       transfers.outboxes[member] = outbox
     }

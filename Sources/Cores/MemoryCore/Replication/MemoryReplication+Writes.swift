@@ -98,9 +98,7 @@ extension MemoryReplication {
     precondition(spaces.count <= 1, "a write to \(spaces.count) spaces")
     guard let space = spaces.first else { return effects.outcomes.append((write.id, .replicated)) }
     guard write.parcel.needsConfirmation(isQuorum: write.isQuorum) else {
-      for member in holders(of: space) where member != node {
-        _ = ship(write.parcel, to: member, for: nil)
-      }
+      enqueue(write.parcel)
       return effects.outcomes.append((write.id, .replicated))
     }
     // Half of the time is left for the second attempt.

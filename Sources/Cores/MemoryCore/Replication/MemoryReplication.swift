@@ -153,7 +153,14 @@ package struct MemoryReplication: Sendable {
   }
 
   /// Whether this node is a replica of a space.
-  package func isReplica(of space: SpaceID) -> Bool { holders(of: space).contains(node) }
+  package func isReplica(of space: SpaceID) -> Bool {
+    let description = directory.space(space)?.description
+    guard candidates.count <= Placement.holders, description?.holders ?? 0 == 0,
+      description?.label.isEmpty ?? true
+    else { return holders(of: space).contains(node) }
+    // Every candidate is one, so there is no need to rank them.
+    return candidates.contains { $0.node == node }
+  }
 
   /// Whether a space is described, not forgotten, and placed on this node.
   func replicates(_ space: SpaceID) -> Bool {

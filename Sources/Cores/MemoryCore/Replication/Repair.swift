@@ -5,6 +5,8 @@ internal import Records
 struct Repair: Sendable {
   /// How long a text may trail its card before it is fetched: mostly it is on its way.
   private static let fetchDelay = TimeSpan.milliseconds(100)
+  /// The longest that later findings postpone the fetch.
+  private static let fetchDelayMax = TimeSpan.seconds(1)
   /// Newly missing texts that are listed in RAM; beyond that the missing list is read.
   private static let recentMax = 16_384
 
@@ -34,6 +36,7 @@ struct Repair: Sendable {
   var fullDue: Instant? = .origin
   /// When `recent` and `recentKeys` are fetched.
   var recentDue: Instant?
+  private var recentSince = Instant.origin
   /// When `unavailable` and `unavailableKeys` are asked for again.
   var retryDue: Instant?
   var recent: [MemoryReference] = []
@@ -79,13 +82,18 @@ struct Repair: Sendable {
     guard !memories.isEmpty else { return }
     guard recent.count + memories.count <= Repair.recentMax else { return restart() }
     recent += memories
-    recentDue = recentDue ?? now + Repair.fetchDelay
+    scheduleFetch(at: now)
   }
 
   mutating func wantKeys(of space: SpaceID, at now: Instant) {
     keyless.insert(space)
     recentKeys.insert(space)
-    recentDue = recentDue ?? now + Repair.fetchDelay
+    scheduleFetch(at: now)
+  }
+
+  private mutating func scheduleFetch(at now: Instant) {
+    if recentDue == nil { recentSince = now }
+    recentDue = min(now + Repair.fetchDelay, recentSince + Repair.fetchDelayMax)
   }
 
   /// Records that the text which a card names is stored.

@@ -31,6 +31,9 @@ struct ReplicationDriver {
   var isTickWanted = false
   var lastWrite: UInt64 = 0
   var writes: [UInt64: WaitID<ReplicaOutcome>] = [:]
+  /// Small parcels that go with the next step, since the core would hold them until `batchDue`.
+  var unawaited: [ReplicaBatch] = []
+  var batchDue = Instant.origin
 }
 
 /// Driving `MemoryReplication`: events go to the engine's thread, effects come back after a sync.
@@ -41,12 +44,15 @@ extension MemoryReplicator {
   private static let requestTimeout = TimeSpan.seconds(15)
   /// How long membership takes to correct its view after a partition has healed.
   private static let settlingTime = TimeSpan.seconds(2)
+  /// The bounds of `ReplicationDriver.unawaited`: parcels, and the bytes of each.
+  private static let unawaitedMax = (count: 128, bytes: 8 << 10)
 
   private struct Step: Sendable {
     let effects: ReplicationEffects
     let status: ReplicaStatus
     let counters: ReplicationCounters
     let deadline: Instant
+    let batchDue: Instant
   }
 
   /// How complete this node's replicas are; unchecked until the core has seen the present cluster.
@@ -112,15 +118,19 @@ extension MemoryReplicator {
     driver.submitted += 1
     let (number, view) = (driver.submitted, driver.view)
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
+    // If the step fails, the replicas fetch them.
+    let parcels = exchange(&driver.unawaited, with: [])
     consult { engine -> Step in
       var effects = ReplicationEffects()
       if engine.replication.view != view {
         try engine.handle(.cluster(view), at: now, into: &effects)
       }
+      engine.enqueue(parcels)
       if let event { try engine.handle(event, at: now, into: &effects) }
       return Step(
         effects: effects, status: engine.replication.status,
-        counters: engine.replication.counters, deadline: engine.replication.nextDeadline)
+        counters: engine.replication.counters, deadline: engine.replication.nextDeadline,
+        batchDue: engine.replication.batchDue)
     } completion: { [weak self] result in
       guard let self else { return }
       switch result {
@@ -140,6 +150,7 @@ extension MemoryReplicator {
     if number > driver.reported {
       (driver.reported, driver.status, driver.failure) = (number, step.status, nil)
       (counters.replication, counters.status) = (step.counters, step.status)
+      driver.batchDue = step.batchDue
       let wait = max(step.deadline, moment.instant).since(moment.instant)
       look(after: max(wait, .milliseconds(1)))
     }
@@ -168,6 +179,14 @@ extension MemoryReplicator {
     _ parcel: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
+    if !parcel.needsConfirmation(isQuorum: isQuorum), moment.instant < driver.batchDue,
+      driver.unawaited.count < Self.unawaitedMax.count, parcel.byteCount <= Self.unawaitedMax.bytes
+    {
+      driver.unawaited.append(parcel)
+      look(after: driver.batchDue.since(moment.instant))
+      loop.schedule(at: loop.now()) { completion(.replicated) }
+      return
+    }
     driver.lastWrite += 1
     let id = driver.lastWrite
     driver.writes[id] = swarm.waits.begin(.reading, until: deadline, late: .unavailable) {

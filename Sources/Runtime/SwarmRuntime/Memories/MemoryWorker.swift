@@ -25,9 +25,12 @@ final class MemoryWorker: Sendable {
   /// Requests that may wait for indexing.
   private static let waitingMax = 512
 
-  /// The longest rest behind a slice. A current catalog rests as long, so that its next
-  /// transaction serves many writes.
+  /// The longest rest behind a slice.
   private static let restNanosecondsMax: UInt64 = 100_000_000
+
+  /// The rest of a current catalog, unless so many facts arrive. Requests evaluate what they need
+  /// themselves, and a larger batch of the other entries shares more pages.
+  private static let idleRest = (nanoseconds: UInt64(500_000_000), facts: Int64(256))
 
   private let queue = Worker<Work>(jobsMax: queuedMax)
   private let isScrubWanted = Atomic(false)
@@ -81,19 +84,20 @@ final class MemoryWorker: Sendable {
     var maintenance = MemoryMaintenance(engine.store, scrubSeconds: scrubSeconds, at: 0)
     var (due, restEnd): (UInt64, UInt64) = (0, 0)
     var (waiting, reported): ([Work], UInt64?) = ([], nil)
+    var rowsMax: Int64 = 0
     defer { _ = perform(waiting, .failure(MemoryEngineClosed(reason: "the node is stopping"))) }
     while let works = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
     {
       engine.beginRound()
-      waiting = engine.store.sharingReads { perform(waiting + works, .success(engine)) }
+      engine.store.beginBatch()
+      waiting = perform(waiting + works, .success(engine))
       let begin = now
       due = restEnd
-      guard begin >= restEnd || !waiting.isEmpty else { continue }
+      guard begin >= restEnd || !waiting.isEmpty || engine.followedRow > rowsMax else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
-      let progress =
-        engine.store.sharingReads { try? engine.workInBackground() } ?? (
-          isCurrent: false, hasMore: false
-        )
+      let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
+      // The next commit makes up for a failed one.
+      try? engine.store.endBatch()
       if progress.isCurrent, reported != engine.evaluationCount {
         reported = engine.evaluationCount
         onCataloged()
@@ -105,8 +109,9 @@ final class MemoryWorker: Sendable {
       // Recalls wait for vectors, and embedding starts only from here.
       let isAwaited = progress.hasMore || engine.model != nil
       let idle = isAwaited ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
-      let rest = max(2 * (end - begin), idle)
-      restEnd = isUrgent ? 0 : end + min(rest, Self.restNanosecondsMax)
+      let rest = min(2 * (end - begin), Self.restNanosecondsMax)
+      restEnd = isUrgent ? 0 : end + max(rest, min(idle, Self.idleRest.nanoseconds))
+      rowsMax = isAwaited ? .max : engine.followedRow + Self.idleRest.facts
       due =
         isUrgent || progress.hasMore
         ? restEnd
@@ -136,6 +141,8 @@ final class MemoryWorker: Sendable {
     }
     guard !answers.isEmpty, case .success(let engine) = engine else { return waiting }
     let outcome = Result { try engine.sync() }
+    // Restarts the count of unsynced bytes, or small commits would wait for the disk twice.
+    WorkerThread.writeGently()
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
     for answer in answers { answer(failure) }
