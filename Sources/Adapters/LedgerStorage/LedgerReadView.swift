@@ -16,7 +16,7 @@ package final class LedgerReadView {
   /// executed in it.
   package init?(directory: String, chain: ChainID, tables: [TableSchema]) throws {
 
-    connection = try LedgerSchema.database(in: directory).open(.reader, cacheBytes: 16 * 1_048_576)
+    connection = try LedgerSchema.database(in: directory).open(.reader, cacheBytes: 4 * 1_048_576)
     try connection.beginRead()
     reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
     guard let executed = try reads.executedTip() else { return nil }

@@ -103,8 +103,10 @@ package struct SnapshotLayerWriter {
       var removed = Set<Digest>()
       for run in runs {
         var index = 0
-        for entry in try run.entries(under: prefix, depth: depth) {
-          index = SnapshotLayerWriter.position(of: entry.key, in: leaves, from: index)
+        let entries = try run.entries(under: prefix, depth: depth)
+        let gap = leaves.count / (entries.count + 1) + 1
+        for entry in entries {
+          index = SnapshotLayerWriter.position(of: entry.key, in: leaves, from: index, gap: gap)
           if index < leaves.count, leaves[index].key == entry.key {
             sizes[index] = leaves[index].value.words.0 == entry.mark ? entry.bytes.count : 0
           } else if entry.bytes.isEmpty {
@@ -126,9 +128,11 @@ package struct SnapshotLayerWriter {
     try file.sync()
   }
 
-  /// The index of the first leaf that is not below a key.
-  private static func position(of key: Digest, in leaves: [TriePart.Leaf], from start: Int) -> Int {
-    var (index, step) = (start, 16)
+  /// The index of the first leaf that is not below a key, which is about `gap` after `start`.
+  private static func position(
+    of key: Digest, in leaves: [TriePart.Leaf], from start: Int, gap: Int
+  ) -> Int {
+    var (index, step) = (start, gap)
     while step > 0 {
       if index + step <= leaves.count, leaves[index + step - 1].key < key {
         index += step

@@ -32,6 +32,11 @@ enum NumberWords {
     90 ninety
     """)
 
+  /// Whether a run of ASCII letters, in any case, is a number.
+  static func has(_ letters: ArraySlice<UInt8>) -> Bool {
+    values[letters.lazy.map { $0 | 0x20 }] != nil
+  }
+
   static func read(
     _ text: ArraySlice<UInt8>
   ) -> (number: WrittenNumber, rest: ArraySlice<UInt8>)? {

@@ -23,6 +23,7 @@ struct WordScanner {
   init(_ plain: ArraySlice<UInt8>) {
     text = Phrase.withoutPoints(plain)
     chunks = text.split(separator: 0x20)[...]
+    words.reserveCapacity(min(chunks.count, WordScanner.wordsMax))
     if chunks.count > 1, let first = chunks.first, WordScanner.isLabel(first) {
       chunks.removeFirst()
       pending.insert(.afterColon)
@@ -42,6 +43,10 @@ struct WordScanner {
   // MARK: Punctuation
 
   private mutating func scan(_ chunk: ArraySlice<UInt8>) {
+    // The common case, to which nothing below applies.
+    if depth == 0, !chunk.isEmpty, chunk.allSatisfy(ASCII.isLetter), !NumberWords.has(chunk) {
+      return scanWord(chunk, isLast: chunks.isEmpty)
+    }
     if depth == 0, chunk.elementsEqual([0x2d]), words.last?.role != .number {
       pending.insert(.afterPause)
       return

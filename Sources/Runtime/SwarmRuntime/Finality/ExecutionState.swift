@@ -361,7 +361,8 @@ struct ExecutionState {
 
   /// Makes durable what blocks led to, with what a start needs to know of the rows.
   private mutating func flush(with transaction: inout LedgerTransaction) throws {
-    let (buffer, rules) = (exchange(&unflushed, with: UnflushedRows()), ledger.rules)
+    let (buffer, rules) = (unflushed, ledger.rules)
+    unflushed = UnflushedRows(expecting: buffer.rows.count)
     let abridges = snapshots != nil && !isAlone
     transaction.rows =
       abridges ? buffer.rows.map { LiveTables.abridged($0, under: rules) ?? $0 } : buffer.rows

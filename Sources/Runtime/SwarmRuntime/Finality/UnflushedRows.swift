@@ -20,6 +20,10 @@ struct UnflushedRows {
   private var startNanoseconds: UInt64?
   private var indexes: [Digest: Int] = [:]
   private var byteCount = 0
+  private let expectedCount: Int
+
+  /// The first block reserves room for so many rows: growing costs more than filling.
+  init(expecting count: Int = 0) { expectedCount = count }
 
   /// The monotonic time at which a flush is due; `nil` while it is empty.
   var dueNanoseconds: UInt64? {
@@ -32,7 +36,11 @@ struct UnflushedRows {
   }
 
   mutating func add(_ block: ExecutedBlock, _ changes: LedgerChanges) {
-    startNanoseconds = startNanoseconds ?? SystemClock.nanoseconds
+    if startNanoseconds == nil {
+      startNanoseconds = SystemClock.nanoseconds
+      heights.reserveCapacity(expectedCount)
+      indexes.reserveCapacity(expectedCount)
+    }
     executed.append(
       ExecutedState(
         height: block.height, root: block.root, rowsRoot: block.rowsRoot, lanesRoot: block.lanesRoot
