@@ -47,6 +47,7 @@ extension SwarmEvent {
     case .pushBlocked(let peer): 0x106 + UInt64(peer.value) << 16
     case .pushReady(let peer): 0x107 + UInt64(peer.value) << 16
     case .routes(let routes): 0x10d + UInt64(routes.duties.count) << 16
+    case .syncAwaited: 0x114
     case .comparePeer(let node): 0x10e ^ (node?.key.words.0 ?? 0) << 16
     case .submit(let write, _, _, _, _): 0x108 + write.value << 16
     case .follow(let write, _, _, _): 0x109 + write.value << 16
@@ -79,6 +80,7 @@ extension SwarmEvent {
     case .pushBlocked(let peer): "push to peer \(peer.value) is blocked"
     case .pushReady(let peer): "push to peer \(peer.value) is ready"
     case .routes(let routes): "relays for \(routes.duties.count) nodes"
+    case .syncAwaited: "a read waits for the disk"
     case .comparePeer(let node): "compares with \(node?.key.short ?? "anyone")"
     case .submit(let write, let operations, let level, _, _):
       "takes write \(write.value) of \(operations.count) for \(level.rawValue)"
@@ -106,6 +108,7 @@ extension GossipMessage {
     case .hello(let hello): LaneProgress.tag(hello.progress) ^ 0x200
     case .progress(let progress): LaneProgress.tag(progress) ^ 0x201
     case .proof(let proof): proof.first.digest.words.0 ^ 0x202
+    case .lazy(let isLazy): isLazy ? 0x203 : 0x204
     case .knowing(let voters, let message): voters.content ^ message.auditTag
     }
   }
@@ -114,6 +117,7 @@ extension GossipMessage {
     switch self {
     case .hello(let hello): "hello \(LaneProgress.text(hello.progress))"
     case .progress(let progress): "progress \(LaneProgress.text(progress))"
+    case .lazy(let isLazy): isLazy ? "lazy" : "not lazy"
     case .proof(let proof): "proof against \(proof.lane.digest.short)"
     case .knowing(let voters, let message):
       "\(message.traceText), voters by entry \(voters.index)"

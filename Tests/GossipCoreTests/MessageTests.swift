@@ -25,6 +25,7 @@ import Wire
         version: GossipMessage.version, cluster: Place.cluster, swarm: Place.swarm,
         progress: progress))
     return [
+      .lazy(true), .lazy(false),
       hello, .knowing(voters, hello), .knowing(voters, .progress(progress)),
       .hello(.init(version: 7, cluster: Place.cluster, swarm: Place.swarm, progress: [])),
       .progress(progress), .progress([]),

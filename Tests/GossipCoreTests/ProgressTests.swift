@@ -11,7 +11,7 @@ import Testing
       switch send.message {
       case .hello(let hello), .knowing(_, .hello(let hello)): hello.progress
       case .progress(let news), .knowing(_, .progress(let news)): news
-      case .proof, .knowing: []
+      case .proof, .knowing, .lazy: []
       }
     }
   }
@@ -36,6 +36,31 @@ import Testing
     rig.gossip.markSynced([rig.left.end], at: Place.moment(2), into: &rig.effects)
     #expect(progress(rig, to: rig.leftPeer).map(\.synced) == [1])
     #expect(progress(rig, to: rig.rightPeer).isEmpty)
+  }
+
+  @Test func `a digest goes along early once per period, and only with everything synced`() {
+    var rig = Rig.connected()
+    for time in [1, 11] as [UInt64] {
+      _ = rig.receive(rig.left.write())
+      rig.gossip.piggybackDigest(at: Place.moment(time), into: &rig.effects)
+      rig.gossip.markSynced([rig.left.end], at: Place.moment(time), into: &rig.effects)
+      rig.gossip.piggybackDigest(at: Place.moment(time), into: &rig.effects)
+      #expect(progress(rig, to: rig.rightPeer).map(\.synced) == [1])
+    }
+    _ = rig.wait(until: 70)
+    #expect(progress(rig, to: rig.rightPeer).last?.synced == 2)
+  }
+
+  @Test func `a lazy hint ends with its connection, and a lost one is repeated`() {
+    var rig = Rig.connected()
+    rig.gossip.receive(.lazy(true), from: rig.leftPeer, at: Place.moment(1), into: &rig.effects)
+    #expect(rig.gossip.isLazy(rig.left.node) && !rig.gossip.isLazy(rig.right.node))
+    rig.gossip.disconnect(rig.leftPeer, at: Place.moment(2), into: &rig.effects)
+    #expect(!rig.gossip.isLazy(rig.left.node))
+    for isLazy in [false, true, true, false] { rig.gossip.setLazy(isLazy, into: &rig.effects) }
+    #expect(rig.effects.sends.count { $0.message == .lazy(false) } == 1)
+    _ = rig.wait(until: 2_000)
+    #expect(rig.effects.sends.count { $0.message == .lazy(false) } == 2)
   }
 
   @Test func `news that comes late never takes anything back`() {

@@ -151,7 +151,7 @@ extension World {
     switch message {
     case .hello(let hello), .knowing(_, .hello(let hello)): progress = hello.progress
     case .progress(let news), .knowing(_, .progress(let news)): progress = news
-    case .proof, .knowing: return
+    case .proof, .knowing, .lazy: return
     }
     guard liars[index] == nil else { return }
     let own = ownLane(of: index)

@@ -23,7 +23,7 @@ extension World {
     let content: Message.Content
     switch send.message {
     case .hello, .knowing(_, .hello): content = .greeting(bytes)
-    case .progress, .proof, .knowing: content = .control(bytes)
+    case .progress, .proof, .knowing, .lazy: content = .control(bytes)
     }
     post(content, index, to)
   }

@@ -1,4 +1,4 @@
-internal import CoreKit
+package import CoreKit
 internal import Primitives
 internal import Records
 
@@ -43,8 +43,26 @@ extension Gossip {
     }
   }
 
+  /// Tells every peer when it changes whether acknowledgements of own bundles may be delayed.
+  package mutating func setLazy(_ isLazy: Bool, into effects: inout GossipEffects) {
+    guard isLazy != isOwnLaneLazy ?? false else { return }
+    isOwnLaneLazy = isLazy
+    for index in peers.indices where peers[index].isConnected {
+      effects.sends.append(.init(peer: peers[index].index, message: .lazy(isLazy)))
+    }
+  }
+
+  /// Sends a planned digest early, with packets that leave anyway, if its period allows.
+  package mutating func piggybackDigest(at now: Moment, into effects: inout GossipEffects) {
+    guard digestDue != nil, digestNotBefore <= now.instant,
+      lanes.indices.allSatisfy({ lanes[$0].synced == lanes[$0].number })
+    else { return }
+    announceDelta(at: now, into: &effects)
+  }
+
   /// Tells what moved to a few of the peers that were not told it yet, by chance.
   mutating func announceDelta(at now: Moment, into effects: inout GossipEffects) {
+    (digestDue, digestNotBefore) = (nil, now.instant + limits.digestPeriod)
     var order = peers.indices.filter { peers[$0].isConnected }
     random.shuffle(&order)
     let whole = wholeProgress()
@@ -55,7 +73,8 @@ extension Gossip {
       guard left > 0 else {
         // Whoever lacks a bundle has heard of it from some node by then. What the others learn is
         // who holds it, and one digest tells them that of many.
-        digestDue = now.instant + limits.digestRestPeriod
+        digestNotBefore = now.instant + limits.digestRestPeriod
+        digestDue = digestNotBefore
         return
       }
       tell(news, peerIndex, into: &effects)
@@ -70,6 +89,9 @@ extension Gossip {
     let named = comparePeer.flatMap { peerIndexes[$0] }.flatMap { peers[$0].isConnected ? $0 : nil }
     let peerIndex = named ?? connected[random.next(below: connected.count)]
     tell(wholeProgress(), peerIndex, into: &effects)
+    if let isOwnLaneLazy {
+      effects.sends.append(.init(peer: peers[peerIndex].index, message: .lazy(isOwnLaneLazy)))
+    }
   }
 
   private mutating func tell(

@@ -18,6 +18,7 @@ extension Gossip {
     peers[index].isConnected = true
     peers[index].isGreeted = false
     peers[index].isEager = true
+    peers[index].isLazy = false
     peers[index].told.removeAll()
     let progress = wholeProgress()
     for entry in progress { peers[index].told[entry.lane] = entry }
@@ -37,6 +38,7 @@ extension Gossip {
   ) {
     guard Int(peer.value) < peers.count else { return }
     peers[Int(peer.value)].isConnected = false
+    peers[Int(peer.value)].isLazy = false
     peers[Int(peer.value)].isGreeted = false
     for index in lanes.indices {
       if let pull = lanes[index].pull, pull.peer == peer {
@@ -74,6 +76,7 @@ extension Gossip {
     case .knowing:
       // Nothing else is decoded.
       return
+    case .lazy(let isLazy): peers[Int(peer.value)].isLazy = isLazy
     case .proof(let proof):
       take(proof, into: &effects)
       applyParked(at: now, into: &effects)
@@ -151,10 +154,7 @@ extension Gossip {
   /// Does what is due.
   package mutating func handleDeadline(at now: Moment, into effects: inout GossipEffects) {
     repair(at: now, into: &effects)
-    if let due = digestDue, due <= now.instant {
-      digestDue = nil
-      announceDelta(at: now, into: &effects)
-    }
+    if let due = digestDue, due <= now.instant { announceDelta(at: now, into: &effects) }
     if fullDue <= now.instant {
       fullDue = now.instant + limits.fullPeriod
       announceAll(into: &effects)

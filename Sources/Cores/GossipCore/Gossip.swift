@@ -75,7 +75,11 @@ package struct Gossip: Sendable {
   var nextPull: UInt64 = 1
   /// Per pull under way: what the lane had gained when it began, to tell whether it was worth it.
   var pullStart = SortedMap<PullID, UInt64>()
+  /// The last `GossipMessage.lazy`; `nil` while none was needed.
+  var isOwnLaneLazy: Bool?
   var digestDue: Instant?
+  /// The end of the period of the last digest.
+  var digestNotBefore = Instant.origin
   var fullDue: Instant
   /// What was counted.
   package internal(set) var counters = GossipCounters()
@@ -192,6 +196,12 @@ package struct Gossip: Sendable {
   /// Whether a node is connected now.
   package func isConnected(_ node: NodeID) -> Bool {
     peerIndexes[node].map { peers[$0].isConnected } ?? false
+  }
+
+  /// Whether acknowledgements of a node's bundles may be delayed; never those of this node.
+  package func isLazy(_ node: NodeID) -> Bool {
+    guard let index = peerIndexes[node] else { return false }
+    return peers[index].isLazy
   }
 
   /// Connected peers to which own bundles are pushed.

@@ -47,6 +47,8 @@ package enum GossipMessage: Hashable, Sendable {
   indirect case proof(EquivocationProof)
   /// A greeting or progress, said by who knows these voters; from rules 2 on.
   indirect case knowing(VotersMark, GossipMessage)
+  /// A hint, from rules 7 on: whether acknowledgements of the sender's bundles may be delayed.
+  case lazy(Bool)
 
   /// What a connection starts with.
   package struct Hello: Hashable, Sendable {
@@ -94,6 +96,7 @@ extension GossipMessage: WireCodable {
       writer.writeVariable(voters.index)
       writer.write(voters.content)
       message.encode(into: &writer)
+    case .lazy(let isLazy): writer.write(UInt8(isLazy ? 5 : 6))
     }
   }
 
@@ -113,6 +116,7 @@ extension GossipMessage: WireCodable {
       let voters = VotersMark(index: index, content: try cursor.readUInt64(span))
       let inner = try cursor.readUInt8(span)
       self = .knowing(voters, try GossipMessage.decodeStatement(inner, span, at: &cursor))
+    case 5, 6: self = .lazy(tag == 5)
     // open set: tags of later versions
     default:
       throw .unknownTag(tag)

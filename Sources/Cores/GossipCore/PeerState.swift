@@ -11,6 +11,8 @@ struct PeerState: Sendable {
   var isGreeted = false
   /// Whether own bundles are pushed; when not, the peer pulls them.
   var isEager = true
+  /// Whether the peer has said on this connection that no write waits for acknowledgements.
+  var isLazy = false
   /// What the peer last said of each lane.
   var progress = SortedMap<LaneID, LaneProgress>()
   /// Which voters the peer knew when it said how far each lane is synced.

@@ -66,6 +66,7 @@ package final class SwarmHost {
   /// The heads of all lanes as they are on the disk, and the hash over the rows that go with them.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()
   private var durableRowSet: [UInt8] = []
+  private(set) var durableBatch: UInt64 = 0
   /// What the disk has yet to confirm: heads and rows, the bundles for those who follow events, and
   /// whether something is about memories.
   private var batchesInFlight:
@@ -109,7 +110,7 @@ package final class SwarmHost {
     stores = opened.stores
     (durableHeads, durableRowSet) = (SortedMap(), ask { $0.tables.rowSet.bytes })
     for head in ask({ $0.gossip.heads }) { durableHeads[head.lane] = head }
-    (batchesInFlight, stepsHeld, rowCache) = ([], [], RowCache())
+    (batchesInFlight, stepsHeld, rowCache, durableBatch) = ([], [], RowCache(), 0)
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
     lag = (LagWatch(), LagWatch())
     opened.stores.inbox.attach(doorbell)
@@ -227,6 +228,7 @@ package final class SwarmHost {
       if first.hasMemories { memories?.noteChange() }
       batchesInFlight.removeFirst()
     }
+    durableBatch = sequence
     if batchesInFlight.isEmpty { rowCache.rowsRest() }
     handHeld()
     step(.durable(through: sequence))
@@ -270,15 +272,17 @@ package final class SwarmHost {
       || statistics.pendingBytes > storage.options.queuedBytesMax / 2
   }
 
-  /// The ends of all lanes that `rowsDigest` goes with: while the tables are behind the lanes,
-  /// those on the disk.
+  /// The ends of all lanes that `rowsDigest` goes with: while the tables are behind the lanes
+  /// or a batch is held, those on the disk.
   package var shownHeads: [LaneHead] {
-    ask { $0.isApplying ? nil : $0.gossip.heads } ?? durableHeads.entries.map(\.value)
+    ask { $0.isApplying || $0.heldBatch != nil ? nil : $0.gossip.heads }
+      ?? durableHeads.entries.map(\.value)
   }
 
   /// The digest of the live rows.
   package var rowsDigest: Digest {
-    guard ask({ $0.isApplying }), let durable = LatticeHash(durableRowSet) else {
+    guard ask({ $0.isApplying || $0.heldBatch != nil }), let durable = LatticeHash(durableRowSet)
+    else {
       return ask { $0.tables.rowsDigest }
     }
     return durable.digest

@@ -124,6 +124,9 @@ static const cscenarios_text scenarios[] = {
     {"late-operations", TEXT{
 #embed "scenarios/late-operations.txt" suffix(, 0)
     }},
+    {"lazy-sync", TEXT{
+#embed "scenarios/lazy-sync.txt" suffix(, 0)
+    }},
     {"leader-crash", TEXT{
 #embed "scenarios/leader-crash.txt" suffix(, 0)
     }},

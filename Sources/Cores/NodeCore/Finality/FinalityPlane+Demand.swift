@@ -27,6 +27,9 @@ extension FinalityPlane {
   /// The lowest height whose state has every write that this node has executed.
   package var changedHeight: UInt64 { min(lastChange, executedHeight) }
 
+  /// Whether a vote, an execution or a wanted block may be waiting for this node's disk.
+  var awaitsSync: Bool { !awaited.isEmpty || !lacking.isEmpty || !demand.bundles.isEmpty }
+
   /// Takes note of demand, which the validators are told if it is new and `isAnnounced`.
   mutating func want(_ wanted: BlockDemand, isAnnounced: Bool) {
     guard rules.number >= BlockDemand.rules else { return }

@@ -49,6 +49,8 @@ package enum SwarmEvent: Sendable {
   case follow(WriteID, LanePosition, level: WriteLevel, deadline: Instant)
   /// Every batch up to this one is durable.
   case durable(through: UInt64)
+  /// A read waits for bundles to become durable here.
+  case syncAwaited
   /// A stored header that was wanted, and the one that contradicts it.
   indirect case headerLoaded(SignedHeader, conflicting: SignedHeader)
   /// Answers at rest that were wanted.

@@ -109,13 +109,15 @@ extension SwarmMachine {
 
   /// Hands out the turn's batch when the tables hold all of it.
   mutating func emitBatch(at now: Moment, into effects: inout SwarmEffects) {
+    lazySync.isHolding = false
     guard !isApplying else { return }
     // First: thinning out may take many turns, and a batch without its sums is handed to nobody.
     guard layToRest(at: now) else { return }
     thinOut(at: now)
-    applied = (0, 0)
     effort = configuration.effortPerTurn
-    guard !batch.isEmpty else { return }
+    lazySync.isHolding = holdsBatch(at: now)
+    guard !batch.isEmpty, !lazySync.isHolding else { return }
+    (applied, lazySync.due) = ((0, 0), now.instant + LazySync.interval)
     precondition(effects.batch == nil, "S3: a batch is handed out before the last one was taken")
     var positions: [LanePosition] = []
     for bundle in batch.bundles {

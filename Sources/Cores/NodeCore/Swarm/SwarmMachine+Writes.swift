@@ -73,6 +73,7 @@ extension SwarmMachine {
     if let writer { queuedBy[writer, default: 0] += operations.count }
     queuedOperations += operations.count
     queuedBytes += byteCount
+    commitDelay.observe(unanswered: queue.count + waiters.count)
     nextExpiry = min(nextExpiry ?? deadline, deadline)
   }
 
@@ -87,6 +88,7 @@ extension SwarmMachine {
     waiters.append(
       Waiter(
         identifier: write, operations: [], position: position, level: level, deadline: deadline))
+    if level > .local { announcePace(isAwaited: true) }
     if level == .final { finality?.want(.bundle(position), isAnnounced: true) }
     nextExpiry = min(nextExpiry ?? deadline, deadline)
     waitersDue = true
@@ -107,7 +109,13 @@ extension SwarmMachine {
         queuedOperations + kept.due.count >= BundleLimits.operationsMax
         || queuedBytes + kept.dueByteCount >= BundleLimits.bodyBytesMax / 2
       guard ownInFlight.isEmpty || isFull else { return }
+      if !isFull, kept.due.isEmpty,
+        commitDelay.waits(unanswered: queue.count + waiters.count, at: now.instant)
+      {
+        return
+      }
       guard writeBundle(at: now) else { return }
+      commitDelay.beginCommit(at: now.instant)
     }
   }
 
@@ -190,6 +198,7 @@ extension SwarmMachine {
     if writes.contains(where: { $0.level == .final }) {
       finality?.want(.bundle(position), isAnnounced: true)
     }
+    announcePace(isAwaited: shown > 0 || writes.contains { $0.level > .local })
     operationsWritten += UInt64(count)
     gossip.appendOwn(bundle, at: now, into: &gossipEffects)
     ownInFlight.append(bundle)
@@ -264,6 +273,7 @@ extension SwarmMachine {
     guard !synced.isEmpty else { return }
     let peers = gossip.ownPushPeers
     if let own = synced.last(where: { $0.lane == gossip.ownLane }) {
+      commitDelay.endCommit(at: now.instant)
       while let bundle = ownInFlight.first, bundle.value.header.number <= own.number {
         ownInFlight.removeFirst()
         let bytes = bundle.value.encoded

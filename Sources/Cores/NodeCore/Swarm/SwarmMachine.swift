@@ -13,7 +13,7 @@ internal import Wire
 /// one bundle, stamped, signed, applied to the tables and put into the turn's batch; when the batch
 /// is durable the bundle is pushed, `local` is reached, and peers' acknowledgements raise it to
 /// `quorum`. While a bundle is on its way to the disk others queue: the disk's pace sets the size
-/// of the groups, no timer does.
+/// of the groups, together with `CommitDelay`.
 ///
 /// ```
 /// submit ─► queued ─► bundle in a batch ─► durable: local ─► on a majority's disks: quorum
@@ -91,9 +91,11 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Answers that are sealed and yet to be shown.
   var kept: PendingReveals
+  var commitDelay = CommitDelay()
 
   // Batches.
   var batch: StorageBatch
+  var lazySync = LazySync()
   /// How much of the batch the tables hold: whole bundles, and operations of the next one.
   var applied = (bundles: 0, operations: 0)
   /// Those operations of the next one.
@@ -200,9 +202,11 @@ package struct SwarmMachine: ProtocolCore {
     case .submit(let write, let operations, let level, let deadline, let writer):
       submit(write, operations, level, deadline, by: writer, into: &effects)
     case .follow(let write, let position, let level, let deadline):
+      lazySync.suspend(at: now.instant)
       wait(write, position, level, deadline, into: &effects)
     case .durable(let sequence):
       markDurable(through: sequence, at: now, into: &effects)
+    case .syncAwaited: lazySync.suspend(at: now.instant)
     case .headerLoaded(let stored, let conflicting):
       gossip.complete(stored, against: conflicting, at: now, into: &gossipEffects)
     case .answersFound(let found): take(found)
@@ -274,12 +278,14 @@ package struct SwarmMachine: ProtocolCore {
     takeUpPostponed(into: &effects)
     beginExpiry(into: &effects)
     endFinalityTurn(at: now, into: &effects.finality)
+    if effects.finality.sends.count > 1 { gossip.piggybackDigest(at: now, into: &gossipEffects) }
     settle(at: now, into: &effects)
     isLoaded = isApplying
     var next = gossip.nextDeadline
     if let due = finality?.nextDeadline { next = min(next, due) }
     if let due = pruner?.nextDeadline { next = min(next, due) }
     if let due = reach.due { next = min(next, due) }
+    if let due = pacingDeadline(at: now) { next = min(next, due) }
     if let stampAt { next = min(next, stampAt) }
     if let applyAt { next = min(next, applyAt) }
     if isRestDue, !isApplying { next = min(next, restAt) }

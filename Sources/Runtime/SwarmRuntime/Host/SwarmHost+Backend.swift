@@ -164,6 +164,19 @@ extension SwarmHost: AgentBackend {
   package func read(
     _ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
+    guard isOpen, let held = ask({ $0.heldBatch }) else { return readNow(queries, completion) }
+    // Or a lazy sync would make rows staler than the tables that led to the query.
+    step(.syncAwaited)
+    wait(for: .reading, until: now + .milliseconds(100)) { [unowned self] in
+      durableBatch >= held ? () : nil
+    } completion: { [self] _ in
+      readNow(queries, completion)
+    }
+  }
+
+  private func readNow(
+    _ queries: [RowQuery], _ completion: @escaping (Result<[RowSet], ReadFault>) -> Void
+  ) {
     let time = rowCache.calm
     let keep: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
       if case .success(let rows) = result { rowCache.keep(rows, for: queries, readIn: time) }
@@ -188,7 +201,7 @@ extension SwarmHost: AgentBackend {
   }
 
   package func knownRows(for queries: [RowQuery]) -> [RowSet]? {
-    isOpen ? rowCache.rows(for: queries) : nil
+    isOpen && ask { $0.heldBatch == nil } ? rowCache.rows(for: queries) : nil
   }
 
   package func bundles(

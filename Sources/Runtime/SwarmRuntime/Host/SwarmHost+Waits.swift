@@ -22,6 +22,7 @@ extension SwarmHost {
     for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
     completion: @escaping (Value?) -> Void
   ) {
+    if reason == .position { step(.syncAwaited) }
     waits.begin(reason, until: deadline, found: found, completion: completion)
   }
 

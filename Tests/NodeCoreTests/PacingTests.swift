@@ -1,0 +1,85 @@
+import GossipCore
+import NodeCore
+import Primitives
+import Records
+import Testing
+
+extension SwarmRig {
+  fileprivate init(rules: UInt16) throws {
+    try self.init(3, rules: rules)
+    syncMilliseconds = 2
+  }
+
+  /// Runs closed-loop writers at the first node, which think for 0, 1, 2 … milliseconds.
+  fileprivate mutating func run(writers: Int, milliseconds: Int) throws {
+    var pending = try (0..<writers).map { _ in (write: try submit(), thought: 0) }
+    for _ in 0..<milliseconds {
+      try tick()
+      for writer in pending.indices where answered.contains(pending[writer].write) {
+        pending[writer].thought += 1
+        if pending[writer].thought > writer { pending[writer] = (try submit(), 0) }
+      }
+    }
+    while !pending.allSatisfy({ answered.contains($0.write) }) { try tick() }
+  }
+
+  fileprivate mutating func latency(_ level: WriteLevel) throws -> UInt64 {
+    let (start, write) = (now, try submit(level))
+    while !answered.contains(write), now < start + 100 { try tick() }
+    return now - start
+  }
+
+  fileprivate func syncCount(at node: Int) -> Int { syncs.count { $0.node == node } }
+}
+
+/// The commit delay and lazy syncs, in virtual time.
+struct PacingTests {
+  @Test func `a lone writer waits for nobody, and peers sync each of its bundles`() throws {
+    var swarm = try SwarmRig(rules: 7)
+    for _ in 0..<100 { #expect(try swarm.latency(.local) == 2) }
+    #expect(swarm.syncCount(at: 1) == 100)
+  }
+
+  @Test func `writers that return one by one share a bundle, and the last one waits once`() throws {
+    var swarm = try SwarmRig(rules: 7)
+    try swarm.run(writers: 4, milliseconds: 200)
+    #expect(swarm.answered.count > 150 && swarm.syncCount(at: 0) <= swarm.answered.count / 4 + 1)
+    #expect(try swarm.latency(.local) <= 6)
+    #expect(try swarm.latency(.local) == 2)
+  }
+
+  @Test func `futile waits back off`() throws {
+    var (swarm, delayed) = (try SwarmRig(rules: 7), 0)
+    for _ in 0..<100 {
+      try swarm.submit()
+      _ = try swarm.latency(.local)
+      if try swarm.latency(.local) > 2 { delayed += 1 }
+    }
+    #expect((1...12).contains(delayed))
+  }
+
+  @Test(arguments: [6, 7] as [UInt16])
+  func `peers sync lazily from version 7 on, and leave nothing out`(rules: UInt16) throws {
+    var swarm = try SwarmRig(rules: rules)
+    try swarm.run(writers: 2, milliseconds: 600)
+    let (own, peer) = (swarm.syncCount(at: 0), swarm.syncCount(at: 1))
+    #expect(own >= 200 && (rules < 7 ? peer == own : peer <= 33 + 600 / 20))
+    for _ in 0..<22 { try swarm.tick() }
+    #expect(swarm.machines[1].gossip.syncedFrontier == swarm.machines[1].gossip.frontier)
+  }
+
+  @Test func `a quorum write or a waiting read ends the laziness at once`() throws {
+    var swarm = try SwarmRig(rules: 7)
+    try swarm.run(writers: 2, milliseconds: 150)
+    for _ in 0..<2 where swarm.machines[1].heldBatch == nil { _ = try swarm.latency(.local) }
+    try #require(swarm.machines[1].heldBatch != nil)
+    var reading = swarm
+    try reading.handle(.syncAwaited, at: 1)
+    try reading.exchange()
+    #expect(reading.machines[1].heldBatch == nil && reading.machines[2].heldBatch != nil)
+    for _ in 0..<10 {
+      try swarm.submit()
+      #expect(try swarm.latency(.quorum) == 4)
+    }
+  }
+}
