@@ -105,7 +105,10 @@ final class MemoryDatabase {
   /// Ends the open transaction, with all deferred changes.
   func commit() throws(SQLiteError) {
     try guarded { () throws(SQLiteError) in
-      if !deferred.isEmpty { try beginWrite() }
+      if !deferred.isEmpty {
+        if let damage { throw damage }
+        try beginWrite()
+      }
       if transaction != nil { try connection.commit() }
       (transaction, deferred) = (nil, [])
     }
@@ -126,8 +129,6 @@ final class MemoryDatabase {
     } catch {
       if transaction.take() != nil { connection.rollBack() }
       if error.isCorruption { note(damage: error) }
-      // Damage has the catalog rebuilt.
-      if damage != nil { deferred = [] }
       throw error
     }
   }

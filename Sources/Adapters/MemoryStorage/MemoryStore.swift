@@ -57,7 +57,7 @@ package final class MemoryStore {
   package var isDiskFull: Bool { texts.reserve?.isReleased == true }
 
   /// Whether no sync has failed and no database is known to be damaged.
-  var isUsable: Bool { failure == nil && texts.damage == nil && keys.damage == nil }
+  package var isUsable: Bool { failure == nil && texts.damage == nil && keys.damage == nil }
 
   /// Brings to the disk what was stored since the last time.
   package func sync() throws(SQLiteError) {

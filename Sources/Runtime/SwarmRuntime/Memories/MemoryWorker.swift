@@ -93,7 +93,8 @@ final class MemoryWorker: Sendable {
       waiting = perform(waiting + works, .success(engine))
       let begin = now
       due = restEnd
-      guard begin >= restEnd || !waiting.isEmpty || engine.followedRow > rowsMax else { continue }
+      let isDue = begin >= restEnd || engine.followedRow > rowsMax || !engine.store.isUsable
+      guard isDue || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
       let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
       // The next commit makes up for a failed one.
