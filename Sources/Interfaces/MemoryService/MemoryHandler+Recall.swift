@@ -95,6 +95,8 @@ private struct SearchResult: Sendable {
   let answers: [SpaceAnswer?]
   let best: [SpaceFinding]
   let views: [MemoryView]
+  /// The root of the lanes after the search, if the texts were fetched later.
+  var asOf: Digest?
 }
 
 private struct RecallView: DescribedObject {
@@ -177,7 +179,8 @@ extension MemoryHandler {
     return try consult { [agent = agent.agent, names] engine in
       let spaces = names.map { $0.space(of: agent, in: engine.directory) }
       for space in spaces { try engine.require(.read, of: agent, in: space) }
-      return (spaces: spaces, result: try search.runLocally(in: spaces, engine))
+      // The general path reports a failure.
+      return (spaces: spaces, result: try? search.runLocally(in: spaces, engine))
     }.then { local throws(APIProblem) in
       let result: Deferred<SearchResult> =
         if let result = local.result { .now(result) } else { try run(search, in: local.spaces) }
@@ -195,9 +198,9 @@ extension MemoryHandler {
       try ask(search.questions(in: spaces, embedding))
     }.then { answers throws(APIProblem) in
       guard answers.contains(where: { $0 != nil }) else { throw Self.nobodyHolds }
-      let best = search.best(of: answers.compactMap(\.self))
+      let (best, asOf) = (search.best(of: answers.compactMap(\.self)), backend.lanesRoot)
       return try view(best, in: spaces).map {
-        SearchResult(answers: answers, best: best, views: $0)
+        SearchResult(answers: answers, best: best, views: $0, asOf: asOf)
       }
     }
   }
@@ -223,7 +226,7 @@ extension MemoryHandler {
       shown.append(view)
     }
     return RecallView(
-      memories: shown, atMilliseconds: now, asOf: backend.lanesRoot,
+      memories: shown, atMilliseconds: now, asOf: result.asOf ?? backend.lanesRoot,
       searched: found.reduce(0) { $0 + UInt64($1.searched) },
       missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
       omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
