@@ -48,6 +48,13 @@ struct PacingTests {
     #expect(try swarm.latency(.local) == 2)
   }
 
+  @Test func `after a pause a lone writer is not delayed for earlier ones`() throws {
+    var swarm = try SwarmRig(rules: 7)
+    try swarm.run(writers: 4, milliseconds: 300)
+    for _ in 0..<1_100 { try swarm.tick() }
+    for _ in 0..<5 { #expect(try swarm.latency(.local) == 2 && swarm.machines[1].heldBatch == nil) }
+  }
+
   @Test func `futile waits back off`() throws {
     var (swarm, delayed) = (try SwarmRig(rules: 7), 0)
     for _ in 0..<100 {

@@ -108,6 +108,8 @@ private struct StoredRows: RowSource {
     #expect(!swarm.machine.tables.isAwake(question))
     swarm.handle(.durable(through: resolved.sequence), at: 5_040)
     batch = swarm.endTurn(at: 5_041)
+    #expect(batch == nil, "the commit delay waits for the first writer")
+    batch = swarm.endTurn(at: 5_051)
     #expect(batch?.bundles.count == 1)
     #expect(swarm.machine.tables.counts.agents == 2)
   }

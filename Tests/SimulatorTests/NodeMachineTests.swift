@@ -90,6 +90,9 @@ private struct Lonely {
     #expect(node.effects.main.batch == nil)
     node.handle(.durable(through: 1), at: 3)
     node.handle(NodeEvent.turnEnded, at: 3)
+    // The commit delay: twice the 2 ms of the last commit.
+    #expect(node.effects.main.batch == nil)
+    node.handle(NodeEvent.turnEnded, at: 7)
     #expect(try #require(node.effects.main.batch).sequence == 2)
   }
 

@@ -4,7 +4,7 @@ internal import Primitives
 ///
 /// A bundle costs every node a signature check and a sync, whatever it holds. Clients that were
 /// answered together return one by one, so the first waits for the others, for a time that follows
-/// the last commit's, as in Linux's jbd2. A lone client never waits, and futile waits back off.
+/// the last commit's, as in Linux's jbd2. Futile waits back off.
 struct CommitDelay: Sendable {
   private static let delayMax = TimeSpan.milliseconds(10)
   private static let backoffMax = 31
@@ -19,6 +19,13 @@ struct CommitDelay: Sendable {
   private var isJoined = false
   /// The bundles that skip the wait after the next futile one, and those that still do.
   private var backoff = (next: 0, left: 0)
+
+  /// Forgets the writers if no bundle was made for a second, and returns whether that is so.
+  mutating func resetIfIdle(at now: Instant) -> Bool {
+    guard deadline == nil, commitStart + .seconds(1) < now else { return false }
+    (concurrency, backoff) = (0, (0, 0))
+    return true
+  }
 
   /// Takes note of a new write.
   mutating func observe(unanswered count: Int) {
