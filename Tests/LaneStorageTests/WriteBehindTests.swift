@@ -36,6 +36,35 @@ struct WriteBehindTests {
     #expect(rows == Set(maker.model.rows.values) && storage.statistics.rowCommits == 1)
   }
 
+  @Test func `prompt rows may reflect bundles that only the tail has`() throws {
+    let (directory, durable) = (try TemporaryDirectory(), Monitor<UInt64>(0))
+    var options = StorageOptions()
+    options.rowDelayNanoseconds = { _ in 1 << 50 }
+    options.promptTables = TestTables.all.map(\.number)
+    let (storage, _) = try SwarmStorage.open(
+      directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
+      onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
+    var maker = StepMaker(seed: 1)
+    for sequence in UInt64(1)...20 {
+      #expect(storage.submit(maker.next()) == .accepted)
+      durable.wait { $0 == sequence ? () : nil }
+    }
+    #expect(storage.statistics.rowCommits > 10 && storage.statistics.logCommits == 0)
+    for hasTail in [true, false] {
+      let image = try TemporaryDirectory()
+      try TestFiles.copyImage(from: directory.path, to: image.path)
+      if !hasTail { try Files.removeIfPresent("\(image.path)/log.tail") }
+      #expect(
+        try Verification.run(directory: image.path, tables: TestTables.all).isSound == hasTail)
+      if hasTail {
+        #expect(try Reports().open(image.path).1.content.heads == maker.frontiers.last)
+      } else {
+        let error = #expect(throws: OpenStorageError.self) { try Reports().open(image.path) }
+        #expect(error?.damage?.file == .log)
+      }
+    }
+  }
+
   @Test(arguments: [false, true]) func `a replaced row is found by its digest`(
     isFlushedBetween: Bool
   ) throws {

@@ -47,8 +47,9 @@ struct FileCheck {
   private func expected() throws(SQLiteError) -> [Entry] {
     let fresh = try description.open(.memory)
     if file == .state {
-      let missing = try StateSchema.Content(connection, of: tables)?.missing ?? []
-      for statement in StateSchema.definition(of: tables) where !missing.contains(statement) {
+      let content = try StateSchema.Content(connection, of: tables)
+      for statement in StateSchema.definition(of: content?.layout ?? tables)
+      where content?.missing.contains(statement) != true {
         try fresh.execute(statement)
       }
     }

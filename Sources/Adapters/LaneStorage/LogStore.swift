@@ -5,8 +5,8 @@ internal import Synchronization
 
 /// The writer of `log.db` and its tail, for any thread.
 ///
-/// A small group is durable in `TailJournal` with one write, and moves to the database before its
-/// rows do, or when a reader needs it.
+/// A small group is durable in `TailJournal` with one write, and moves to the database with the
+/// next flush, or when a reader needs it.
 final class LogStore: Sendable {
   /// The time after such a read for which groups bypass the tail, since more reads tend to follow.
   private static let bypassNanoseconds: UInt64 = 1_000_000_000

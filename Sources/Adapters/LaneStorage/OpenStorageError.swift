@@ -81,8 +81,8 @@ extension OpenStorageError: CustomStringConvertible {
       return "\(directory)/log.db is corrupt (\(list)); \(freshStart)"
     case .logBehindState(let lane, let held, let applied):
       return """
-        \(directory)/log.db has lost durable bundles: lane \(lane.digest.short) ends at \(held) \
-        but bundle \(applied) was applied; \(freshStart)
+        \(directory)/log.db or log.tail has lost durable bundles: lane \(lane.digest.short) ends \
+        at \(held) but bundle \(applied) was applied; \(freshStart)
         """
     case .rowsLost(let lane, let base):
       return

@@ -39,6 +39,8 @@ struct OpenedState {
   let applied: Frontier
   let rowSet: [UInt8]
   let origin: StateOrigin
+  /// The tables as the file stores them.
+  let layout: [TableSchema]
 
   /// Opens the file; what is damaged is set aside and what fits other tables is dropped.
   static func open(directory: String, tables: [TableSchema], cacheBytes: Int) throws -> OpenedState
@@ -66,15 +68,15 @@ struct OpenedState {
     _ file: SQLiteFile, _ tables: [TableSchema], cacheBytes: Int, origin: StateOrigin = .kept
   ) throws(SQLiteError) -> OpenedState? {
     let connection = try file.open(.writer, cacheBytes: cacheBytes)
-    var missing = StateSchema.definition(of: tables)
+    var (layout, missing) = (tables, StateSchema.definition(of: tables))
     if !connection.isNew {
       try settle(connection)
       guard let content = try StateSchema.Content(connection, of: tables) else { return nil }
-      missing = content.missing
+      (layout, missing) = (content.layout, content.missing)
     }
     if !missing.isEmpty {
       try connection.transaction { () throws(SQLiteError) in
-        try StateSchema.create(missing, of: tables, in: connection)
+        try StateSchema.create(missing, of: layout, in: connection)
       }
     }
     let applied = try applied(connection)
@@ -83,7 +85,7 @@ struct OpenedState {
     }
     return OpenedState(
       connection: connection, applied: applied, rowSet: rowSet,
-      origin: origin == .kept && connection.isNew ? .created : origin)
+      origin: origin == .kept && connection.isNew ? .created : origin, layout: layout)
   }
 
   /// Makes what a file's write-ahead log holds durable.

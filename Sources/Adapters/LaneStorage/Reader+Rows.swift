@@ -27,6 +27,15 @@ extension Reader {
     try outcome.get()
   }
 
+  /// Whether a table has a row whose first column has a value.
+  package func hasRow(of table: TableSchema, where first: ColumnValue) throws -> Bool {
+    let sql = "SELECT 1 FROM \(table.name) WHERE \(table.columns[0].name) = ?"
+    return try state.integer(sql, [first]) != nil
+  }
+
+  /// The bundles that the rows reflect.
+  package func applied() throws -> Frontier { try OpenedState.applied(state) }
+
   /// The first column of the rows of a table whose second one has a value. The index over the key
   /// has both, so that no row is read; all of it is.
   package func firstColumns(

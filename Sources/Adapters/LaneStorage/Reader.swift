@@ -6,7 +6,7 @@ package import Records
 /// What a reading thread can ask of the two files; never leaves the closure it is handed to.
 ///
 /// The rows are those of one moment. The lanes are never behind the rows; they grow, and may begin
-/// later from one read to the next.
+/// later from one read to the next. In another process, only `bundle(at:)` sees their tail.
 package final class Reader {
   let log: SQLiteConnection
   /// `state.db` without the rows that are still buffered.
@@ -43,7 +43,7 @@ package final class Reader {
   var state: SQLiteConnection {
     get throws {
       guard !snapshot.isOpen else { return committed }
-      try buffered?.flush(forReader: true)
+      try buffered?.commitRows()
       if snapshot.isWanted { try committed.beginRead() }
       snapshot.isOpen = snapshot.isWanted
       return committed

@@ -84,40 +84,41 @@ final class RowStore: Sendable {
   /// The last batch whose rows are committed.
   var committedSequence: UInt64 { buffer.withLock { $0.committedSequence } }
 
-  /// Whether rows must be committed before their step is acknowledged.
-  func isPrompt(_ rows: [Row]) -> Bool {
+  /// Whether the disk is so full that nothing may wait for its commit.
+  var isShortOfRoom: Bool {
     options.reserve?.isReleased == true || buffer.withLock { $0.isShortOfRoom }
-      || rows.contains { options.promptTables.contains($0.table) }
   }
 
   /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
-  func add(_ step: StateWriter.Step, isPrompt: Bool) throws(StorageFailure) {
+  func add(_ step: StateWriter.Step) throws(StorageFailure) {
+    let isPrompt = isShortOfRoom || step.rows.contains { options.promptTables.contains($0.table) }
     let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
       let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
       buffer.steps.append(step)
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
-      if isPrompt
-        || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
-      {
-        return (true, nil)
-      }
+      let isBlocking =
+        isPrompt || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
       if !wasFull, WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount) {
-        return (false, .flush)
+        return (isBlocking, .flush)
       }
-      return (false, exchange(&buffer.isTimerSet, with: true) ? nil : .startTimer)
+      return (isBlocking, exchange(&buffer.isTimerSet, with: true) ? nil : .startTimer)
     }
-    if isBlocking { try flush() }
+    if isBlocking { try commitRows() }
     // A full queue leads to a flush as well.
     if let signal { _ = worker.submit(signal) }
   }
 
+  /// Moves the log's tail into its database, and commits the rows.
+  func flush() throws(StorageFailure) {
+    try log.flush()
+    try commitRows()
+  }
+
   /// Commits every step that was added before the call, on any thread.
-  func flush(forReader: Bool = false) throws(StorageFailure) {
+  func commitRows() throws(StorageFailure) {
     guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.storedCount + $0.steps.count })
     else { return }
-    // S1, for the steps up to the target.
-    try log.flush(forReader: forReader)
     do throws(StorageFailure) {
       try options.reserve.whenRoom({ $0.underlying?.isDiskFull == true }) {
         () throws(StorageFailure) in

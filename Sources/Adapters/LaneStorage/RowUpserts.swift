@@ -7,6 +7,7 @@ struct RowUpserts {
   private struct Table {
     let schema: TableSchema
     let insert: String, upsert: String, removal: String, lookup: String
+    let groups: (insertion: String, removal: String)?
   }
 
   private let tables: [UInt16: Table]
@@ -20,7 +21,8 @@ struct RowUpserts {
           Table(
             schema: $0, insert: StateSchema.upsert(into: $0, replaces: $0.archive == nil),
             upsert: StateSchema.upsert(into: $0), removal: StateSchema.removal(from: $0),
-            lookup: StateSchema.lookup(in: $0))
+            lookup: StateSchema.lookup(in: $0),
+            groups: RowGroups($0).map { ($0.insertion, $0.removal) })
         )
       })
     // A row that is replaced within one commit must reach its archive too.
@@ -30,16 +32,24 @@ struct RowUpserts {
   /// Stores rows, of which a later one replaces an earlier one with its key, or takes it out.
   func store(_ rows: [Row], in connection: SQLiteConnection) throws(SQLiteError) {
     var rest = RowOrder.sorted(rows, keyColumnCounts: keyColumnCounts)[...]
-    while let number = rest.first?.table {
-      guard let table = tables[number] else {
-        preconditionFailure("a row of the unknown table \(number)")
+    while let first = rest.first {
+      guard let table = tables[first.table] else {
+        preconditionFailure("a row of the unknown table \(first.table)")
       }
+      let run = rest.prefix {
+        table.groups == nil ? $0.table == first.table : $0.hasFirstColumn(of: first)
+      }
+      rest = rest.dropFirst(run.count)
+      if let groups = table.groups { try connection.cached(groups.insertion).run(first) }
       let insert = try connection.cached(table.insert)
-      while rest.first?.table == number, let row = rest.popFirst() {
+      for row in run {
         try (row.isRemoval ? connection.cached(table.removal) : insert).run(row)
         if table.schema.archive != nil, !row.isRemoval, connection.changeCount == 0 {
           try replace(with: row, in: table, connection)
         }
+      }
+      if let groups = table.groups, run.contains(where: \.isRemoval) {
+        try connection.cached(groups.removal).run(first)
       }
     }
     try clearArchives(after: rows, connection)

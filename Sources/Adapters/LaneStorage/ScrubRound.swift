@@ -32,11 +32,18 @@ struct ScrubRound {
     var outcome = Outcome()
     // The rows first: the lanes are never behind them.
     let state = snapshot(of: .state, &outcome)
-    if let log = snapshot(of: .log, &outcome), let state { run(state, log, &outcome) }
+    do {
+      let tail = try TailJournal.heads(in: directory)
+      if let log = snapshot(of: .log, &outcome), let state { run(state, tail, log, &outcome) }
+    } catch {
+      outcome.interruption = "\(error)"
+    }
     return outcome
   }
 
-  private func run(_ state: SQLiteConnection, _ log: SQLiteConnection, _ outcome: inout Outcome) {
+  private func run(
+    _ state: SQLiteConnection, _ tail: Frontier, _ log: SQLiteConnection, _ outcome: inout Outcome
+  ) {
     let check = LogCheck(connection: log, isGrowing: true)
     var logReport = VerificationReport()
     let lanes = check.lanes(&logReport)
@@ -44,7 +51,7 @@ struct ScrubRound {
     var report = VerificationReport()
     var isStopped = false
     if FileCheck(connection: state, file: .state, tables: tables).run(&report) {
-      let rows = StateCheck(connection: state, tables: tables) { _ in
+      let rows = StateCheck(connection: state, tables: tables, tail: tail) { _ in
         isStopped = isStopped || !pace(0, true)
         return !isStopped
       }

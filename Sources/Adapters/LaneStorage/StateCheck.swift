@@ -7,6 +7,8 @@ internal import Records
 struct StateCheck {
   let connection: SQLiteConnection
   let tables: [TableSchema]
+  /// The heads of the lanes in `log.tail`.
+  let tail: Frontier
   /// Told how many bytes were read since the last time; false ends the check without a finding.
   var pace: (Int) -> Bool = { _ in true }
 
@@ -26,7 +28,7 @@ struct StateCheck {
     do throws(SQLiteError) {
       let applied = try OpenedState.applied(connection)
       for entry in applied.entries {
-        let head = heads.first { $0.lane == entry.lane }?.number ?? 0
+        let head = max(heads.first { $0.lane == entry.lane }?.number ?? 0, tail[entry.lane])
         guard entry.number > head else { continue }
         report.add(
           .init(.applied, lane: entry.lane, number: entry.number, "the lane ends at \(head)"))

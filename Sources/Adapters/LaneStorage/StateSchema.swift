@@ -28,7 +28,9 @@ enum StateSchema {
 
   /// What a file was made with, as its text tells.
   struct Content {
-    /// The tables that it has.
+    /// All tables as this file stores them: one from format version 8 or earlier is not grouped.
+    let layout: [TableSchema]
+    /// Those that it has.
     let tables: [TableSchema]
     /// The statements that make the others.
     let missing: [String]
@@ -37,10 +39,15 @@ enum StateSchema {
     init?(_ state: SQLiteConnection, of tables: [TableSchema]) throws(SQLiteError) {
       let text = try state.text("SELECT value FROM state_meta WHERE key = 'definition'")
       let found = text.split(separator: separator).map { String($0) }
-      let known = StateSchema.definition(of: tables)
+      layout = tables.map { table in
+        var plain = table
+        plain.isGrouped = false
+        return found.contains(StateSchema.creation(of: plain)) ? plain : table
+      }
+      let known = StateSchema.definition(of: layout)
       guard found.allSatisfy(known.contains) else { return nil }
       missing = known.filter { !found.contains($0) }
-      self.tables = tables.filter { found.contains(StateSchema.creation(of: $0)) }
+      self.tables = layout.filter { found.contains(StateSchema.creation(of: $0)) }
     }
   }
 
@@ -77,6 +84,7 @@ enum StateSchema {
           && !table.name.hasPrefix("sqlite") && table.columns.allSatisfy { isName($0.name) },
         "table \(table.name) or one of its columns has a name that SQL would misread")
       statements.append(creation(of: table))
+      statements += RowGroups(table)?.definition ?? []
       for (index, columns) in table.indexes.enumerated() {
         precondition(
           columns.allSatisfy { name in table.columns.contains { $0.name == name } },
@@ -92,6 +100,7 @@ enum StateSchema {
   }
 
   private static func creation(of table: TableSchema) -> String {
+    let table = RowGroups(table)?.rows ?? table
     var parts = table.columns.enumerated().map { index, column in
       "\(column.name) \(type(of: column))\(index < table.keyColumnCount ? " NOT NULL" : "")"
     }
@@ -101,7 +110,8 @@ enum StateSchema {
 
   /// The statement that stores a row of `table`, replacing the one with its key.
   static func upsert(into table: TableSchema, replaces: Bool = true) -> String {
-    let marks = [String](repeating: "?", count: table.columns.count).joined(separator: ", ")
+    let (first, table) = (RowGroups(table)?.number ?? "?", RowGroups(table)?.rows ?? table)
+    let marks = first + String(repeating: ", ?", count: table.columns.count - 1)
     let insert = "INSERT INTO \(table.name) VALUES (\(marks)) ON CONFLICT"
     let rest = table.columns.dropFirst(table.keyColumnCount)
     guard replaces, !rest.isEmpty else { return "\(insert) DO NOTHING" }
@@ -111,8 +121,9 @@ enum StateSchema {
 
   /// The statement that takes the row with a key out of `table`.
   static func removal(from table: TableSchema) -> String {
-    let conditions = table.columns.prefix(table.keyColumnCount).map { "\($0.name) = ?" }
-    return "DELETE FROM \(table.name) WHERE \(conditions.joined(separator: " AND "))"
+    let (first, table) = (RowGroups(table)?.number ?? "?", RowGroups(table)?.rows ?? table)
+    let others = table.columns[1..<table.keyColumnCount].map { " AND \($0.name) = ?" }
+    return "DELETE FROM \(table.name) WHERE \(table.columns[0].name) = \(first)\(others.joined())"
   }
 
   /// The statement that reads the row with a key.
@@ -124,6 +135,7 @@ enum StateSchema {
   /// The statement that reads every row of `table`, in order of key or in that of storage.
   static func selectAll(from table: TableSchema, ordered: Bool = true) -> String {
     let names = table.columns.map(\.name).joined(separator: ", ")
+    guard ordered || !table.isGrouped else { return "SELECT \(names) FROM \(table.name)" }
     let order = ordered ? keyNames(of: table) : "rowid"
     return "SELECT \(names) FROM \(table.name) ORDER BY \(order)"
   }

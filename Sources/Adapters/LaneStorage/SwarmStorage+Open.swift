@@ -102,7 +102,7 @@ private struct Opening: Sendable {
       directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
     let (applied, rowSet, origin) = (state.applied, state.rowSet, state.origin)
     let writer = StateWriter(
-      connection: state.connection, tables: tables, rowSet: rowSet, applied: applied)
+      connection: state.connection, tables: state.layout, rowSet: rowSet, applied: applied)
     return (try RowStore(writer, behind: log, in: directory, options), applied, rowSet, origin)
   }
 

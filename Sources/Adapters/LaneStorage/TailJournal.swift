@@ -123,6 +123,14 @@ package struct TailJournal {
     return Scan(bundles: scan.bundles, damage: JournalDamage(name, at: file.count, "truncated"))
   }
 
+  /// The last bundle of each lane. Beside a writer, call it after taking a snapshot of the rows and
+  /// before taking one of `log.db`, so that no bundle that moves is missed.
+  static func heads(in directory: String) throws(SQLiteError) -> Frontier {
+    try read(in: directory).bundles.reduce(into: Frontier()) {
+      $0[$1.header.lane] = $1.header.number
+    }
+  }
+
   /// Moves the bundles that a crash has left in the journal into the log.
   static func recover(in directory: String, into log: SQLiteConnection) throws(SQLiteError) {
     let scan = try read(in: directory)

@@ -41,6 +41,7 @@ package enum Verification {
     let state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.rows, in: &stateReport) { () throws(SQLiteError) in try beginSnapshot(state) }
+    let tail = try TailJournal.heads(in: directory)
     check(.head, in: &report) { () throws(SQLiteError) in try beginSnapshot(log) }
     _ = FileCheck(connection: state, file: .state, tables: tables).run(&stateReport)
     _ = FileCheck(connection: log, file: .log, tables: tables).run(&report)
@@ -55,7 +56,7 @@ package enum Verification {
     let threads = (0..<threadCount).map { _ in
       WorkerThread { work.run(DatabaseFile.log.file(in: directory)) }
     }
-    let rows = StateCheck(connection: state, tables: tables)
+    let rows = StateCheck(connection: state, tables: tables, tail: tail)
     rows.run(heads: lanes.map(\.head), &stateReport)
     for thread in threads {
       thread.join()

@@ -23,8 +23,7 @@ struct QueuedStep: Sendable {
 /// The two connections that change the files.
 ///
 /// Invariant:
-/// - S1: `state.db` never reflects a bundle that `log.db` does not hold durably. The lanes are
-///   committed and synced first; only then are the rows.
+/// - S1: `state.db` never reflects a bundle that is not durable in `log.db` or its tail.
 struct WriterCore: Sendable {
   let log: LogStore
   let state: RowStore
@@ -33,8 +32,7 @@ struct WriterCore: Sendable {
   func commit(_ group: [QueuedStep]) throws(StorageFailure) {
     let batches = group.map(\.batch)
     let rows = batches.flatMap(\.rows)
-    let isPrompt = state.isPrompt(rows)
-    try log.commit(batches, mayWait: !isPrompt)
+    try log.commit(batches, mayWait: !state.isShortOfRoom)
     var applied: [LaneID: UInt64] = [:]
     for step in group {
       for head in step.batch.heads {
@@ -51,7 +49,7 @@ struct WriterCore: Sendable {
     try state.add(
       StateWriter.Step(
         sequence: batches.last?.sequence ?? 0, rows: rows, rowSet: rowSet, applied: applied,
-        byteCount: batches.reduce(rowSet.count + 256) { $0 + $1.rowByteCount }), isPrompt: isPrompt)
+        byteCount: batches.reduce(rowSet.count + 256) { $0 + $1.rowByteCount }))
   }
 
   /// Stores a named value, or removes it; it is synced when this returns.

@@ -55,6 +55,12 @@ extension Row {
     return field
   }
 
+  /// Whether another row has the same table and first column.
+  package func hasFirstColumn(of other: Row) -> Bool {
+    let end = Field(at: 2, in: other.encoded).end
+    return encoded.count >= end && (0..<end).allSatisfy { encoded[$0] == other.encoded[$0] }
+  }
+
   /// The value of the column at an index. O(index).
   package subscript(index: Int) -> ColumnValue { value(of: field(index)) }
 

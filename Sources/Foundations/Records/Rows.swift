@@ -69,6 +69,8 @@ package struct TableSchema: Hashable, Sendable {
   package let isSealed: Bool
   /// The sealed table that keeps replaced rows of this one: the digest of each, and its encoding.
   package var archive: UInt16?
+  /// Whether many rows share their first column and are written at about the same time.
+  package var isGrouped = false
 
   /// A column's name and type.
   package struct Column: Hashable, Sendable {

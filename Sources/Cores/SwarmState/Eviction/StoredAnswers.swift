@@ -90,7 +90,7 @@ package struct StoredAnswers: Sendable {
   /// What was said in debates.
   package private(set) var words: [StoredWord] = []
   /// What they are known by: the sum of the first words of their rows' digests.
-  private(set) var mark: UInt64 = 0
+  package private(set) var mark: UInt64 = 0
 
   /// The first few distinct values, with their indices in `list`: many agents give the same
   /// answer.

@@ -50,7 +50,8 @@ extension LiveTables {
     return count
   }
 
-  func answerCount(of question: QuestionID) -> Int {
+  /// The number of answers to a question, evicted or not.
+  package func answerCount(of question: QuestionID) -> Int {
     Int(
       indexes.questions[question].map { questions[Int($0)].answerCount } ?? stored(question)?.sums
         .answers ?? 0)

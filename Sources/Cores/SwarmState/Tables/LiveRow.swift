@@ -79,7 +79,8 @@ extension TableSchema {
   /// Declares the table of rows of a type.
   init<Fact: LiveRow>(
     of _: Fact.Type, number: UInt16, name: String, keyColumnCount: Int,
-    indexes: [[String]] = [], isSealed: Bool = false, archive: TableSchema? = nil
+    indexes: [[String]] = [], isSealed: Bool = false, isGrouped: Bool = false,
+    archive: TableSchema? = nil
   ) {
     var blank = Fact()
     var columns = Columns(.declare)
@@ -88,6 +89,7 @@ extension TableSchema {
       number: number, name: name,
       columns: columns.declared + (isSealed ? [Column("seal", .integer)] : []),
       keyColumnCount: keyColumnCount, indexes: indexes, isSealed: isSealed)
+    self.isGrouped = isGrouped
     self.archive = archive?.number
   }
 }

@@ -17,8 +17,8 @@ extension LiveTables {
 
   /// Answers as they were posted, with their canonical keys.
   package static let answerSchema = TableSchema(
-    of: AnswerRow.self, number: 3, name: "answer", keyColumnCount: 2, archive: displacedAnswerSchema
-  )
+    of: AnswerRow.self, number: 3, name: "answer", keyColumnCount: 2, isGrouped: true,
+    archive: displacedAnswerSchema)
 
   /// Declarations of true answers: each resolver's first for each question.
   package static let resolutionSchema = TableSchema(
