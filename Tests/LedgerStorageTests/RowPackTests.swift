@@ -1,10 +1,41 @@
 import LedgerStorage
+import Database
+import Merkle
+import Primitives
 import Records
 import StorageTestKit
 import Testing
 
 /// Abridged rows in the ledger's database.
 struct RowPackTests {
+  @Test func `the tree's changes are recovered from packs, and not stored twice`() throws {
+    var notes = TestTables.notes
+    notes.archive = 99
+    let directory = try TemporaryDirectory()
+    let database = try LedgerDatabase.open(directory, tables: [notes])
+    let packed = (0..<3).map { group in
+      (0..<50).map { TestTables.note(Int64(group), [UInt8($0)], "text").abridged(emptying: 2...2) }
+    }
+    let removals = packed[1].map { Row(removing: $0, from: notes) }
+    var (maker, trees) = (ChainMaker(), [SparseMerkleTrie()])
+    for rows in [packed[0] + [TestTables.note(9, [], "whole")], packed[1], removals + packed[2]] {
+      var (transaction, tree) = (LedgerTransaction.executing(maker.next()), trees[trees.count - 1])
+      transaction.rows = rows
+      transaction.treeChanges = rows.map {
+        TrieEdit(key: $0.trieKey(columnCount: 2), value: $0.isRemoval ? nil : $0.digest)
+      }
+      try database.commit(transaction, durable: false)
+      try tree.apply(inTurn: transaction.treeChanges)
+      trees.append(tree)
+    }
+    for (height, var tree) in trees.enumerated() {
+      try tree.apply(inTurn: database.reads.treeChanges(after: UInt64(height)))
+      #expect(tree.root == trees[3].root)
+    }
+    let file = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.reader)
+    #expect(try file.integer("SELECT sum(length(edits)) FROM tree_changes") == Int64(65 + 50 * 33))
+  }
+
   @Test func `abridged rows share records, are found in every way, and are scrubbed`() throws {
     var notes = TestTables.notes
     notes.archive = 99

@@ -35,6 +35,7 @@ import Testing
       ledger = try LedgerDatabase.open(directory)
       var options = TreeCheckpointer.Options()
       options.rowsMin = 400
+      options.changesMax = 250
       options.roomLeft = roomLeft
       keeper = TreeCheckpointer(
         directory: directory.ledger, changeCount: 0, options: options, logger: .silent)

@@ -119,9 +119,23 @@ import Testing
       let edits = [TrieEdit(key: keys[700], value: keys[round])]
       #expect(try plain.apply(edits) == stored.apply(edits) && plain.root == stored.root)
       let reads = file.reads.withLock { $0 }
-      #expect(reads.sections <= 64 && reads.leaves <= TrieSection.leavesMax)
+      #expect(reads.sections <= (round == 0 ? 64 : 0) && reads.leaves <= TrieSection.leavesMax)
     }
     #expect(try StoredTrieTests.moved(stored).root == plain.root)
+  }
+
+  @Test func `a page grows by a large batch, and shrinks to nothing`() throws {
+    var random = Xoshiro256(seed: 2)
+    let keys = (0..<1_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
+    var plain = SparseMerkleTrie(keys[..<40].sorted().map { TriePart.Leaf(key: $0, value: $0) })
+    var stored = try StoredTrieTests.moved(plain)
+    let growth = keys[20...].sorted().map { TrieEdit(key: $0, value: keys[0]) }
+    for edits in [growth] + keys.reversed().map({ [TrieEdit(key: $0, value: nil)] }) {
+      #expect(try plain.apply(edits) == stored.apply(edits) && plain.root == stored.root)
+      #expect(try plain.proof(of: keys[0]) == stored.proof(of: keys[0]))
+      if plain.count < 70 { try StoredTrieTests.moved(stored).checkFile() }
+    }
+    #expect(stored.root == .zero)
   }
 
   /// Asks trees for what edits have left, and for what they have not.

@@ -113,8 +113,12 @@ extension LedgerReads {
       try body(stored.map { try row($0).mapError(damaged).get() })
       place = last[3]
     }
+    try forEachPackedPage(from: lowest, body)
+  }
+
+  private func forEachPackedPage(from lowest: UInt64, _ body: ([Row]) throws -> Void) throws {
     // Packs are only appended, so their heights ascend.
-    place = .integer(.max)
+    var place = ColumnValue.integer(.max)
     while true {
       let stored = try select(
         "SELECT \(RowPack.columns), id FROM packs WHERE id < ? ORDER BY id DESC LIMIT 64", [place]
@@ -150,11 +154,14 @@ extension LedgerReads {
     let sizes = try select(
       "SELECT sum(length(edits)) FROM tree_changes WHERE height > ?",
       [.integer(Int64(clamping: height))])
-    return Int(clamping: sizes.first?[0].unsigned ?? 0) / TreeChanges.byteCount
+    let packed = try select(
+      "SELECT sum(count) FROM packs WHERE height > ?", [.integer(Int64(clamping: height))])
+    return Int(clamping: sizes[0][0].unsigned) / TreeChanges.byteCount
+      + Int(clamping: packed[0][0].unsigned)
   }
 
   /// What commits after a height changed in the tree over the rows, one after the other.
-  package func treeChanges(after height: UInt64) throws(LedgerError) -> [TrieEdit] {
+  package func treeChanges(after height: UInt64) throws -> [TrieEdit] {
     let stored = try select(
       "SELECT edits, height FROM tree_changes WHERE height > ? ORDER BY height",
       [.integer(Int64(clamping: height))])
@@ -164,6 +171,14 @@ extension LedgerReads {
         throw damaged(LedgerFinding("tree_changes", values[1].name, "it cannot be decoded"))
       }
       edits += some
+    }
+    guard try has(table: "packs") else { return edits }
+    // These rows are current, so they come last.
+    let keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
+    try forEachPackedPage(from: height + 1) { rows in
+      edits += rows.map {
+        TrieEdit(key: $0.trieKey(columnCount: keyColumnCounts[$0.table] ?? 1), value: $0.digest)
+      }
     }
     return edits
   }

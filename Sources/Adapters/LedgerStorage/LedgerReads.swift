@@ -27,6 +27,13 @@ package struct LedgerReads {
     self.tables = tables
   }
 
+  /// Runs many reads in one transaction, which saves two lock calls for each. None may be open.
+  package func inTransaction<Value>(_ body: () throws -> Value) throws -> Value {
+    try LedgerError.wrapping(in: directory) { try connection.beginRead() }
+    defer { connection.endRead() }
+    return try body()
+  }
+
   // MARK: Blocks
 
   /// The last block, or `nil` before the first.

@@ -54,7 +54,7 @@ package struct LedgerTransaction: Sendable {
   package var rows: [Row] = []
   /// The height of each row by its digest, where that is not the last executed one.
   package var rowHeights: [Digest: UInt64] = [:]
-  /// What the rows change in the tree over them, as `TreeFile` does not have it yet; empty while
+  /// The edit of the tree for each row, which `TreeFile` does not have yet; empty while
   /// there is no such file.
   package var treeChanges: [TrieEdit] = []
   /// The height of a `TreeFile` that took the place of older ones: changes up to it are let go.

@@ -67,6 +67,9 @@ final class LedgerWriter {
     for row in transaction.rows {
       precondition(keyColumnCounts[row.table] != nil, "a row of the unknown table \(row.table)")
     }
+    precondition(
+      [0, transaction.rows.count].contains(transaction.treeChanges.count),
+      "\(transaction.treeChanges.count) edits for \(transaction.rows.count) rows")
     for value in transaction.values {
       precondition(!value.name.hasPrefix("."), "the name \(value.name) is storage's own")
     }
@@ -186,11 +189,13 @@ final class LedgerWriter {
         "DELETE FROM tree_changes WHERE height <= ?", [.integer(Int64(clamping: height))])
     }
     guard !transaction.treeChanges.isEmpty, let last = transaction.executed.last else { return }
+    // The packs imply the others.
+    let edits = zip(transaction.rows, transaction.treeChanges).compactMap {
+      $0.isAbridged ? nil : $1
+    }
     try connection.run(
       "INSERT INTO tree_changes VALUES (?, ?)",
-      [
-        .integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(transaction.treeChanges)),
-      ])
+      [.integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(edits))])
   }
 
   private func store(_ outcome: BundleOutcome) throws(SQLiteError) {

@@ -22,7 +22,7 @@ enum RowPack {
     var rest = RowOrder.sorted(rows, keyColumnCounts: [:])[...]
     while let first = rest.first {
       let prefix = Array(first.encoded[..<first.field(0).end])
-      let pack = rest.prefix(rowsMax).prefix { $0.encoded.starts(with: prefix) }
+      let pack = rest.prefix(rowsMax).prefix { $0.hasFirstColumn(of: first) }
       let entries = encode(pack, after: prefix.count) {
         UInt8(height - (heights[$0.digest] ?? height))
       }

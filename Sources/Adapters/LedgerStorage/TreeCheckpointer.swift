@@ -20,13 +20,19 @@ package struct TreeCheckpointer {
   package struct Options: Sendable {
     /// Rows from which on there is a file.
     package var rowsMin = SparseMerkleTrie.memoryMax
-    /// Changes after which the next one is written at the latest, unless that is less than a 64th
-    /// of the rows: memory holds all of them, and a start applies them.
-    package var changesMax = 131_072
+    /// The memory for edited pages, in changes of about 80 bytes. A start applies as many.
+    package var changesMax = 524_288
     /// Bytes of the disk that a file leaves to others.
     package var roomLeft = TreeFile.roomLeft
 
     package init() {}
+
+    /// The changes after which the next file is written. That writes all leaves again, so each
+    /// change pays for at least two, and in the largest ledgers for 64.
+    func changesDue(rows: Int) -> Int {
+      // The sections of edited pages take as much memory as a change per eight rows.
+      min(rows / 2, max(changesMax - rows / 8, changesMax / 4, rows / 64))
+    }
   }
 
   /// Commits after a failure until the next attempt.
@@ -73,7 +79,7 @@ package struct TreeCheckpointer {
   /// Finds the tree that was executed; `nil` when there is no file, or none that leads to it.
   package static func tree(
     in directory: String, _ executed: ExecutedState, _ reads: LedgerReads
-  ) throws(LedgerError) -> SparseMerkleTrie? {
+  ) throws -> SparseMerkleTrie? {
     // Whatever is wrong with the file, the rows lead to the tree.
     guard var tree = try? TreeFile.tree(in: directory), let file = tree.file as? TreeFile,
       file.height <= executed.height
@@ -106,8 +112,7 @@ package struct TreeCheckpointer {
     pausedCommits = max(0, pausedCommits - 1)
     if writing != nil { return try takeUp(tree) }
     let isLarge = rows >= options.rowsMin
-    // All leaves are written again: each change pays for four, and in the largest ledgers for 64.
-    let isBehind = changeCount >= max(min(rows / 4, options.changesMax), rows / 64)
+    let isBehind = changeCount >= options.changesDue(rows: rows)
     if pausedCommits == 0, tree.file is TreeFile ? isBehind : isLarge { begin(tree, height) }
     return nil
   }

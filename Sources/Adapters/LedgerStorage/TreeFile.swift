@@ -58,8 +58,9 @@ package final class TreeFile: TrieFile {
     let bytes = file.read(
       at: places.lowerBound * TreeFile.leafBytes, count: places.count * TreeFile.leafBytes)
     guard let bytes else { throw TrieFault("\(file.path) cannot be read") }
-    return stride(from: 0, to: bytes.count, by: TreeFile.leafBytes).map { place in
-      TriePart.Leaf(
+    return (0..<places.count).map { index in
+      let place = index * TreeFile.leafBytes
+      return TriePart.Leaf(
         key: TreeFile.digest(bytes, at: place), value: TreeFile.digest(bytes, at: place + 32))
     }
   }

@@ -19,16 +19,15 @@ extension SparseMerkleTrie.Part {
     guard let first = leaves.first else { return true }
     switch self {
     case .empty: return false
-    case .page(let page): return try page.expanded().has(leaves, below: depth)
     case .leaf(let leaf):
       return leaves.count == 1 && first == TriePart.Leaf(key: leaf.key, value: leaf.value)
     case .inner(let node):
       let middle = leaves.split(at: depth)
       guard try node.left.has(leaves[..<middle], below: depth + 1) else { return false }
       return try node.right.has(leaves[middle...], below: depth + 1)
-    case .stored(let stored):
+    case .page(let page):
       var rest = leaves
-      for leaf in try stored.unchecked() where leaf == rest.first { rest.removeFirst() }
+      for leaf in try page.uncheckedLeaves() where leaf == rest.first { rest.removeFirst() }
       return rest.isEmpty
     }
   }
@@ -36,13 +35,15 @@ extension SparseMerkleTrie.Part {
   fileprivate func checkFile(below depth: Int) throws(TrieFault) {
     switch self {
     case .empty, .leaf: break
-    case .page(let page): try page.expanded().checkFile(below: depth)
     case .inner(let node):
       try node.left.checkFile(below: depth + 1)
       try node.right.checkFile(below: depth + 1)
-    case .stored(let stored):
-      guard let first = try stored.unchecked().first else { throw stored.fault }
-      _ = try stored.leaves(below: depth, beside: first.key)
+    case .page(let page):
+      var cursor = try SectionCursor(page, depth: depth)
+      while !cursor.isAtEnd {
+        _ = try cursor.leaves()
+        cursor.advance()
+      }
     }
   }
 }

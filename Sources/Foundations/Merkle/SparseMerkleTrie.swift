@@ -34,7 +34,7 @@ package struct TrieEdit: Hashable, Sendable {
 /// Invariants:
 /// - T1: an inner node has at least two leaves below it.
 /// - T2: every hash is that of what stands below; it is made once, with its node.
-/// - T3: a part in a file has from two to `TrieSection.leavesMax` leaves. What is read of it counts
+/// - T3: a part in a file has from two to `TriePage.leavesMax` leaves. What is read of it counts
 ///   only if it leads to its hash; `has` says no more than that leaves are equal.
 package struct SparseMerkleTrie: Sendable {
   /// All leaves whose keys begin with the same bits.
@@ -42,8 +42,7 @@ package struct SparseMerkleTrie: Sendable {
     case empty
     case leaf(Leaf)
     case inner(Inner)
-    case stored(Stored)
-    case page(Page)
+    case page(TriePage)
   }
 
   /// A key with its value.
@@ -77,11 +76,11 @@ package struct SparseMerkleTrie: Sendable {
 
   private(set) var top = Part.empty
   /// Where the tree was taken from, as far as it has not changed since; `nil` when it grew here.
-  package let file: (any TrieLeaves)?
+  package let file: (any TrieFile)?
 
   package init() { file = nil }
 
-  init(_ top: Part, from file: (any TrieLeaves)?) {
+  init(_ top: Part, from file: (any TrieFile)?) {
     self.top = top
     self.file = file
   }
@@ -116,15 +115,20 @@ package struct SparseMerkleTrie: Sendable {
   package func value(of key: Digest) throws(TrieFault) -> Digest? {
     var part = top
     var depth = 0
-    while let node = try part.expand() {
+    while case .inner(let node) = part {
       part = key.bit(depth) ? node.right : node.left
       depth += 1
     }
     switch part {
     case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
-    case .stored(let stored):
-      return try stored.leaves(below: depth, beside: key).first { $0.key == key }?.value
-    case .empty, .inner, .page: return nil
+    case .page(let page):
+      var cursor = try SectionCursor(page, depth: depth)
+      while cursor.section.depth > depth {
+        if key.bit(depth) { cursor.skipSubtree(depth: depth + 1) }
+        depth += 1
+      }
+      return try cursor.leaves(beside: key).first { $0.key == key }?.value
+    case .empty, .inner: return nil
     }
   }
 }
@@ -136,17 +140,7 @@ extension SparseMerkleTrie.Part {
     case .empty: .zero
     case .leaf(let leaf): leaf.hash
     case .inner(let node): node.hash
-    case .stored(let stored): stored.hash
     case .page(let page): page.hash
-    }
-  }
-
-  /// The hash, and whether it is that of a leaf.
-  var amount: TriePart {
-    switch self {
-    case .empty: .empty
-    case .leaf: .leaf(hash)
-    case .inner, .stored, .page: .inner(hash)
     }
   }
 
@@ -156,9 +150,8 @@ extension SparseMerkleTrie.Part {
     case (.empty, .empty): true
     case (.leaf(let left), .leaf(let right)): left === right
     case (.inner(let left), .inner(let right)): left === right
-    case (.stored(let left), .stored(let right)): left === right
     case (.page(let left), .page(let right)): left === right
-    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _): false
+    case (.empty, _), (.leaf, _), (.inner, _), (.page, _): false
     }
   }
 
@@ -167,7 +160,7 @@ extension SparseMerkleTrie.Part {
     switch (left, right) {
     case (.empty, .empty), (.leaf, .empty): left
     case (.empty, .leaf): right
-    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _):
+    case (.empty, _), (.leaf, _), (.inner, _), (.page, _):
       .inner(SparseMerkleTrie.Inner(left, right))
     }
   }

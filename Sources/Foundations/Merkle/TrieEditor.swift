@@ -28,7 +28,6 @@ struct TrieEditor {
       let right = try apply(middle..<some.upperBound, to: node.right, depth: depth + 1)
       if left.isIdentical(to: node.left) && right.isIdentical(to: node.right) { return part }
       return Part.joined(left, right)
-    case .stored(let stored): return try apply(some, to: stored, depth: depth)
     case .page(let page): return try apply(some, to: page, depth: depth)
     }
   }
@@ -54,51 +53,42 @@ struct TrieEditor {
 
   // MARK: Parts in a file
 
-  private mutating func apply(_ some: Range<Int>, to page: SparseMerkleTrie.Page, depth: Int)
+  private mutating func apply(_ some: Range<Int>, to page: TriePage, depth: Int)
     throws(TrieFault) -> Part
   {
-    var (reader, edited) = (SectionReader(page), [(index: Int, part: Part)]())
-    let amount = try apply(some, &reader, depth: depth, into: &edited)
-    guard amount.before.hash == page.hash else { throw SectionReader.fault }
-    if amount.after == amount.before { return .page(page) }
-    let count = Int(page.count) + edits[some].count { $0.value != nil } - found[some].count { $0 }
-    let next = SparseMerkleTrie.Page(
-      page.extent, in: page.file, edited: edited, count: count, hash: amount.after.hash)
-    return count > TrieSection.leavesMax ? .page(next) : try next.expanded()
+    var (cursor, table) = (try SectionCursor(page, depth: depth), PageTable())
+    table.sections.reserveCapacity(cursor.table.sections.count + 1)
+    table.changes.reserveCapacity(page.changes.count + some.count)
+    let hash = try apply(some, &cursor, depth: depth, into: &table).hash
+    if hash == page.hash { return .page(page) }
+    cursor = SectionCursor(table, replacing: page)
+    return try cursor.takeSubtree(depth: depth, hash: hash)
   }
 
-  /// Edits the next subtree of a page, and returns its hashes.
+  /// Adds the next subtree of a page to a table, edited, and returns its hash.
   private mutating func apply(
-    _ some: Range<Int>, _ reader: inout SectionReader, depth: Int,
-    into edited: inout [(index: Int, part: Part)]
-  ) throws(TrieFault) -> (before: TriePart, after: TriePart) {
-    if let entry = try reader.entry(depth: depth) {
-      guard !some.isEmpty || entry.edited != nil else { return (entry.amount, entry.amount) }
-      let before = try reader.part(of: entry)
-      let after = try apply(some, to: before, depth: depth)
-      edited.append((entry.index, after))
-      return (before.amount, after.amount)
+    _ some: Range<Int>, _ cursor: inout SectionCursor, depth: Int, into table: inout PageTable
+  ) throws(TrieFault) -> TriePart {
+    if some.isEmpty { return try cursor.copySubtree(depth: depth, into: &table) }
+    guard cursor.section.depth == depth else {
+      let (middle, start) = (edits[some].split(at: depth), table.sections.count)
+      let amount = try TriePart.joined(
+        apply(some.lowerBound..<middle, &cursor, depth: depth + 1, into: &table),
+        apply(middle..<some.upperBound, &cursor, depth: depth + 1, into: &table))
+      table.join(from: start, hash: amount.hash)
+      return amount
     }
-    let middle = edits[some].split(at: depth)
-    let left = try apply(some.lowerBound..<middle, &reader, depth: depth + 1, into: &edited)
-    let right = try apply(middle..<some.upperBound, &reader, depth: depth + 1, into: &edited)
-    let before = TriePart.joined(left.before, right.before)
-    return (before, some.isEmpty ? before : TriePart.joined(left.after, right.after))
-  }
-
-  private mutating func apply(
-    _ some: Range<Int>, to part: SparseMerkleTrie.Stored, depth: Int
-  ) throws(TrieFault) -> Part {
-    let written = try part.written()
-    let leaves = merged(written[...], part.changes[...], TriePart.Leaf.init)
-    try part.check(leaves, below: depth, beside: edits[some.lowerBound].key)
+    let (written, leaves) = try cursor.read(beside: edits[some.lowerBound].key)
     let amount = compare(leaves[...], some, depth: depth)
-    guard amount.before.hash == part.hash else { throw part.fault }
-    if amount.after == amount.before { return .stored(part) }
-    let changes = merged(part.changes[...], edits[some]) { $0 }
-    return Part(
-      written[...], changes[...], at: Int(part.first), in: part.file, below: depth,
-      amountingTo: amount.after)
+    guard amount.before.hash == cursor.section.hash else { throw cursor.fault }
+    let changes = merged(cursor.changes, edits[some]) { edit in
+      edit.value != nil || written.contains { $0.key == edit.key } ? edit : nil
+    }
+    table.append(
+      merged(leaves[...], edits[some], TriePart.Leaf.init)[...], written: written[...],
+      changes: changes[...], depth: depth, hash: amount.after.hash)
+    cursor.advance()
+    return amount.after
   }
 
   /// What leaves amount to before and after some edits, with the hashes of what stays made once.

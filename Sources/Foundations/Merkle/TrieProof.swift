@@ -54,7 +54,7 @@ extension SparseMerkleTrie {
   package func proof(of key: Digest) throws(TrieFault) -> TrieProof {
     var siblings: [Digest] = []
     var part = top
-    while let node = try part.expand() {
+    while case .inner(let node) = part {
       let goesRight = key.bit(siblings.count)
       siblings.append(goesRight ? node.left.hash : node.right.hash)
       part = goesRight ? node.right : node.left
@@ -62,10 +62,16 @@ extension SparseMerkleTrie {
     let last: TriePart.Leaf?
     switch part {
     case .leaf(let leaf): last = TriePart.Leaf(key: leaf.key, value: leaf.value)
-    case .stored(let stored):
-      last = SparseMerkleTrie.walk(
-        to: key, among: try stored.leaves(below: siblings.count, beside: key), &siblings)
-    case .empty, .inner, .page: last = nil
+    case .page(let page):
+      var cursor = try SectionCursor(page, depth: siblings.count)
+      while cursor.section.depth > siblings.count {
+        var other = cursor
+        other.skipSubtree(depth: siblings.count + 1)
+        if key.bit(siblings.count) { swap(&cursor, &other) }
+        siblings.append(try other.hashSubtree(depth: siblings.count + 1).hash)
+      }
+      last = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(beside: key), &siblings)
+    case .empty, .inner: last = nil
     }
     let ending: TrieProof.Ending =
       last.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty

@@ -32,18 +32,10 @@ extension SparseMerkleTrie {
       zip(leaves, leaves.dropFirst()).allSatisfy { $0.key < $1.key },
       "\(leaves.count) leaves are not in order of key")
     if isPacked {
-      let list = LeafList(leaves)
-      self.init(Part(leaves[...], [], at: 0, in: list, below: 0), from: list)
+      do { try self.init(in: LeafList(leaves)) } catch { preconditionFailure("\(error)") }
     } else {
       self.init(Part(leaves[...], below: 0), from: nil)
     }
-  }
-
-  /// Opens the tree of a file. Compare its root with the one that was written.
-  package init(in file: any TrieFile) throws(TrieFault) {
-    var reader = SectionReader(file)
-    self.init(try reader.pages(depth: 0), from: file)
-    guard reader.isAtEnd else { throw SectionReader.fault }
   }
 
   /// The number of leaves. O(parts).
@@ -52,65 +44,67 @@ extension SparseMerkleTrie {
   /// Calls `body` with each section and its leaves, in the order of keys. What comes out of a file
   /// is not compared with its hash, which stays what it is: who reads it there does that.
   package func forEachSection(
-    _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
+    _ body: (TrieSection, ArraySlice<TriePart.Leaf>) throws -> Void
   ) throws {
-    var reader = LeafReader()
-    try SparseMerkleTrie.visit(top, depth: 0, &reader, body)
+    try SparseMerkleTrie.visit(top, depth: 0, body)
   }
 
   /// The leaves whose keys begin with the `depth` bits of `prefix`, in order. As in
   /// `forEachSection`, they are not hashed.
   package func leaves(under prefix: Int, depth: Int) throws(TrieFault) -> [TriePart.Leaf] {
-    var (reader, leaves) = (LeafReader(), [TriePart.Leaf]())
-    let found = try descend(to: prefix, depth: depth)
-    try found.part.collect(into: &leaves, &reader)
+    var leaves: [TriePart.Leaf] = []
+    let found = descend(to: prefix, depth: depth)
+    try found.part.collect(into: &leaves)
     return found.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
   }
 
   /// The hash of those leaves, as a part at that depth.
   package func hash(under prefix: Int, depth: Int) throws(TrieFault) -> Digest {
-    let found = try descend(to: prefix, depth: depth)
+    let found = descend(to: prefix, depth: depth)
     if found.isExact { return found.part.hash }
     return TriePart(of: try leaves(under: prefix, depth: depth)[...], below: depth).hash
   }
 
-  private func descend(to prefix: Int, depth: Int) throws(TrieFault) -> (part: Part, isExact: Bool)
-  {
+  private func descend(to prefix: Int, depth: Int) -> (part: Part, isExact: Bool) {
     var part = top
     for shift in (0..<depth).reversed() {
-      guard let node = try part.expand() else { return (part, false) }
+      guard case .inner(let node) = part else { return (part, false) }
       part = prefix >> shift & 1 == 1 ? node.right : node.left
     }
     return (part, true)
   }
 
   private static func visit(
-    _ part: Part, depth: Int, _ reader: inout LeafReader,
-    _ body: (TrieSection, [TriePart.Leaf]) throws -> Void
+    _ part: Part, depth: Int, _ body: (TrieSection, ArraySlice<TriePart.Leaf>) throws -> Void
   ) throws {
-    var part = part
-    let count = part.count(upTo: TrieSection.leavesMax)
-    if count > TrieSection.leavesMax, let node = try part.expand() {
-      try visit(node.left, depth: depth + 1, &reader, body)
-      try visit(node.right, depth: depth + 1, &reader, body)
-      return
+    if case .page(let page) = part {
+      var rest = try page.uncheckedLeaves()[...]
+      for section in try SectionCursor(page, depth: depth).table.sections {
+        try body(section.stored, rest.prefix(Int(section.count)))
+        rest = rest.dropFirst(Int(section.count))
+      }
+    } else if case .inner(let node) = part,
+      part.count(upTo: TrieSection.leavesMax) > TrieSection.leavesMax
+    {
+      try visit(node.left, depth: depth + 1, body)
+      try visit(node.right, depth: depth + 1, body)
+    } else {
+      var leaves: [TriePart.Leaf] = []
+      try part.collect(into: &leaves)
+      try body(TrieSection(depth: depth, count: leaves.count, hash: part.hash), leaves[...])
     }
-    var leaves: [TriePart.Leaf] = []
-    leaves.reserveCapacity(count)
-    try part.collect(into: &leaves, &reader)
-    try body(TrieSection(depth: depth, count: count, hash: part.hash), leaves)
   }
 }
 
 extension SparseMerkleTrie.Part {
   /// Makes a part of leaves that share their first `depth` bits.
-  fileprivate init(_ leaves: ArraySlice<TriePart.Leaf>, below depth: Int) {
+  init(_ leaves: ArraySlice<TriePart.Leaf>, below depth: Int) {
     guard let first = leaves.first else {
       self = .empty
       return
     }
     if leaves.count == 1 {
-      self = .leaf(SparseMerkleTrie.Leaf(first))
+      self = .leaf(SparseMerkleTrie.Leaf(first.key, first.value))
       return
     }
     let middle = leaves.split(at: depth)
@@ -124,64 +118,20 @@ extension SparseMerkleTrie.Part {
     case .empty: return 0
     case .leaf: return 1
     case .page(let page): return Int(page.count)
-    case .stored(let stored): return Int(stored.count)
     case .inner(let node):
       let left = node.left.count(upTo: limit)
       return left > limit ? left : left + node.right.count(upTo: limit - left)
     }
   }
 
-  fileprivate func collect(into leaves: inout [TriePart.Leaf], _ reader: inout LeafReader)
-    throws(TrieFault)
-  {
+  fileprivate func collect(into leaves: inout [TriePart.Leaf]) throws(TrieFault) {
     switch self {
     case .empty: break
-    case .page(let page): try page.expanded().collect(into: &leaves, &reader)
+    case .page(let page): leaves += try page.uncheckedLeaves()
     case .leaf(let leaf): leaves.append(TriePart.Leaf(key: leaf.key, value: leaf.value))
-    case .stored(let stored): try reader.append(stored, to: &leaves)
     case .inner(let node):
-      try node.left.collect(into: &leaves, &reader)
-      try node.right.collect(into: &leaves, &reader)
+      try node.left.collect(into: &leaves)
+      try node.right.collect(into: &leaves)
     }
   }
-}
-
-/// Reads sections in the order of their file, many with one call.
-private struct LeafReader {
-  private static let aheadMax = 512
-
-  private var file: (any TrieLeaves)?
-  private var places = 0..<0
-  private var leaves: [TriePart.Leaf] = []
-
-  mutating func append(_ stored: SparseMerkleTrie.Stored, to result: inout [TriePart.Leaf])
-    throws(TrieFault)
-  {
-    let (first, end) = (Int(stored.first), Int(stored.first + stored.writtenCount))
-    if file !== stored.file || first < places.lowerBound || end > places.upperBound {
-      places = first..<max(end, min(first + LeafReader.aheadMax, stored.file.count))
-      (file, leaves) = (stored.file, try stored.file.leaves(at: places))
-      guard leaves.count == places.count else { throw stored.fault }
-    }
-    let (written, before) = (
-      leaves[first - places.lowerBound..<end - places.lowerBound], result.count
-    )
-    result +=
-      stored.changes.isEmpty
-      ? written : merged(written, stored.changes[...], TriePart.Leaf.init)[...]
-    guard result.count - before == stored.count else { throw stored.fault }
-  }
-}
-
-/// Leaves in memory.
-private final class LeafList: TrieLeaves {
-  private let leaves: [TriePart.Leaf]
-
-  init(_ leaves: [TriePart.Leaf]) {
-    self.leaves = leaves
-  }
-
-  var count: Int { leaves.count }
-
-  func leaves(at places: Range<Int>) -> [TriePart.Leaf] { Array(leaves[places]) }
 }
