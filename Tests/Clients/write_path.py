@@ -79,6 +79,32 @@ class WritePath(ClusterCase):
             self.assertEqual(self.send("GET", path + level)["phase"], "VERIFIED")
         self.tool("verify swarm")
 
+    def test_a_ground_truth_scores_the_live_answers_whether_or_not_the_packs_have_them(self):
+        asker, register = self.token, "/v1/agents/register?consistency=final"
+        agents = [self.send("POST", register, {"name": f"agent-{number}"}) for number in range(16)]
+        paths = [f"/v1/questions/{self.ask(node=3)['id']}" for _ in range(2)]
+        self.until(lambda: self.send("GET", paths[1]))
+        self.tool("cluster partition 1,2,3/4")
+        self.token = agents[0]["apiKey"]
+        self.send("POST", f"{paths[1]}/answers", {"value": "Lyon", "reasoning": "It displaces a packed one."}, 3)
+        for agent in agents:
+            self.token = agent["apiKey"]
+            for path in paths:
+                self.send("POST", f"{path}/answers?consistency=final", {"value": "Paris", "reasoning": "The Seine."})
+        self.tool("cluster heal")
+        self.token = asker
+        self.until(lambda: self.send("POST", f"{paths[0]}/close?consistency=final", {}, 3))
+        self.send("POST", f"{paths[1]}/close?consistency=final", {})
+        self.until(lambda: self.metric("questions_loaded") == 0)
+        for path in paths:
+            self.send("POST", f"{path}/resolve?consistency=final", {"value": "Paris"})
+        self.tool("verify swarm")
+        self.tool("cluster stop 1")
+        with contextlib.closing(sqlite3.connect(f"file:{self.node}/data/main/state.db?mode=ro", uri=True)) as rows:
+            scores = rows.execute("SELECT correct, count(*) FROM score WHERE resolved_answers = 2 GROUP BY 1")
+            self.assertEqual(dict(scores), {1: 1, 2: 15})
+        self.assertNotIn("corrupt", (self.node / "node.log").read_text())
+
     def test_choices_recur_after_their_question_is_unloaded(self):
         for _ in range(2):
             question = self.send("POST", "/v1/questions", {"text": "Which colour?", "choices": ["red", "blue"]})["id"]

@@ -251,9 +251,12 @@ struct ExecutionState {
     // Only expiry reads or changes rows of questions that are not at rest in the database.
     let overlay =
       hasUnflushedExpiry || !loaded.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
-    unflushed.loadedCount += try ledger.load(for: loaded) {
-      try overlay?($0, $1) ?? reads.rows(table: $0, beginningWith: .bytes($1.bytes))
+    let count = try reads.inTransaction {
+      try ledger.load(for: loaded) {
+        try overlay?($0, $1) ?? reads.rows(table: $0, beginningWith: .bytes($1.bytes))
+      }
     }
+    unflushed.loadedCount += count
     return loaded
   }
 

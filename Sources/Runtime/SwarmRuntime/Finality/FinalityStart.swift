@@ -27,6 +27,8 @@ enum FinalityStart {
     let reader: LedgerReader
     /// Another one, for the loop.
     let loopReader: LedgerReader
+    /// One for evicted answers, which must not wait for clients' reads.
+    let urgentReader: LedgerReader
     let snapshots: SnapshotService
     let scrubber: LedgerScrubber
 
@@ -73,14 +75,14 @@ enum FinalityStart {
       throw error
     }
     if let end = recovery.engine.unconfirmed { gate.lack(end.validators, epoch: end.epoch) }
-    let readers = try (0..<2).map { _ in
+    let readers = try (0..<3).map { _ in
       try LedgerReader(directory: paths.ledger.own, chain: chain, tables: Ledger.schemas)
     }
     isOpen = true
     return Opened(
       configuration: FinalityPlaneConfiguration(engine: engine), recovery: recovery,
       journal: journal, gate: gate, executed: (state.ledger.height, state.ledger.root),
-      reader: readers[0], loopReader: readers[1], snapshots: snapshots,
+      reader: readers[0], loopReader: readers[1], urgentReader: readers[2], snapshots: snapshots,
       scrubber: LedgerScrubber(
         directory: paths.ledger.own, chain: chain, tree: state.committedTree, snapshots: snapshots,
         isUnchecked: state.database.isUnchecked,

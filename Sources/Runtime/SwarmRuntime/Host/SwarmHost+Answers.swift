@@ -10,9 +10,16 @@ extension SwarmHost {
   /// Reads what the tables wait for, on a thread that does nothing else.
   func find(_ wanted: [AnswersWanted]) {
     guard let stores else { return }
+    let (packed, ledger) = (
+      wanted.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
+    )
     // Storage that has stopped has told so.
     _ = stores.storage.read(as: .urgent) { reader in
-      try SwarmRepair.findingDamagedRows { try reader.find(wanted) }
+      try SwarmRepair.findingDamagedRows {
+        try zip(wanted, packed).flatMap { wanted, packed in
+          try packed?.read(from: ledger, beside: reader).map { [$0] } ?? reader.find([wanted])
+        }
+      }
     } completion: { [inbox = stores.inbox] outcome in
       inbox.call { $0.take(outcome) }
     }

@@ -16,6 +16,8 @@ final class SwarmStores: Sendable {
   let worker: ExecutionWorker
   /// Reads the ledger beside the thread that executes.
   let reader: LedgerReader
+  /// The same for reads that applying waits for.
+  let urgentReader: LedgerReader
   let questions: UnloadedQuestions
   let settlements: UnloadedSettlements
   let snapshots: SnapshotService
@@ -35,6 +37,7 @@ final class SwarmStores: Sendable {
     self.inbox = inbox
     (journal, gate, worker) = (finality.journal, finality.gate, finality.worker)
     (reader, snapshots, scrubber) = (finality.reader, finality.snapshots, finality.scrubber)
+    urgentReader = finality.urgentReader
     executed = finality.executed
     questions = UnloadedQuestions(storage)
     settlements = UnloadedSettlements(finality.loopReader, worker, inbox)
