@@ -55,6 +55,15 @@ struct PacingTests {
     for _ in 0..<5 { #expect(try swarm.latency(.local) == 2 && swarm.machines[1].heldBatch == nil) }
   }
 
+  @Test func `a pause ends the laziness also if several writers follow it`() throws {
+    var swarm = try SwarmRig(rules: 7)
+    try swarm.run(writers: 4, milliseconds: 300)
+    for _ in 0..<1_100 { try swarm.tick() }
+    let before = (own: swarm.syncCount(at: 0), peer: swarm.syncCount(at: 1))
+    try swarm.run(writers: 4, milliseconds: 30)
+    #expect(swarm.syncCount(at: 1) - before.peer == swarm.syncCount(at: 0) - before.own)
+  }
+
   @Test func `futile waits back off`() throws {
     var (swarm, delayed) = (try SwarmRig(rules: 7), 0)
     for _ in 0..<100 {

@@ -102,7 +102,7 @@ extension SwarmMachine {
     // Nobody takes what follows a fork: what is queued expires.
     guard stampAt == nil, !isApplying, gossip.fault(of: gossip.ownLane) == nil else { return }
     openAnswers(at: now)
-    if commitDelay.resetIfIdle(at: now.instant) { lazySync.streak = 0 }
+    if commitDelay.resetIfIdle(at: now.instant) { announcePace(isAwaited: true) }
     while !queue.isEmpty || !kept.due.isEmpty,
       ownInFlight.count < configuration.ownBundlesInFlightMax
     {
