@@ -68,30 +68,32 @@ struct LifeBench: Sendable {
       }
   }
 
-  /// Fills a ledger, then measures a third as many answers again, and the truths of the history.
+  /// Fills a ledger, then measures a third as many answers again and the truths of the history. It
+  /// goes on to ten times the answers of the first phase, to compare the heaps.
   func measureAnswers(_ context: BenchContext) throws -> [Cost] {
     var context = context
     context.configure = { $0.limits.snapshotBlocks = LifeBench.snapshotBlocks }
     let costs = try context.withCluster(of: LifeBench.nodeCount) {
       [console = context.console] cluster in
       var load = try LifeLoad(cluster, settings)
-      let phases = [
-        ("history, first fifth", history / 5), ("history, rest", history),
-        ("answer, whole life", history + history / 3),
-      ]
-      let answers = try phases.map { name, target in
+      func fill(_ name: String, to target: Int) throws -> Cost {
         try measure(name, cluster, console, lingering: true) {
           let before = load.answerCount
           try load.run(until: max(target, before + 1))
           return load.answerCount - before
         }
       }
+      let answers = try [
+        fill("history, first fifth", to: history / 5), fill("history, rest", to: history),
+        fill("answer, whole life", to: history + history / 3),
+      ]
       let questions = load.unresolved.prefix(history / LifeLoad.agentCount)
       return try answers + [
         measure("truth over 100 answers", cluster, console) {
           try load.resolve(questions)
           return questions.count
-        }
+        },
+        fill("history, doubled", to: 2 * history),
       ]
     }
     return try costs + [baseline(count: costs[2].count, context.console)]
