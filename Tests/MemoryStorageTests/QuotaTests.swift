@@ -1,3 +1,4 @@
+import Crypto
 import Database
 import Glibc
 import MemoryStorage
@@ -8,6 +9,8 @@ import Testing
 
 /// The thread whose writes exceed a quota, or 0.
 private let threadOverQuota = Atomic<UInt>(0)
+/// The error that those writes get.
+private let writeError = Atomic<Int32>(EDQUOT)
 
 private typealias Write = @convention(c) (Int32, UnsafeRawPointer?, Int, off_t) -> Int
 
@@ -22,7 +25,7 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
   guard threadOverQuota.load(ordering: .relaxed) == pthread_self() else {
     return realWrite(file, bytes, count, offset)
   }
-  errno = EDQUOT
+  errno = writeError.load(ordering: .relaxed)
   return -1
 }
 
@@ -36,13 +39,41 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
     for text in texts { try store.note(nil, missing: [(text.memory, text.space)]) }
     #expect(try [store.missingCount(), outside.missingCount()] == [10, 0])
     threadOverQuota.store(pthread_self(), ordering: .relaxed)
-    #expect(throws: SQLiteError.self) { try store.keep([texts[0]]) }
+    try store.keep([texts[0]])
+    #expect(throws: SQLiteError.self) { try store.sync() }
     #expect(throws: SQLiteError.self) { try store.endBatch() }
     threadOverQuota.store(0, ordering: .relaxed)
-    #expect(try store.missingCount() == 10 && store.holding(texts).isEmpty)
+    #expect(try store.missingCount() == 9 && !store.isSynced && outside.holding(texts).isEmpty)
     store.beginBatch()
     try store.keep([texts[1]])
-    #expect(try outside.missingCount() == 9 && outside.holding(texts) == [texts[1]])
+    try store.sync()
+    #expect(try outside.missingCount() == 8 && outside.holding(texts) == Array(texts[..<2]))
+  }
+
+  @Test func `a deferred key is committed no later than any text`() throws {
+    let directory = try StoreDirectory()
+    let store = try MemoryStore(directory: directory.path, secret: .zero, reserve: nil)
+    let outside = try MemoryStore(reading: directory.path, secret: .zero)
+    let texts = Sample.texts(0..<200)
+    store.beginBatch()
+    try store.keep(SpaceSecret(seed: .zero), of: texts[0].space)
+    #expect(try !store.isSynced && outside.secrets(of: texts[0].space).isEmpty)
+    // Too many to be deferred.
+    try store.keep(texts)
+    #expect(try outside.holding(texts) == texts && outside.secrets(of: texts[0].space).count == 1)
+  }
+
+  @Test func `nothing is accepted after an IO error of a background commit`() throws {
+    let directory = try StoreDirectory()
+    let (store, texts) = (try directory.open(), Sample.texts(0..<1))
+    store.beginBatch()
+    try store.note(nil, missing: [(texts[0].memory, texts[0].space)])
+    writeError.store(EIO, ordering: .relaxed)
+    threadOverQuota.store(pthread_self(), ordering: .relaxed)
+    #expect(throws: SQLiteError.self) { try store.endBatch() }
+    threadOverQuota.store(0, ordering: .relaxed)
+    writeError.store(EDQUOT, ordering: .relaxed)
+    #expect(throws: SQLiteError.self) { try store.keep(texts) }
   }
 
   @Test func `an exceeded quota is a full disk, and the write can be repeated`() throws {

@@ -178,7 +178,12 @@ package struct MemoryCatalog {
 
   /// The number of current memories of a space that cannot be read here. O(result).
   package func unreadableCount(in space: SpaceID) throws(SQLiteError) -> Int {
-    try count("entry WHERE state IN (1, 2) AND space = ?", [.bytes(space.bytes)])
+    // `IN` would build a temporary table for each call.
+    let sql = """
+      SELECT (SELECT count(*) FROM entry WHERE state = 1 AND space = ?1)
+        + (SELECT count(*) FROM entry WHERE state = 2 AND space = ?1)
+      """
+    return Int(try integer(sql, [.bytes(space.bytes)]) ?? 0)
   }
 
   /// The number of entries of a space that have expired. O(expired entries of all spaces).

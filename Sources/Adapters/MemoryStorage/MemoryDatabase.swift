@@ -4,7 +4,7 @@ internal import Records
 
 /// The connection to one memory database: transactions, checkpoints, and detection of damage.
 ///
-/// Derived changes can be *deferred*: they stay in the open transaction until the next commit. Any
+/// Changes can be *deferred*: they stay in the open transaction until the next commit. Any
 /// error rolls that back, and the next transaction replays them, so queries always see them.
 final class MemoryDatabase {
   typealias Statement = (sql: String, values: [ColumnValue])
@@ -32,9 +32,11 @@ final class MemoryDatabase {
   var rewrite: Rewrite?
   /// Whether something may be in the write-ahead log, including what was deleted since.
   private var hasLog = true
-  /// Whether queries and derived changes share a transaction. Nothing else writes, so queries see
+  /// Whether queries and changes share a transaction. Nothing else writes, so queries see
   /// the same either way.
   var isBatching = false
+  /// The database whose deferred changes are committed before any of this one.
+  var prerequisite: MemoryDatabase?
   private var transaction: Transaction?
   private var deferred: [Statement] = []
 
@@ -104,6 +106,10 @@ final class MemoryDatabase {
 
   /// Ends the open transaction, with all deferred changes.
   func commit() throws(SQLiteError) {
+    do throws(SQLiteError) { try prerequisite?.commit() } catch {
+      if transaction.take() != nil { connection.rollBack() }
+      throw error
+    }
     try guarded { () throws(SQLiteError) in
       if !deferred.isEmpty {
         if let damage { throw damage }

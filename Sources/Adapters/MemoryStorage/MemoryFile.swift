@@ -14,7 +14,7 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   /// The path of the database in a directory.
   package func path(in directory: String) -> String { "\(directory)/\(rawValue)" }
 
-  /// A database of this kind under a path. Texts are synced in groups, by `MemoryStore.sync`.
+  /// A database of this kind under a path. Changes are synced in groups, by `MemoryStore.sync`.
   func database(at path: String) -> SQLiteFile {
     SQLiteFile(
       path: path, migrations: migrations, durability: self == .keys ? .commit : .checkpoint,

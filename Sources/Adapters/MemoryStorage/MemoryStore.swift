@@ -7,8 +7,8 @@ package import Records
 /// The encrypted texts of memories and the keys that open them, on disk: two databases, so that
 /// destroying a key touches no text, and a copy of the texts holds no key.
 ///
-/// A key is on the disk when the call that stored it returns, a text once `sync` has returned,
-/// which serves many calls at once; a crash before that loses the last ones, whole. After a failed
+/// Texts and keys are on the disk once `sync` has returned, which serves many calls at once. A
+/// crash before that loses the last ones, whole, but no key without all later texts. After a failed
 /// sync nothing more is accepted: the kernel may have dropped what it could not write.
 ///
 /// Every read checks the row's checksum. A corrupt text is deleted and counts as missing; any other
@@ -28,7 +28,7 @@ package final class MemoryStore {
   /// What `keys` holds of some spaces: deriving a public half takes longer than all else that is
   /// done for a request.
   private var secretsKnown: [SpaceID: [SpaceSecret]] = [:]
-  /// Whether no text that somebody relies on has yet to come to the disk.
+  /// Whether no change that somebody relies on has yet to come to the disk.
   package private(set) var isSynced = true
   /// The number of transactions so far, by which a reader knows that nothing has changed.
   package private(set) var changeCount: UInt64 = 0
@@ -42,6 +42,7 @@ package final class MemoryStore {
     ownSecret = SpaceSecret(seed: secret)
     texts = try MemoryDatabase(.texts, in: directory, reserve: reserve)
     keys = try MemoryDatabase(.keys, in: directory, reserve: reserve)
+    texts.prerequisite = keys
     setAside = SetAsideFiles(directory: directory)
   }
 
@@ -63,6 +64,7 @@ package final class MemoryStore {
   package func sync() throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
+    try texts.reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try commit() }
     do throws(SQLiteError) {
       try texts.connection.syncLog()
     } catch {
@@ -72,15 +74,31 @@ package final class MemoryStore {
     isSynced = true
   }
 
-  /// Lets the following queries and catalog changes share a transaction, until `endBatch`.
-  package func beginBatch() { texts.isBatching = true }
+  /// Lets the following queries and changes share a transaction, until `sync` or `endBatch`.
+  package func beginBatch() { (texts.isBatching, keys.isBatching) = (true, true) }
 
-  /// Commits the catalog's changes; after an error the next commit includes them.
+  /// Commits the changes. If the disk is full or busy, the next commit includes them.
   package func endBatch() throws(SQLiteError) {
-    texts.isBatching = false
+    (texts.isBatching, keys.isBatching) = (false, false)
     if let failure { throw failure }
-    try texts.commit()
-    try texts.checkpointIfDue()
+    try commit()
+  }
+
+  /// Whether neither a later commit nor a repair makes up for a failed commit.
+  package static func isFatal(_ error: SQLiteError) -> Bool {
+    !error.isDiskFull && !error.isBusy && !error.isCorruption
+  }
+
+  private func commit() throws(SQLiteError) {
+    do throws(SQLiteError) {
+      try texts.commit()
+      try keys.checkpointIfDue()
+      try texts.checkpointIfDue()
+    } catch {
+      // These sync, too.
+      if MemoryStore.isFatal(error) { failure = error }
+      throw error
+    }
   }
 
   /// Changes a database. What nobody relies on is found out again when a crash loses it.
@@ -90,9 +108,9 @@ package final class MemoryStore {
     _ body: (SQLiteConnection) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     if let failure { throw failure }
-    if isReliedOn, database === texts { isSynced = false }
+    if isReliedOn, database === texts || database.isBatching { isSynced = false }
     changeCount += 1
-    try database.change(replay: isReliedOn ? nil : replay, body)
+    try database.change(replay: replay, body)
   }
 
   /// Moves what was written into the databases, and empties the write-ahead logs.
@@ -310,9 +328,10 @@ extension MemoryStore {
       let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
       sole[space] = seen.insert(space).inserted && isFirst ? secret : nil
     }
-    try change(keys) { (connection) throws(SQLiteError) in
-      let insert = try connection.cached("INSERT OR REPLACE INTO secret VALUES (?, ?, ?, ?)")
-      for row in rows { try insert.run(row) }
+    let sql = "INSERT OR REPLACE INTO secret VALUES (?, ?, ?, ?)"
+    let replay = { rows.map { (sql: sql, values: $0) } }
+    try change(keys, replay: replay) { (connection) throws(SQLiteError) in
+      for row in rows { try connection.run(sql, row) }
     }
     for (space, secret) in sole { note([secret], of: space) }
   }

@@ -37,6 +37,16 @@ package enum Placement {
     return ranked.prefix(count == 0 ? holders : count).map(\.1)
   }
 
+  /// Whether a node is among the `holders`.
+  package static func isHolder(
+    _ node: NodeID, of space: SpaceID, label: String, count: Int, among nodes: [PlacedNode]
+  ) -> Bool {
+    // Where every node is one, there is no need to rank them.
+    label.isEmpty && nodes.count <= (count == 0 ? holders : count)
+      ? nodes.contains { $0.node == node }
+      : holders(of: space, label: label, count: count, among: nodes).contains(node)
+  }
+
   private static func weight(_ space: SpaceID, _ node: NodeID) -> UInt64 {
     var hash = Blake2b(.placement)
     hash.update(space)

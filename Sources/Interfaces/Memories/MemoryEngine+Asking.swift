@@ -111,18 +111,14 @@ extension MemoryEngine {
   /// Answers questions to which no other replica could add anything; otherwise `nil`.
   package func answerAlone(_ questions: [SpaceQuery]) throws -> [SpaceAnswer]? {
     guard replication.view.isCaughtUp else { return nil }
-    do {
-      // Before any search, which would be repeated.
-      for question in questions {
-        guard replication.isReplica(of: question.space) else { return nil }
-        try evaluateAll(in: question.space)
-        guard try catalog.unreadableCount(in: question.space) == 0 else { return nil }
-      }
-      let answers = try questions.map(answer)
-      return zip(answers, questions).allSatisfy { $0.lacking(of: $1) == 0 } ? answers : nil
-    } catch MemoryEngineFault.notHeld, MemoryEngineFault.indexing {
-      return nil
+    // Before any search, which would be repeated.
+    for question in questions {
+      guard replication.isReplica(of: question.space) else { return nil }
+      try evaluateAll(in: question.space)
+      guard try catalog.unreadableCount(in: question.space) == 0 else { return nil }
     }
+    let answers = try questions.map(answer)
+    return zip(answers, questions).allSatisfy { $0.lacking(of: $1) == 0 } ? answers : nil
   }
 
   /// The card of each finding in some spaces; `nil` for one that was forgotten.

@@ -177,9 +177,11 @@ extension MemoryEngine {
     try catalogFacts()
     if let last = indexing.evaluated, last == (space, spaceRow, store.changeCount) { return }
     let count = try followOwner(of: space)
-    while count > 0, try catalog.entries(.stale, in: space, limit: 1).first != nil {
+    while count > 0, case let first = try catalog.entries(.stale, in: space, limit: 2),
+      !first.isEmpty
+    {
       let limit = try indexing.allowance(.evaluation, for: space)
-      let stale = try catalog.entries(.stale, in: space, limit: limit)
+      let stale = first.count == 1 ? first : try catalog.entries(.stale, in: space, limit: limit)
       try evaluate(stale)
       if count >= MemoryEngine.postedAtOnce { try post(in: space) }
       indexing.spend(stale.count, .evaluation, for: space)

@@ -155,11 +155,9 @@ package struct MemoryReplication: Sendable {
   /// Whether this node is a replica of a space.
   package func isReplica(of space: SpaceID) -> Bool {
     let description = directory.space(space)?.description
-    guard candidates.count <= Placement.holders, description?.holders ?? 0 == 0,
-      description?.label.isEmpty ?? true
-    else { return holders(of: space).contains(node) }
-    // Every candidate is one, so there is no need to rank them.
-    return candidates.contains { $0.node == node }
+    return Placement.isHolder(
+      node, of: space, label: description?.label ?? "", count: Int(description?.holders ?? 0),
+      among: candidates)
   }
 
   /// Whether a space is described, not forgotten, and placed on this node.

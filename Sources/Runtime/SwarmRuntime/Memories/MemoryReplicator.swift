@@ -1,6 +1,7 @@
 internal import ControlCore
 internal import Configuration
 internal import CoreKit
+internal import Database
 internal import GossipCore
 internal import LaneStorage
 internal import Memories
@@ -146,11 +147,10 @@ final class MemoryReplicator: MemoryBackend {
         return { failure in
           inbox.call { host in
             for (space, owner) in owners { host.memories?.owners[space] = owner }
-            guard let failure else {
-              host.waits.end(wait, with: result)
-              return
+            if let failure, (failure as? SQLiteError).map(MemoryStore.isFatal) ?? true {
+              return host.fail("writing memories to disk failed: \(failure)")
             }
-            host.fail("writing memories to disk failed: \(failure)")
+            host.waits.end(wait, with: failure.map { .failure(MemoryFault($0)) } ?? result)
           }
         }
       }

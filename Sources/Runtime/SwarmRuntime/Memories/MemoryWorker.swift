@@ -97,7 +97,7 @@ final class MemoryWorker: Sendable {
       guard isDue || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
       let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
-      // The next commit makes up for a failed one.
+      // The store keeps any failure that the next commit does not make up for.
       try? engine.store.endBatch()
       if progress.isCurrent, reported != engine.evaluationCount {
         reported = engine.evaluationCount
@@ -126,7 +126,16 @@ final class MemoryWorker: Sendable {
   private func perform(_ works: [Work], _ engine: Result<MemoryEngine, any Error>) -> [Work] {
     var answers: [Answer] = []
     var waiting: [Work] = []
-    for work in works {
+    var (rest, room) = (works[...], Self.groupMax - works.count)
+    /// Requests that arrive before a sync share it.
+    func next() -> Work? {
+      if rest.isEmpty, !answers.isEmpty, room > 0, queue.pendingCount > 0 {
+        rest = queue.nextBatch(limit: room, timeoutNanoseconds: 0)?[...] ?? []
+        room -= rest.count
+      }
+      return rest.popFirst()
+    }
+    while let work = next() {
       guard
         let answer = waiting.count < Self.waitingMax
           ? work(engine) : work(.failure(MemoryFault.busy))
