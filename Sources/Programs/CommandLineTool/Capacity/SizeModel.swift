@@ -97,7 +97,7 @@ enum SizeModel {
   /// A start of a node that holds little, in seconds.
   static let emptyStart = 0.15
   /// Reading what changed in the tree over the rows since its file was written, at most.
-  static let treeStartMax = 0.5
+  static let treeStartMax = 1.5
   /// Rows that may have changed since then.
   static let treeChangesMax = 262_144.0
   /// Reading an agent.
