@@ -1,4 +1,5 @@
 import ExecutionCore
+import Merkle
 import Operations
 import Primitives
 import Records
@@ -8,6 +9,10 @@ import Testing
 /// What the final state keeps of a record's past by the rules of the epoch.
 @Suite struct RecordHistoryTests {
   private static let name = RecordName(collection: "notes", key: "status")
+
+  private static func packed(_ trie: SparseMerkleTrie) throws -> SparseMerkleTrie {
+    SparseMerkleTrie(try trie.leaves(under: 0, depth: 0), isPacked: true)
+  }
 
   private static func put(_ number: Int, over last: RecordDot?) -> SwarmOperation {
     .change(
@@ -26,6 +31,8 @@ import Testing
   func `overwrites leave as many writes as the rules keep`(rules: UInt16, kept: Int) throws {
     var history = try History(rules: rules)
     _ = try history.run(at: 2_000, [Make.register(1)])
+    history.ledger.replaceTree(try Self.packed(history.ledger.trie))
+    weak let formerFile = history.ledger.trie.file
     var memory = LedgerHistory(at: history.ledger)
     var last: RecordDot?
     var first: Row?
@@ -43,6 +50,11 @@ import Testing
     #expect(RecordHistoryTests.writes(of: history).count == kept)
     #expect(history.ledger.rowCount == history.stored.count)
     #expect(try history.restored().rowsRoot == history.ledger.rowsRoot)
+
+    history.ledger.replaceTree(try Self.packed(history.ledger.trie))
+    #expect(formerFile != nil)
+    memory.follow(history.ledger)
+    #expect(formerFile == nil)
 
     // What is gone can still be shown as it was.
     let key = Array(try #require(first).values.prefix(5))

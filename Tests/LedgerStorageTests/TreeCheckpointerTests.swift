@@ -215,6 +215,29 @@ import Testing
     }
   }
 
+  @Test(arguments: [true, false])
+  func `edits go to an unlinked file, or stay in memory if that fails`(isWritable: Bool) throws {
+    let directory = try TemporaryDirectory()
+    var random = Xoshiro256(seed: 1)
+    let keys = (0..<8_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
+    var plain = SparseMerkleTrie(keys[..<4_000].sorted().map { TriePart.Leaf(key: $0, value: $0) })
+    var tree = try TreeFile.write(plain, height: 1, in: directory.path, roomLeft: 0)
+    if !isWritable { try Files.makeDirectory("\(directory.path)/rows.edits.new") }
+    var copies: [SparseMerkleTrie] = []
+    for round in 0..<10 {
+      let edits = keys.filter { _ in random.next() % 4 == 0 }.sorted().map {
+        TrieEdit(key: $0, value: random.next() % 5 == 0 ? nil : keys[round])
+      }
+      #expect(try tree.apply(edits) == plain.apply(edits) && tree.root == plain.root)
+      copies.append(tree)
+    }
+    #expect((tree.file?.editLog?.append([]) != nil) == isWritable)
+    #expect(TestFiles.names(in: directory.path).count == (isWritable ? 1 : 2))
+    let next = try TreeFile.write(tree, height: 2, in: directory.path, roomLeft: 0)
+    #expect(next.root == plain.root)
+    for copy in copies + [next] { try copy.checkFile() }
+  }
+
   @Test func `who checks a ledger that nobody uses hears of its tree`() throws {
     let book = try Book(seed: 2)
     while book.plain.count < 400 { try book.commit(60) }

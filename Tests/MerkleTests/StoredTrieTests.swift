@@ -5,6 +5,21 @@ import Testing
 
 /// Trees of which parts stand outside of memory, against trees that are all in memory.
 @Suite struct StoredTrieTests {
+  /// A log that is soon full, so that pages have both kinds of changes.
+  private final class Log: TrieEditLog {
+    let edits = Mutex<[TrieEdit]>([])
+
+    func append(_ batch: [TrieEdit]) -> UInt32? {
+      edits.withLock { edits in
+        guard edits.count < 400 else { return nil }
+        edits += batch
+        return UInt32(edits.count - batch.count)
+      }
+    }
+
+    func edit(at index: UInt32) -> TrieEdit { edits.withLock { $0[Int(index)] } }
+  }
+
   /// A file in memory, with what can go wrong with one.
   private final class File: TrieFile {
     enum Damage: CaseIterable {
@@ -13,6 +28,7 @@ import Testing
 
     let leaves: [TriePart.Leaf]
     let damage: Damage?
+    let editLog: (any TrieEditLog)? = Log()
     var count: Int { leaves.count }
     let table: Mutex<[TrieSection]>
     var sectionCount: Int { table.withLock { $0.count } }
@@ -94,6 +110,7 @@ import Testing
       let edits = StoredTrieTests.batch(&random, removing: step % 20 < 14 ? 20 : 90)
       #expect(try plain.apply(edits) == stored.apply(edits))
       #expect(plain.root == stored.root)
+      if step % 3 == 0 { stored.evictCaches() }
       for edit in edits.prefix(20) { try compare(plain, stored, edit.key) }
       try compare(plain, stored, SparseMerkleTrieTests.key(&random))
       try expectLeaves(of: edits, in: [plain, stored])
@@ -121,6 +138,10 @@ import Testing
       let reads = file.reads.withLock { $0 }
       #expect(reads.sections <= (round == 0 ? 64 : 0) && reads.leaves <= TrieSection.leavesMax)
     }
+    stored.evictCaches()
+    file.reads.withLock { $0 = (0, 0) }
+    #expect(try stored.value(of: keys[700]) == keys[11])
+    #expect((33...136).contains(file.reads.withLock { $0.leaves }))
     #expect(try StoredTrieTests.moved(stored).root == plain.root)
   }
 
@@ -194,6 +215,22 @@ import Testing
       #expect(throws: TrieFault.self) { try trie.value(of: key) }
       #expect(throws: TrieFault.self) { try trie.apply([TrieEdit(key: key, value: .zero)]) }
       #expect(trie.root == sound.root)
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `a corrupt logged edit fails every use of its section`(isEvicted: Bool) throws {
+    let keys = (0..<600 as Range<UInt64>).map { Digest(words: $0 << 54, $0, 0, 0) }
+    var trie = try StoredTrieTests.moved(
+      SparseMerkleTrie(keys.map { TriePart.Leaf(key: $0, value: $0) }))
+    _ = try trie.apply([TrieEdit(key: keys[300], value: keys[1])])
+    if isEvicted { trie.evictCaches() }
+    let log = try #require(trie.file?.editLog as? Log)
+    for (key, value) in [(300, keys[2]), (300, nil), (0, nil), (9, keys[1])] as [(Int, Digest?)] {
+      log.edits.withLock { $0[0] = TrieEdit(key: keys[key], value: value) }
+      #expect(throws: TrieFault.self) { try trie.proof(of: keys[300]) }
+      #expect(throws: TrieFault.self) { try trie.apply([TrieEdit(key: keys[301], value: nil)]) }
+      #expect(throws: TrieFault.self) { try trie.checkFile() }
     }
   }
 

@@ -195,7 +195,7 @@ final class LedgerWriter {
     }
     try connection.run(
       "INSERT INTO tree_changes VALUES (?, ?)",
-      [.integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(edits))])
+      [.integer(Int64(clamping: last.height)), .bytes(TreeChanges.encode(edits[...]))])
   }
 
   private func store(_ outcome: BundleOutcome) throws(SQLiteError) {

@@ -1,4 +1,5 @@
 internal import Merkle
+internal import Primitives
 internal import Wire
 
 /// How edits of the tree over the rows are stored: key, 1 and value, or key and 0.
@@ -6,12 +7,13 @@ enum TreeChanges {
   /// Bytes of an edit that sets a value.
   static let byteCount = 65
 
-  static func encode(_ edits: [TrieEdit]) -> [UInt8] {
+  /// With `isPadded`, a removal takes `byteCount` too.
+  static func encode(_ edits: ArraySlice<TrieEdit>, isPadded: Bool = false) -> [UInt8] {
     var writer = WireWriter(capacity: byteCount * edits.count)
     for edit in edits {
       writer.write(edit.key)
       writer.write(UInt8(edit.value == nil ? 0 : 1))
-      if let value = edit.value { writer.write(value) }
+      if let value = edit.value ?? (isPadded ? .zero : nil) { writer.write(value) }
     }
     return writer.bytes
   }

@@ -4,7 +4,7 @@ internal import Synchronization
 package import Telemetry
 
 /// Keeps the tree over the rows of a large ledger in a file, so that memory holds only hashes of
-/// its lower parts and what changed since the file was written.
+/// its lower parts.
 ///
 /// ```
 /// many changes ─► copy ─► a thread writes the next file ─► what changed meanwhile ─► in its place
@@ -20,8 +20,8 @@ package struct TreeCheckpointer {
   package struct Options: Sendable {
     /// Rows from which on there is a file.
     package var rowsMin = SparseMerkleTrie.memoryMax
-    /// The memory for edited pages, in changes of about 80 bytes. A start applies as many.
-    package var changesMax = 524_288
+    /// The changes that a start has to apply, in all but the largest ledgers.
+    package var changesMax = 393_216
     /// Bytes of the disk that a file leaves to others.
     package var roomLeft = TreeFile.roomLeft
 
@@ -30,8 +30,7 @@ package struct TreeCheckpointer {
     /// The changes after which the next file is written. That writes all leaves again, so each
     /// change pays for at least two, and in the largest ledgers for 64.
     func changesDue(rows: Int) -> Int {
-      // The sections of edited pages take as much memory as a change per eight rows.
-      min(rows / 2, max(changesMax - rows / 8, changesMax / 4, rows / 64))
+      min(rows / 2, max(changesMax, rows / 64))
     }
   }
 
@@ -112,7 +111,9 @@ package struct TreeCheckpointer {
     pausedCommits = max(0, pausedCommits - 1)
     if writing != nil { return try takeUp(tree) }
     let isLarge = rows >= options.rowsMin
-    let isBehind = changeCount >= options.changesDue(rows: rows)
+    // The scratch file has an edit per block for a row that a commit changes once.
+    let editCount = (tree.file as? TreeFile)?.edits.count ?? 0
+    let isBehind = max(changeCount, editCount / 4) >= options.changesDue(rows: rows)
     if pausedCommits == 0, tree.file is TreeFile ? isBehind : isLarge { begin(tree, height) }
     return nil
   }

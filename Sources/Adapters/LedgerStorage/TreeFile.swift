@@ -36,9 +36,13 @@ package final class TreeFile: TrieFile {
   package let count: Int
   /// The number of sections.
   package let sectionCount: Int
+  /// The edits of its trees.
+  package var editLog: (any TrieEditLog)? { edits }
+  let edits: TreeEditLog
   private let file: StoredFile
 
   private init(_ file: StoredFile, height: UInt64, count: Int, sectionCount: Int) {
+    edits = TreeEditLog(in: Files.parent(of: file.path))
     self.file = file
     self.sectionCount = sectionCount
     self.count = count
@@ -74,7 +78,7 @@ package final class TreeFile: TrieFile {
     return (0..<indexes.count).map { TreeFile.section(bytes, at: $0 * size) }
   }
 
-  private static func digest(_ bytes: [UInt8], at place: Int) -> Digest {
+  static func digest(_ bytes: [UInt8], at place: Int) -> Digest {
     bytes.withUnsafeBytes { buffer in
       func word(_ offset: Int) -> UInt64 {
         UInt64(
@@ -199,5 +203,6 @@ package final class TreeFile: TrieFile {
   /// Removes what was written of a file when its program ended.
   static func removeUnfinished(from directory: String) throws(IOError) {
     try Files.removeIfPresent(unfinishedPath(in: directory))
+    try Files.removeIfPresent(TreeEditLog.path(in: directory))
   }
 }

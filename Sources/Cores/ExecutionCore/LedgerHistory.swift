@@ -56,7 +56,7 @@ package struct LedgerHistory: Sendable {
     /// The state before the block.
     let before: Roots
     /// The tree before the block.
-    let trie: SparseMerkleTrie
+    var trie: SparseMerkleTrie
     /// In ascending order of key.
     var rows: [RowChange] = []
     // For lookup alone: their order reaches no result.
@@ -211,10 +211,19 @@ extension LedgerHistory {
   }
 
   /// Goes on with the present tree of a ledger, which has another way to the same leaves. Earlier
-  /// heights keep theirs.
+  /// heights are derived from it, or they would keep the whole former tree in memory.
   package mutating func follow(_ ledger: borrowing Ledger) {
     precondition(ledger.rowsRoot == present.rows, "H2: a tree of height \(ledger.height)")
     trie = ledger.trie
+    var earlier = trie
+    for index in steps.indices.reversed() {
+      let undo = steps[index].rows.map { TrieEdit(key: $0.key, value: $0.before?.digest) }
+      // Whatever is corrupt here is reported when it is needed; the former tree still serves.
+      guard (try? earlier.apply(undo)) != nil, earlier.root == steps[index].before.rows else {
+        return
+      }
+      steps[index].trie = earlier
+    }
   }
 
   /// Forgets all earlier heights.

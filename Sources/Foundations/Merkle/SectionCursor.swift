@@ -1,4 +1,5 @@
 internal import Primitives
+internal import Synchronization
 
 /// A position among the sections of a page, which are known to lead to its hash.
 struct SectionCursor {
@@ -16,25 +17,28 @@ struct SectionCursor {
   /// Begins at the first section of a page.
   init(_ page: TriePage, depth: Int) throws(TrieFault) {
     self.init(PageTable(changes: page.changes), replacing: page)
-    switch page.sections {
-    case .edited(let sections): table.sections = sections
-    case .stored(let indexes):
-      table.sections = try file.sections(at: indexes).map {
+    switch page.sections.withLock({ $0 }) {
+    case .cached(let sections):
+      table.sections = sections
+      return
+    case .evicted: table.sections = try page.computeSections(depth: depth)
+    case .stored(let first, let count):
+      table.sections = try file.sections(at: Int(first)..<Int(first) + Int(count)).map {
         let count = UInt16(clamping: $0.count)
         return TriePage.Section(
           hash: $0.hash, depth: UInt16(clamping: $0.depth), count: count, writtenCount: count,
           changeCount: 0)
       }
-      var end = self
-      guard try end.hashSubtree(depth: depth).hash == page.hash, end.isAtEnd,
-        end.passed.leaves == page.count
-      else { throw .sections }
     }
+    var end = self
+    guard try end.hashSubtree(depth: depth).hash == page.hash, end.isAtEnd,
+      end.passed.leaves == page.count
+    else { throw .sections }
   }
 
   var isAtEnd: Bool { passed.sections == table.sections.count }
   var section: TriePage.Section { table.sections[passed.sections] }
-  var changes: ArraySlice<TrieEdit> {
+  var changes: ArraySlice<PageChange> {
     table.changes[passed.changes..<passed.changes + Int(section.changeCount)]
   }
   var fault: TrieFault { .leaves(from: passed.written) }
@@ -93,28 +97,26 @@ struct SectionCursor {
     return .page(
       TriePage(
         from.written..<passed.written, in: file,
-        .edited(Array(table.sections[from.sections..<passed.sections])),
+        .cached(Array(table.sections[from.sections..<passed.sections])),
         changes: Array(table.changes[from.changes..<passed.changes]), count: count,
         hash: hash))
   }
 
   // MARK: Reading the present section
 
-  /// Its leaves in the file, and with its changes. Those can be hashed, but have not been: their
-  /// keys ascend and share the section's prefix, with `key` too.
+  /// Its leaves in the file, its changes, and the resulting leaves. Those are not hashed yet, but
+  /// their keys ascend and share the section's prefix, with `key` too.
   func read(beside key: Digest?) throws(TrieFault) -> (
-    written: [TriePart.Leaf], leaves: [TriePart.Leaf]
+    written: [TriePart.Leaf], edits: [TrieEdit], leaves: [TriePart.Leaf]
   ) {
     let places = passed.written..<passed.written + Int(section.writtenCount)
     let written = places.isEmpty ? [] : try file.leaves(at: places)
-    let leaves = merged(written[...], changes, TriePart.Leaf.init)
+    let edits = try file.edits(of: changes)
+    let leaves = written.applying(edits[...])
     guard written.count == places.count, leaves.count == section.count,
-      leaves.indices.allSatisfy({ index in
-        leaves[index].key.bitsShared(with: key ?? leaves[0].key) >= section.depth
-          && (index == 0 || leaves[index - 1].key < leaves[index].key)
-      })
+      leaves.areSubtree(at: Int(section.depth), beside: key)
     else { throw fault }
-    return (written, leaves)
+    return (written, edits, leaves)
   }
 
   /// Its leaves, checked against its hash.

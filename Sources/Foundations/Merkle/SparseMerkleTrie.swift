@@ -94,7 +94,7 @@ package struct SparseMerkleTrie: Sendable {
     precondition(
       zip(batch, batch.dropFirst()).allSatisfy { $0.key < $1.key },
       "a batch of \(batch.count) edits is not in order of key")
-    var editor = TrieEditor(edits: batch)
+    var editor = TrieEditor(edits: batch, loggedAt: file?.editLog?.append(batch))
     top = try editor.apply(batch.indices, to: top, depth: 0)
     return editor.found
   }

@@ -8,9 +8,11 @@ struct TrieEditor {
   let edits: [TrieEdit]
   /// Whether the key of each edit had a value.
   private(set) var found: [Bool]
+  /// The index of the first edit in the file's log, if they are there.
+  private let logIndex: UInt32?
 
-  init(edits: [TrieEdit]) {
-    self.edits = edits
+  init(edits: [TrieEdit], loggedAt logIndex: UInt32?) {
+    (self.edits, self.logIndex) = (edits, logIndex)
     found = Array(repeating: false, count: edits.count)
   }
 
@@ -78,14 +80,18 @@ struct TrieEditor {
       table.join(from: start, hash: amount.hash)
       return amount
     }
-    let (written, leaves) = try cursor.read(beside: edits[some.lowerBound].key)
+    let (written, earlier, leaves) = try cursor.read(beside: edits[some.lowerBound].key)
     let amount = compare(leaves[...], some, depth: depth)
     guard amount.before.hash == cursor.section.hash else { throw cursor.fault }
-    let changes = merged(cursor.changes, edits[some]) { edit in
-      edit.value != nil || written.contains { $0.key == edit.key } ? edit : nil
+    let keyed = zip(earlier, cursor.changes).map { KeyedChange(key: $0.key, change: $1) }
+    let changes = merged(keyed, edits[some]) { index in
+      let edit = edits[index]
+      guard edit.value != nil || written.contains(where: { $0.key == edit.key }) else { return nil }
+      return KeyedChange(
+        key: edit.key, change: logIndex.map { .logged($0 + UInt32(index)) } ?? .resident(edit))
     }
     table.append(
-      merged(leaves[...], edits[some], TriePart.Leaf.init)[...], written: written[...],
+      leaves.applying(edits[some])[...], written: written[...],
       changes: changes[...], depth: depth, hash: amount.after.hash)
     cursor.advance()
     return amount.after
@@ -125,11 +131,19 @@ protocol TrieEntry {
 extension TrieEdit: TrieEntry {}
 extension TriePart.Leaf: TrieEntry {}
 
-extension TriePart.Leaf {
-  /// What an edit leaves of its key.
-  init?(_ edit: TrieEdit) {
-    guard let value = edit.value else { return nil }
-    self.init(key: edit.key, value: value)
+extension [TriePart.Leaf] {
+  /// Whether the keys ascend and share their first `depth` bits, with `key` too.
+  func areSubtree(at depth: Int, beside key: Digest?) -> Bool {
+    indices.allSatisfy { index in
+      self[index].key.bitsShared(with: key ?? self[0].key) >= depth
+        && (index == 0 || self[index - 1].key < self[index].key)
+    }
+  }
+
+  func applying(_ edits: ArraySlice<TrieEdit>) -> Self {
+    merged(self, edits) { index in
+      edits[index].value.map { TriePart.Leaf(key: edits[index].key, value: $0) }
+    }
   }
 }
 
@@ -141,20 +155,20 @@ extension ArraySlice where Element: TrieEntry {
 }
 
 /// Two lists in ascending order as one; where both have a key, the edit counts.
-func merged<Entry: TrieEntry>(
-  _ entries: ArraySlice<Entry>, _ edits: ArraySlice<TrieEdit>, _ entry: (TrieEdit) -> Entry?
+private func merged<Entry: TrieEntry>(
+  _ entries: [Entry], _ edits: ArraySlice<TrieEdit>, _ entry: (_ index: Int) -> Entry?
 ) -> [Entry] {
-  if edits.isEmpty { return Array(entries) }
+  if edits.isEmpty { return entries }
   var result: [Entry] = []
   result.reserveCapacity(entries.count + edits.count)
   var next = entries.startIndex
-  for edit in edits {
+  for (index, edit) in zip(edits.indices, edits) {
     while next < entries.endIndex, entries[next].key < edit.key {
       result.append(entries[next])
       next += 1
     }
     if next < entries.endIndex, entries[next].key == edit.key { next += 1 }
-    if let entry = entry(edit) { result.append(entry) }
+    if let entry = entry(index) { result.append(entry) }
   }
   result += entries[next...]
   return result

@@ -6,6 +6,8 @@ package protocol TrieFile: AnyObject, Sendable {
   var count: Int { get }
   /// The number of sections.
   var sectionCount: Int { get }
+  /// Where later edits go; without one they stay in memory.
+  var editLog: (any TrieEditLog)? { get }
 
   /// The leaves at some indexes; the caller checks them.
   func leaves(at places: Range<Int>) throws(TrieFault) -> [TriePart.Leaf]
@@ -69,9 +71,11 @@ private struct SectionScan {
         return Part(try file.leaves(at: start.leaf..<next.leaf)[...], below: depth)
       }
     }
+    guard let count = UInt16(exactly: next.section - start.section) else { throw .sections }
     return .page(
       TriePage(
-        start.leaf..<next.leaf, in: file, .stored(start.section..<next.section), changes: [],
+        start.leaf..<next.leaf, in: file, .stored(first: UInt32(start.section), count: count),
+        changes: [],
         count: next.leaf - start.leaf, hash: hash))
   }
 }
@@ -89,6 +93,7 @@ final class LeafList: TrieFile {
 
   var count: Int { leaves.count }
   var sectionCount: Int { sections.count }
+  var editLog: (any TrieEditLog)? { nil }
 
   func leaves(at places: Range<Int>) -> [TriePart.Leaf] { Array(leaves[places]) }
   func sections(at indexes: Range<Int>) -> [TrieSection] { sections[indexes].map(\.stored) }

@@ -1,9 +1,10 @@
 internal import Primitives
+internal import Synchronization
 
 /// A subtree whose leaves are adjacent in a file.
 ///
-/// Memory has only its hash until it is edited, and then also its sections and changes, as two flat
-/// arrays: nodes would take four times as much.
+/// Memory has only its hash until it is edited, and then also a word per change. Its sections are
+/// then cached, since computing them takes a hash or two per leaf.
 final class TriePage: Sendable {
   /// A `TrieSection` with its share of the page's written leaves and changes.
   struct Section {
@@ -19,37 +20,75 @@ final class TriePage: Sendable {
 
   enum Sections {
     /// Their indexes in the file.
-    case stored(Range<Int>)
-    case edited([Section])
+    case stored(first: UInt32, count: UInt16)
+    case cached([Section])
+    case evicted
   }
 
   /// The most leaves. An edit hashes each of its sections once.
-  static let leavesMax = 64
+  static let leavesMax = 128
+  /// Only pages among so many first leaves of a file cache their sections, in about 40 MB. Keys are
+  /// hashes, so no other choice would hit more often.
+  static let cachedLeavesMax: UInt32 = 1 << 22
 
   let file: any TrieFile
   let hash: Digest
-  let changes: [TrieEdit]
-  let sections: Sections
+  let changes: [PageChange]
+  let sections: Mutex<Sections>
   let count: UInt8
   private let writtenCount: UInt8
   let firstLeaf: UInt32
 
   init(
-    _ written: Range<Int>, in file: any TrieFile, _ sections: Sections, changes: [TrieEdit],
+    _ written: Range<Int>, in file: any TrieFile, _ sections: Sections, changes: [PageChange],
     count: Int, hash: Digest
   ) {
     precondition((2...Self.leavesMax).contains(count), "T3: a page of \(count) leaves")
-    (self.file, self.sections, self.changes, self.hash) = (file, sections, changes, hash)
+    (self.file, self.changes, self.hash) = (file, changes, hash)
+    self.sections = Mutex(sections)
     (firstLeaf, writtenCount) = (UInt32(written.lowerBound), UInt8(written.count))
     self.count = UInt8(count)
+    if firstLeaf >= Self.cachedLeavesMax { evictSections() }
+  }
+
+  private var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
+
+  func evictSections() {
+    sections.withLock { if case .cached = $0 { $0 = .evicted } }
+  }
+
+  /// The sections that the leaves lead to, not compared with the hash.
+  func computeSections(depth: Int) throws(TrieFault) -> [Section] {
+    let (written, edits) = try (file.leaves(at: written), file.edits(of: changes[...]))
+    let leaves = written.applying(edits[...])
+    guard leaves.areSubtree(at: depth, beside: nil) else { throw .leaves(from: Int(firstLeaf)) }
+    var table = PageTable()
+    let keyed = zip(edits, changes).map { KeyedChange(key: $0.key, change: $1) }
+    table.append(leaves[...], written: written[...], changes: keyed[...], depth: depth)
+    return table.sections
   }
 
   /// All leaves, not compared with the hash.
   func uncheckedLeaves() throws(TrieFault) -> [TriePart.Leaf] {
-    let written = try file.leaves(at: Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount))
-    let leaves = merged(written[...], changes[...], TriePart.Leaf.init)
+    let leaves = try file.leaves(at: written).applying(file.edits(of: changes[...])[...])
     guard leaves.count == count else { throw .leaves(from: Int(firstLeaf)) }
     return leaves
+  }
+}
+
+extension SparseMerkleTrie {
+  /// Frees the cached sections of edited pages, also for copies that share those. O(pages).
+  package func evictCaches() {
+    var parts = file == nil ? [] : [top]
+    while let part = parts.popLast() {
+      switch part {
+      case .empty, .leaf: break
+      case .inner(let node): parts += [node.right, node.left]
+      case .page(let page):
+        guard page.firstLeaf < TriePage.cachedLeavesMax else { return }
+        page.evictSections()
+      }
+    }
   }
 }
 
@@ -57,12 +96,12 @@ final class TriePage: Sendable {
 /// leaves have a removal among the changes.
 struct PageTable {
   var sections: [TriePage.Section] = []
-  var changes: [TrieEdit] = []
+  var changes: [PageChange] = []
 
   /// Adds the sections of a subtree, whose `leaves` result from `written` and `changes`.
   mutating func append(
     _ leaves: ArraySlice<TriePart.Leaf>, written: ArraySlice<TriePart.Leaf>,
-    changes: ArraySlice<TrieEdit>, depth: Int, hash: Digest? = nil
+    changes: ArraySlice<KeyedChange>, depth: Int, hash: Digest? = nil
   ) {
     guard leaves.count > TrieSection.leavesMax else {
       sections.append(
@@ -70,7 +109,7 @@ struct PageTable {
           hash: hash ?? TriePart(of: leaves, below: depth).hash, depth: UInt16(depth),
           count: UInt16(leaves.count), writtenCount: UInt16(written.count),
           changeCount: UInt16(changes.count)))
-      return self.changes += changes
+      return self.changes += changes.lazy.map(\.change)
     }
     let (leaf, old) = (leaves.split(at: depth), written.split(at: depth))
     let change = changes.split(at: depth)

@@ -62,6 +62,8 @@ struct ExecutionState {
   private static let rowWeight = 1_024
   /// Bytes of earlier heights that are freed at once, at least.
   private static let sweptWeightMin = 256 << 10
+  /// The tree's caches are freed when it gets fewer edits than these in this time.
+  private static let quiet = (edits: 4_096, nanoseconds: UInt64(10_000_000_000))
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
@@ -93,6 +95,7 @@ struct ExecutionState {
   /// The version of the ledger's summary that was asked for last.
   private var toldSummary = 0
   private var tree: TreeCheckpointer
+  private var eviction: (edits: Int, dueNanoseconds: UInt64?) = (0, nil)
   /// The tree after the last commit, for who compares rows with it.
   let committedTree: CommittedTree
   /// Makes snapshots, and what may become the next one; a look from outside has none.
@@ -220,6 +223,10 @@ struct ExecutionState {
     remember(executed, changes)
     news.add(executed)
     unflushed.add(executed, changes)
+    eviction.edits += changes.edits.count
+    if eviction.edits >= Self.quiet.edits {
+      eviction = (0, SystemClock.nanoseconds + Self.quiet.nanoseconds)
+    }
     certifiedHeight = header.executedHeight
     transaction.outcomes += ExecutionState.outcomes(executed, bundles)
     if let next = executed.nextValidators {
@@ -355,6 +362,16 @@ struct ExecutionState {
   /// Whether there is one validator. Its ledger must not depend on the log, which no peer can
   /// repair.
   private var isAlone: Bool { ledger.validatorStatuses.count { $0.status == .active } < 2 }
+
+  /// Does what is due by the monotonic clock, and returns the next such time.
+  mutating func runTimers() throws -> UInt64? {
+    if unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try flush() }
+    if eviction.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
+      eviction.dueNanoseconds = nil
+      ledger.trie.evictCaches()
+    }
+    return [unflushed.dueNanoseconds, eviction.dueNanoseconds].compactMap(\.self).min()
+  }
 
   /// Commits the buffered rows, if there are any.
   mutating func flush() throws {

@@ -116,10 +116,10 @@ final class ExecutionWorker: Sendable {
       {
         due = try state.withLock { state in
           for job in jobs { try perform(job, &state, report) }
-          if state.unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try state.flush() }
+          let next = try state.runTimers()
           publishFlushing(state)
           if let summary = state.takeNewSummary() { report(.summary(summary)) }
-          return state.unflushed.dueNanoseconds
+          return next
         }
       }
       // Not after a failure, which may have left a block half executed.

@@ -1,0 +1,75 @@
+internal import Journal
+internal import Merkle
+internal import Platform
+internal import Synchronization
+
+/// The edits since a `TreeFile` was written, in an unlinked scratch file that is never synced: a
+/// start finds them in the database.
+final class TreeEditLog: TrieEditLog {
+  /// The edits of one write. As many written ones stay in memory, because a failed append to an
+  /// encrypted file can damage the block before it.
+  private static let chunkCount = 4_096
+
+  private struct State {
+    var file: StoredFile?
+    /// The last edits, all unwritten ones among them.
+    var recent: [TrieEdit] = []
+    var count = 0
+    var writtenCount = 0
+    var hasFailed = false
+  }
+
+  private let directory: String
+  private let state = Mutex(State())
+
+  init(in directory: String) { self.directory = directory }
+
+  /// The file's path until it is unlinked.
+  static func path(in directory: String) -> String { "\(directory)/rows.edits.new" }
+
+  var count: Int { state.withLock { $0.count } }
+
+  func append(_ edits: [TrieEdit]) -> UInt32? {
+    state.withLock { state in
+      guard !state.hasFailed, state.count + edits.count <= UInt32.max else { return nil }
+      state.recent += edits
+      state.count += edits.count
+      if state.count - state.writtenCount >= Self.chunkCount {
+        // Whatever the error, the tree keeps its edits in memory until the next file.
+        state.hasFailed = (try? write(&state)) != true
+      }
+      return UInt32(state.count - edits.count)
+    }
+  }
+
+  func edit(at index: UInt32) throws(TrieFault) -> TrieEdit {
+    let (recent, file) = state.withLock { state in
+      let offset = Int(index) - (state.count - state.recent.count)
+      return (offset >= 0 ? state.recent[offset] : nil, state.file)
+    }
+    if let recent { return recent }
+    let size = TreeChanges.byteCount
+    guard let bytes = file?.read(at: Int(index) * size, count: size) else {
+      throw TrieFault("the scratch file in \(directory) cannot be read")
+    }
+    return TrieEdit(
+      key: TreeFile.digest(bytes, at: 0),
+      value: bytes[32] == 0 ? nil : TreeFile.digest(bytes, at: 33))
+  }
+
+  /// Returns false if the disk is nearly full.
+  private func write(_ state: inout State) throws(IOError) -> Bool {
+    let bytes = TreeChanges.encode(
+      state.recent.suffix(state.count - state.writtenCount), isPadded: true)
+    guard DiskSpace(of: directory).bytes >= TreeFile.roomLeft + UInt64(bytes.count) else {
+      return false
+    }
+    if state.file == nil {
+      state.file = try StoredFile(path: Self.path(in: directory), isNew: true)
+      try Files.removeIfPresent(Self.path(in: directory))
+    }
+    try state.file?.append(bytes, at: state.writtenCount * TreeChanges.byteCount)
+    (state.recent, state.writtenCount) = (state.recent.suffix(Self.chunkCount), state.count)
+    return true
+  }
+}
