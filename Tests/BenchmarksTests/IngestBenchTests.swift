@@ -50,8 +50,10 @@ struct IngestBenchTests {
       let batch = try JSONValue.parse(workload.batchBody(places))
       let answers = try #require(batch["answers"]?.array)
       #expect(answers.map { $0["question"]?.string } == questions[places].map { $0 })
+      let contents = Set(answers.compactMap { $0["content"]?.string })
+      #expect(contents.count == places.count && contents.allSatisfy { Set($0).count > 24 })
     }
-    let single = try JSONValue.parse(workload.singleBody)
+    let single = try JSONValue.parse(workload.singleBody())
     #expect(single["question"] == nil)
     let texts = ["content", "reasoning"].compactMap { single[$0]?.string?.utf8.count }
     #expect(texts.reduce(0, +) == 256)

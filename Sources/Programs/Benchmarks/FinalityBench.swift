@@ -22,7 +22,7 @@ struct FinalityBench: Benchmark {
       resolved, snapshots) on a ledger with a history, beside the same rows in plain SQLite.
       """,
     examples: [
-      "bench finality": "about fifteen minutes",
+      "bench finality": "about twenty minutes",
       "bench finality --nodes 4 --seconds 3 --repeats 1 --only latency": "a quick run",
       "bench finality --only life --program ./old": "the cost of an answer in another build",
     ])

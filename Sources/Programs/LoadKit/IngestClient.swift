@@ -93,7 +93,7 @@ package struct IngestClient: Sendable {
     switch pattern.phase {
     case .single:
       url = "\(base)/questions/\(workload.questions[places.lowerBound])/answers"
-      body = workload.singleBody
+      body = workload.singleBody()
     case .batch:
       url = "\(base)/agents/\(agent)/answers/batch"
       body = workload.batchBody(places)

@@ -48,8 +48,14 @@ package enum ProcessUsage {
     try number("RssAnon", in: "/proc/\(process)/status") << 10
   }
 
-  /// The bytes that a process has sent to the disk, or left in the page cache for it.
+  /// The bytes that a process has passed to `write` and `pwrite`.
   package static func writtenBytes(of process: pid_t) throws -> Int {
+    try number("wchar", in: "/proc/\(process)/io")
+  }
+
+  /// The bytes that a process has sent to the disk, or dirtied in the page cache. A large folio
+  /// counts in full, however little of it is written.
+  package static func dirtiedBytes(of process: pid_t) throws -> Int {
     try number("write_bytes", in: "/proc/\(process)/io")
   }
 

@@ -17,8 +17,9 @@ struct LifeBench: Sendable {
     let seconds: Double
     /// The CPU time per operation and node.
     let microseconds: Double
-    /// The bytes that a node sent to its disk per operation.
+    /// The bytes that a node wrote per operation, and those that the kernel charged it for.
     let writtenBytes: Double
+    let dirtiedBytes: Double
     /// The mean anonymous memory of a node afterwards.
     var heapBytes = 0
     /// The snapshots that the first node finished meanwhile.
@@ -30,7 +31,8 @@ struct LifeBench: Sendable {
     ReportField("operations", "COUNT") { .number($0.count) },
     ReportField("operationsPerSecond", "PER SECOND") { .decimal(Double($0.count) / $0.seconds, 0) },
     ReportField("microsecondsPerOperationAndNode", "CPU µS/NODE") { .decimal($0.microseconds, 1) },
-    ReportField("bytesPerOperationAndNode", "DISK B/NODE") { .decimal($0.writtenBytes, 0) },
+    ReportField("bytesPerOperationAndNode", "WRITTEN B") { .decimal($0.writtenBytes, 0) },
+    ReportField("dirtiedBytesPerOperationAndNode", "DIRTIED B") { .decimal($0.dirtiedBytes, 0) },
     ReportField("heapMegabytes", "HEAP MB") { .number($0.heapBytes / 1_000_000) },
     ReportField("snapshots", "SNAPSHOTS") { .number($0.snapshots) },
   ]
@@ -68,8 +70,8 @@ struct LifeBench: Sendable {
       }
   }
 
-  /// Fills a ledger, then measures a third as many answers again and the truths of the history. It
-  /// goes on to ten times the answers of the first phase, to compare the heaps.
+  /// Fills a ledger and measures a third as many answers again. It goes on to ten times the answers
+  /// of the first phase, to compare the heaps, and then measures the truths of the history.
   func measureAnswers(_ context: BenchContext) throws -> [Cost] {
     var context = context
     context.configure = { $0.limits.snapshotBlocks = LifeBench.snapshotBlocks }
@@ -86,20 +88,21 @@ struct LifeBench: Sendable {
       let answers = try [
         fill("history, first fifth", to: history / 5), fill("history, rest", to: history),
         fill("answer, whole life", to: history + history / 3),
+        fill("history, doubled", to: 2 * history),
       ]
       let questions = load.unresolved.prefix(history / LifeLoad.agentCount)
       return try answers + [
         measure("truth over 100 answers", cluster, console) {
           try load.resolve(questions)
           return questions.count
-        },
-        fill("history, doubled", to: 2 * history),
+        }
       ]
     }
     return try costs + [baseline(count: costs[2].count, context.console)]
   }
 
-  /// With `lingering`, the cost includes the ending of closed questions and a snapshot in progress.
+  /// With `lingering`, the cost includes the ending of closed questions, the rows that are
+  /// written behind, and a snapshot in progress.
   private func measure(
     _ name: String, _ cluster: LocalCluster, _ console: Console, lingering: Bool = false,
     _ load: () throws -> Int
@@ -114,6 +117,8 @@ struct LifeBench: Sendable {
       SystemClock.pause(
         milliseconds: Int(QuestionLifecycle.patience(under: ProtocolVersion.known)) + 1_500)
       try cluster.settle()
+      SystemClock.pause(milliseconds: Int(WriteBehind.delayNanoseconds(rows: .max) / 1_000_000))
+      try cluster.settle()
       for node in cluster.probes(timeoutMilliseconds: 30_000) {
         while try node.text("/metrics").contains("\nswarmoracle_snapshot_in_progress 1") {
           SystemClock.pause(milliseconds: 200)
@@ -121,6 +126,8 @@ struct LifeBench: Sendable {
       }
     }
     cost.snapshots = try cluster.settle().views[0].snapshots - snapshots
+    // The allocator takes a second to return the buffers of the last snapshot.
+    if lingering { SystemClock.pause(milliseconds: 2_000) }
     cost.heapBytes =
       try cluster.processIDs.map(ProcessUsage.heapBytes).reduce(0, +) / cluster.processIDs.count
     console.error(
@@ -132,10 +139,11 @@ struct LifeBench: Sendable {
     _ name: String, of processes: [Int32], copies: Int = 1, _ load: () throws -> Int,
     afterwards: () throws -> Void = {}
   ) throws -> Cost {
-    func usage() throws -> (seconds: Double, bytes: Int) {
+    func usage() throws -> (seconds: Double, bytes: Int, dirtied: Int) {
       try (
         processes.map(ProcessUsage.seconds).reduce(0, +),
-        processes.map(ProcessUsage.writtenBytes).reduce(0, +)
+        processes.map(ProcessUsage.writtenBytes).reduce(0, +),
+        processes.map(ProcessUsage.dirtiedBytes).reduce(0, +)
       )
     }
     let (before, start) = (try usage(), SystemClock.nanoseconds)
@@ -146,7 +154,8 @@ struct LifeBench: Sendable {
     return Cost(
       name: name, count: count, seconds: seconds,
       microseconds: (after.seconds - before.seconds) * 1e6 / shares,
-      writtenBytes: Double(after.bytes - before.bytes) / shares)
+      writtenBytes: Double(after.bytes - before.bytes) / shares,
+      dirtiedBytes: Double(after.dirtied - before.dirtied) / shares)
   }
 
   /// Commits the same answer rows to one plain database per node, each holding the same history.

@@ -63,10 +63,10 @@ struct LifeLoad: Sendable {
 
   private func runRound(at node: Int) throws -> ArraySlice<String> {
     let questions = try ask(settings.batchCount, at: node)
-    let body = IngestWorkload(questions: questions, bytes: settings.bytes).batchBody(
-      questions.indices)
+    let workload = IngestWorkload(questions: questions, bytes: settings.bytes)
     _ = try send(
-      agents.map { ("/v1/agents/\($0.id)/answers/batch?consistency=final", $0.token) }, body,
+      agents.map { ("/v1/agents/\($0.id)/answers/batch?consistency=final", $0.token) },
+      workload.batchBody(questions.indices),
       at: node
     ) { reply in
       guard try IngestClient.accepted(in: reply) == questions.count else {
@@ -90,7 +90,8 @@ struct LifeLoad: Sendable {
   }
 
   private func send<Value: Sendable>(
-    _ requests: [(path: String, token: String)], _ body: [UInt8], at node: Int,
+    _ requests: [(path: String, token: String)],
+    _ body: @autoclosure @escaping @Sendable () -> [UInt8], at node: Int,
     read: @escaping @Sendable ([UInt8]) throws -> Value
   ) throws -> [Value] {
     let count = min(requests.count, LifeLoad.connectionsPerNode)
@@ -102,6 +103,7 @@ struct LifeLoad: Sendable {
           HTTPField("Content-Type", "application/json"),
           HTTPField("Authorization", "Bearer \(requests[index].token)"),
         ]
+        let body = body()
         var backoff = Backoff(milliseconds: 60_000)
         while true {
           let response = try connection.send(method: "POST", url: url, headers: headers, body: body)
