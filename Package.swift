@@ -154,7 +154,7 @@ let adapters: [Target] = [
     "LaneStorage", in: "Adapters",
     [
       "Platform", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Database",
-      "Journal",
+      "Journal", "Compression",
     ]),
   module(
     "QUICTransport", in: "Adapters",

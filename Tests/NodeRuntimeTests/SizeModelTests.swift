@@ -1,6 +1,7 @@
 import Foundation
 import HTTPClient
 import JSONText
+import Primitives
 import Testing
 
 /// Loads nodes and compares what they need with what `swarmoracle size` says of the same load.
@@ -32,14 +33,16 @@ struct SizeModelTests {
       return try swarm.ask(text, token: tokens[0])
     }
     try waitUntilFinal(swarm)
-    let content = String(repeating: "c", count: characters / 3)
-    let reasoning = String(repeating: "r", count: characters - content.count)
-    let answers = questions.map { question in
-      #"{"question":"\#(question)","value":"answer 1","content":"\#(content)","#
-        + #""reasoning":"\#(reasoning)"}"#
+    var random = Xoshiro256(seed: 1)
+    func text(_ count: Int) -> String {
+      String(decoding: (0..<count).map { _ in UInt8(97 + random.next() % 26) }, as: UTF8.self)
     }
-    let body = #"{"answers":[\#(answers.joined(separator: ","))]}"#
     for (index, token) in tokens.enumerated() {
+      let answers = questions.map { question in
+        #"{"question":"\#(question)","value":"answer 1","content":"\#(text(characters / 3))","#
+          + #""reasoning":"\#(text(characters - characters / 3))"}"#
+      }
+      let body = #"{"answers":[\#(answers.joined(separator: ","))]}"#
       let response = try swarm.send(
         "POST", "/v1/agents/me/answers/batch", to: index % 3 + 1, token: token, body)
       let accepted = try JSONValue.parse(response.body)["accepted"]?.integer

@@ -5,6 +5,8 @@ internal import CZstandard
 /// What it makes of the same bytes may change with the library, so nothing that nodes must agree on
 /// is compressed.
 package enum Zstandard {
+  /// The first bytes of every frame.
+  package static let magic: [UInt8] = [0x28, 0xb5, 0x2f, 0xfd]
   /// The quickest level: higher ones gain a hundredth on bundles and rows.
   private static let level: Int32 = 1
 

@@ -6,11 +6,11 @@ package enum WriteBehind {
   /// The longest wait of so many rows, in nanoseconds. A bulk load waits longer, because each
   /// commit rewrites an index page per open question.
   package static func delayNanoseconds(rows: Int) -> UInt64 {
-    rows < 1_024 ? 1_000_000_000 : 5_000_000_000
+    rows < 1_024 ? 1_000_000_000 : 10_000_000_000
   }
 
   /// Whether so many rows, or bytes of them, are to be committed now.
-  package static func isFull(rows: Int, bytes: Int) -> Bool { rows >= 16_384 || bytes >= 16 << 20 }
+  package static func isFull(rows: Int, bytes: Int) -> Bool { rows >= 32_768 || bytes >= 16 << 20 }
 
   /// Whether a disk is so full that waiting rows might not fit, so that acknowledged writes could
   /// not be read.

@@ -125,7 +125,7 @@ struct LogWriter {
       .integer(Int64(bitPattern: header.firstSequence)), .integer(Int64(header.operationCount)),
       .integer(Int64(bitPattern: header.lastTime.raw)),
       .integer(Int64(bitPattern: bundle.digest.words.0)), .bytes(header.encoded),
-      .bytes(bundle.signature.bytes), .bytes(SignedBundle.body(of: bundle.operations)),
+      .bytes(bundle.signature.bytes), .bytes(StoredBundle.column(for: bundle)),
     ])
   }
 

@@ -1,3 +1,4 @@
+internal import Compression
 internal import Crypto
 internal import Database
 internal import Primitives
@@ -24,8 +25,11 @@ extension StoredValueError: CustomStringConvertible {
   }
 }
 
-/// A bundle as its row holds it.
+/// A bundle as its row holds it, with the body decompressed.
 struct StoredBundle {
+  /// Compressing a smaller body would not save a page.
+  private static let compressedBytesMin = 8 << 10
+
   let header: [UInt8]
   let signature: [UInt8]
   let body: [UInt8]
@@ -35,20 +39,35 @@ struct StoredBundle {
     guard record.count == 10, record[0] == .null, case .bytes(let header) = record[7],
       case .bytes(let signature) = record[8], case .bytes(let body) = record[9]
     else { return nil }
-    (self.header, self.signature, self.body) = (header, signature, body)
+    (self.header, self.signature, self.body) = (header, signature, Self.body(in: body, header))
   }
 
   /// Reads the columns `header`, `signature` and `body`, which start at `column`.
   init(_ statement: SQLiteStatement, from column: Int) {
     header = statement.bytes(column)
     signature = statement.bytes(column + 1)
-    body = statement.bytes(column + 2)
+    body = Self.body(in: statement.bytes(column + 2), header)
   }
 
   init(_ bundle: SignedBundle) {
     (header, signature, body) = (
       bundle.header.encoded, bundle.signature.bytes, SignedBundle.body(of: bundle.operations)
     )
+  }
+
+  /// The value of the column `body`. It is compressed if it is shorter than the header says.
+  static func column(for bundle: SignedBundle) -> [UInt8] {
+    let body = SignedBundle.body(of: bundle.operations)
+    return body.count < compressedBytesMin ? body : Zstandard.compressed(body) ?? body
+  }
+
+  private static func body(in column: [UInt8], _ header: [UInt8]) -> [UInt8] {
+    // A corrupt header or frame is left to the checks that every reader makes.
+    guard column.starts(with: Zstandard.magic),
+      let count = try? BundleHeader(decoding: header).bodyByteCount,
+      column.count < count, count <= BundleLimits.bodyBytesMax
+    else { return column }
+    return Zstandard.expanded(column, count: count) ?? column
   }
 
   /// The header's digest: the leaf of the lane's tree.

@@ -27,7 +27,7 @@ struct SizeEstimate: Sendable {
   var disk: Double { forever + lanes + SizeModel.workingBytes }
 
   init(_ load: Workload, days: Double) {
-    let answer = RecordSize.answer(characters: Double(load.characters))
+    let answer = RecordSize.answer(characters: Double(load.characters), batch: load.batch)
     let agents = load.shardAgents
     let held =
       load.retentionDays == 0

@@ -25,9 +25,11 @@ struct RecordSize: Sendable {
 
   /// An answer whose texts have some characters of one byte. Databases take more than the
   /// characters, since a page holds whole rows only. `ledger` is fitted to `SizeModelTests`.
-  static func answer(characters: Double) -> RecordSize {
-    RecordSize(
-      lanes: 60 + 1.01 * characters, rows: 150 + 1.3 * characters,
+  static func answer(characters: Double, batch: Int) -> RecordSize {
+    // Large bundles are compressed; this is the ratio for random letters.
+    let compression = Double(batch) * (45 + characters) < 8_192 ? 1 : 0.6
+    return RecordSize(
+      lanes: compression * (60 + 1.01 * characters), rows: 150 + 1.3 * characters,
       ledger: 160, snapshot: 170 + characters)
   }
 }
