@@ -41,6 +41,10 @@ package struct SpaceDirectory: Sendable {
       knownKeys.sort { $0.stamp < $1.stamp }
     }
 
+    func isForgotten(_ space: SpaceID) -> Bool {
+      !forgetters.isEmpty && owner(of: space).map(forgetters.contains) == true
+    }
+
     func owner(of space: SpaceID) -> AgentID? {
       if space == .common { return nil }
       return voices.entries.min { $0.value.first < $1.value.first }?.key
@@ -124,12 +128,10 @@ package struct SpaceDirectory: Sendable {
 extension SpaceDirectory {
   /// A space that somebody has described; `nil` also for one that is forgotten.
   package func space(_ space: SpaceID) -> SpaceSummary? {
-    guard let entry = entries[space], !entry.voices.isEmpty, !isForgotten(space) else {
-      return nil
-    }
-    let owner = entry.owner(of: space)
-    let first = entry.voices.entries.min { $0.value.first < $1.value.first }
-    guard let voice = owner.flatMap({ entry.voices[$0] }) ?? first?.value else { return nil }
+    guard let entry = entries[space], !entry.isForgotten(space),
+      let first = entry.voices.entries.min(by: { $0.value.first < $1.value.first })
+    else { return nil }
+    let (owner, voice) = (space == .common ? nil : first.key, first.value)
     var description = voice.description
     if space == .common {
       (description.name, description.readers) = ("common", .swarm)
@@ -142,8 +144,7 @@ extension SpaceDirectory {
 
   /// Whether a space is forgotten by who may say so (D3, D4).
   package func isForgotten(_ space: SpaceID) -> Bool {
-    guard let entry = entries[space], let owner = entry.owner(of: space) else { return false }
-    return entry.forgetters.contains(owner)
+    entries[space]?.isForgotten(space) ?? false
   }
 
   /// The space of an agent's own at present.

@@ -37,7 +37,7 @@ extension MemoryReplication {
   private static let orphansMax = 262_144
   /// The sweep finds orphans from before the start. It is slow, so that nobody notices it.
   private static let sweepBatch = 32
-  private static let sweepPause = TimeSpan.milliseconds(50)
+  private static let sweepPause = TimeSpan.milliseconds(250)
   private static let sweepDelay = TimeSpan.seconds(10)
   private static let sweepPeriod = TimeSpan.seconds(86_400)
 
