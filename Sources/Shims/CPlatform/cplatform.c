@@ -477,7 +477,9 @@ int64_t cplatform_udp_send(int descriptor, const cplatform_address *source, cons
 //
 // A node frees much at once, and on other threads than those that allocated it. glibc keeps that
 // memory, or stalls the event loop to return it; here a background thread does so within a second.
-// Few arenas, because most of a node's threads are idle.
+// Few arenas, because most of a node's threads are idle. Slabs of one page, because each object in
+// the cache of an idle thread can pin a slab.
 extern const char *malloc_conf;
 const char *malloc_conf =
-    "background_thread:true,max_background_threads:1,dirty_decay_ms:1000,narenas:4";
+    "background_thread:true,max_background_threads:1,dirty_decay_ms:1000,narenas:4,"
+    "slab_sizes:65-1280:1";

@@ -81,7 +81,8 @@ extension SwarmHost: AgentBackend {
     // What an agent has answered is sealed first.
     let isHidden = if case .open = operations[0] { true } else { false }
     let writer = isHidden ? operations[0].author : operations[0].writer
-    let groups = SwarmHost.groups(operations.map(\.encoded))
+    // Copied without their spare capacity, which gossip's cache would keep and not count.
+    let groups = SwarmHost.groups(operations.map { $0.encoded.withUnsafeBytes { [UInt8]($0) } })
     let collector = WriteCollector(
       count: groups.count, level: level, refusal: { [unowned self] in writeRefusal },
       completion: completion)
