@@ -5,6 +5,7 @@ import Primitives
 import Records
 import StorageTestKit
 import Testing
+import Wire
 
 struct CompressedBundleTests {
   /// Stores three bundles: of text, of noise, and one whose body begins like a Zstandard frame.
@@ -27,7 +28,7 @@ struct CompressedBundleTests {
     let sizes = try SQLiteFile(path: "\(directory.path)/log.db").open(.reader)
       .rows("SELECT length(body) FROM bundles ORDER BY id") { Int($0.integer(0)) }
     #expect(sizes[0] < 18_000 && Array(sizes[1...]) == bundles[1...].map(\.header.bodyByteCount))
-    let read = try Reader(directory: directory.path).bundles(
+    let read = try Reader(reading: directory.path).bundles(
       of: bundles[0].header.lane, from: 1, to: 3, bytesMax: 1 << 20)
     #expect(read == bundles.map(\.encoded))
     #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isSound)
@@ -43,7 +44,7 @@ struct CompressedBundleTests {
     try RawDatabase.execute(
       "UPDATE bundles SET body = \(body) WHERE number = 1", on: "\(directory.path)/log.db")
     #expect(throws: StoredValueError.self) {
-      try Reader(directory: directory.path).bundle(at: position)
+      try Reader(reading: directory.path).bundle(at: position)
     }
     #expect(try !Verification.run(directory: directory.path, tables: TestTables.all).isSound)
   }
