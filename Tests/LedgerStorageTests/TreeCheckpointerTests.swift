@@ -286,7 +286,7 @@ import Testing
     while book.plain.count < 400 { try book.commit(60) }
     try book.waitForFile()
     let first = TestFiles.read("\(book.directory.ledger)/rows.tree")
-    try book.commit(250)
+    try book.commit(300)
     let root = book.plain.root
     // The next file is begun by that commit; here it comes to its name before it is taken up.
     func expectFound(_ change: (String) throws -> Void = { _ in }) throws {
