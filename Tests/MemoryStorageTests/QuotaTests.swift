@@ -50,6 +50,31 @@ func writeUnderQuota(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int, _ 
     #expect(try outside.missingCount() == 8 && outside.holding(texts) == Array(texts[..<2]))
   }
 
+  @Test func `cached rows follow deletions and rollbacks`() throws {
+    let directory = try StoreDirectory()
+    let (store, texts) = (try directory.open(), Sample.texts(0..<300))
+    let space = texts[0].space
+    store.beginBatch()
+    try store.keep(Array(texts[..<2]))
+    try store.keep([SealedText(memory: texts[0].memory, space: space, bytes: [1])])
+    #expect(try store.text(of: texts[0].memory) == texts[0])
+    try store.drop([texts[0].memory])
+    #expect(try store.text(of: texts[0].memory) == nil)
+    try store.keep([texts[0]])
+    #expect(try store.erase(space) && store.text(of: texts[0].memory) == nil)
+    // Too many to be deferred, so that they fail at once.
+    threadOverQuota.store(pthread_self(), ordering: .relaxed)
+    #expect(throws: SQLiteError.self) { try store.keep(texts) }
+    #expect(throws: SQLiteError.self) {
+      try store.catalog.change { (writer) throws(SQLiteError) in
+        try writer.mark(texts.map(\.memory), in: space, owner: nil)
+      }
+    }
+    threadOverQuota.store(0, ordering: .relaxed)
+    #expect(try store.text(of: texts[299].memory) == nil)
+    #expect(try store.catalog.summary(of: space).count == 0)
+  }
+
   @Test func `a deferred key is committed no later than any text`() throws {
     let directory = try StoreDirectory()
     let store = try MemoryStore(directory: directory.path, secret: .zero, reserve: nil)

@@ -98,6 +98,7 @@ package final class CatalogWriter {
 
   private func note(count: Int, of space: SpaceID, owner: AgentID?) throws(SQLiteError) {
     let name = ColumnValue.bytes(space.bytes)
+    catalog.store.texts.recent.insert(count > 0 ? (count, owner) : (0, nil), of: space)
     guard count > 0 else { return try run("DELETE FROM cataloged WHERE space = ?", [name]) }
     try run(
       "INSERT OR REPLACE INTO cataloged VALUES (?, ?, ?)",

@@ -123,10 +123,13 @@ package struct MemoryCatalog {
 
   /// The number of entries of a space, and the owner that they were evaluated for.
   package func summary(of space: SpaceID) throws(SQLiteError) -> (count: Int, owner: AgentID?) {
+    if store.texts.isBatching, let known = store.texts.recent.summaries[space] { return known }
     let row = try store.texts.rows(
       "SELECT count, owner FROM cataloged WHERE space = ?", [.bytes(space.bytes)]
     ).first
-    return (Int(row?[0].number ?? 0), row.flatMap { AgentID($0[1].blob) })
+    let summary = (Int(row?[0].number ?? 0), row.flatMap { AgentID($0[1].blob) })
+    store.texts.recent.insert(summary, of: space)
+    return summary
   }
 
   /// Up to `limit` spaces with more than some entries, the largest first.
@@ -137,12 +140,12 @@ package struct MemoryCatalog {
     ).compactMap { SpaceID($0[0].blob) }
   }
 
-  /// The first space after one that has stale entries.
-  package func staleSpace(after last: SpaceID?) throws(SQLiteError) -> SpaceID? {
-    try store.texts.rows(
-      "SELECT space FROM entry WHERE state = 0 AND space > ? ORDER BY space LIMIT 1",
-      [.bytes(last?.bytes ?? [])]
-    ).first.flatMap { SpaceID($0[0].blob) }
+  /// The first stale entries of the spaces after one, by space and number.
+  package func staleEntries(after last: SpaceID?, limit: Int) throws(SQLiteError) -> [CatalogEntry]
+  {
+    try entries(
+      "entry INDEXED BY entry_state WHERE state = 0 AND space > ? ORDER BY space, id LIMIT ?",
+      [.bytes(last?.bytes ?? []), .integer(Int64(limit))])
   }
 
   /// Whether any entry is locked.

@@ -37,6 +37,8 @@ final class MemoryDatabase {
   var isBatching = false
   /// The database whose deferred changes are committed before any of this one.
   var prerequisite: MemoryDatabase?
+  /// Rows as the open transaction has them; read only while batching.
+  var recent = RecentRows()
   private var transaction: Transaction?
   private var deferred: [Statement] = []
 
@@ -107,7 +109,7 @@ final class MemoryDatabase {
   /// Ends the open transaction, with all deferred changes.
   func commit() throws(SQLiteError) {
     do throws(SQLiteError) { try prerequisite?.commit() } catch {
-      if transaction.take() != nil { connection.rollBack() }
+      rollBack()
       throw error
     }
     try guarded { () throws(SQLiteError) in
@@ -128,12 +130,17 @@ final class MemoryDatabase {
     for (sql, values) in deferred { try connection.run(sql, values) }
   }
 
+  private func rollBack() {
+    if transaction.take() != nil { connection.rollBack() }
+    recent = RecentRows()
+  }
+
   private func guarded<Value>(_ body: () throws(SQLiteError) -> Value) throws(SQLiteError) -> Value
   {
     do throws(SQLiteError) {
       return try body()
     } catch {
-      if transaction.take() != nil { connection.rollBack() }
+      rollBack()
       if error.isCorruption { note(damage: error) }
       throw error
     }

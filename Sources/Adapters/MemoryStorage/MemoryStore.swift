@@ -129,6 +129,7 @@ package final class MemoryStore {
     let name = [ColumnValue.bytes(space.bytes)]
     try removeSetAsideFiles(containing: [space.bytes])
     secretsKnown[space] = nil
+    texts.recent.removeTexts()
     var hadAnything = false
     // `missing` has no index by space, so batches would each scan it; its rows are small.
     let deletions = [
@@ -181,25 +182,29 @@ extension MemoryStore {
       ])
     }
     // The copy may still lack a text that is here, and must not get a different one in its place.
-    var added = rows
+    var added = Array(rows.indices)
     if texts.rewrite != nil {
       added = []
-      for row in rows
+      for (index, row) in rows.enumerated()
       where try texts.integer("SELECT 1 FROM text WHERE memory = ?", [row[1]]) == nil {
-        added.append(row)
+        added.append(index)
       }
     }
     try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
-      for row in added { try writer.run(MemoryTable.text.insertion, row) }
+      for index in added {
+        try writer.run(MemoryTable.text.insertion, rows[index])
+        if texts.connection.changeCount > 0 { texts.recent.insert(list[index]) }
+      }
       for row in rows {
         try writer.run("DELETE FROM missing WHERE memory = ?", [row[1]])
-        try writer.run("UPDATE entry SET state = 0 WHERE memory = ?", [row[1]])
+        try writer.run("UPDATE entry SET state = 0 WHERE memory = ? AND state != 0", [row[1]])
       }
     }
   }
 
   /// A text; `nil` when it is not here, or was corrupt.
   package func text(of memory: MemoryID) throws(SQLiteError) -> SealedText? {
+    if texts.isBatching, let known = texts.recent.texts[memory] { return known }
     var found: SealedText?
     try forEachText(where: "memory = ?", memory.bytes) { found = $0 }
     return found
@@ -241,6 +246,7 @@ extension MemoryStore {
   /// then the whole file is repaired.
   func discard(_ rows: [[ColumnValue]]) throws(SQLiteError) {
     guard !rows.isEmpty, !texts.isReadOnly else { return }
+    texts.recent.removeTexts()
     try changeCatalog { (writer) throws(SQLiteError) in
       for row in rows {
         try writer.run("DELETE FROM text WHERE id = ?", [row[0]])
@@ -291,6 +297,7 @@ extension MemoryStore {
   package func drop(_ memories: [MemoryID]) throws(SQLiteError) {
     guard !memories.isEmpty else { return }
     try removeSetAsideFiles(containing: memories.map(\.bytes))
+    texts.recent.removeTexts()
     try changeCatalog(isReliedOn: true) { (writer) throws(SQLiteError) in
       for name in memories.map({ ColumnValue.bytes($0.bytes) }) {
         try writer.run("DELETE FROM text WHERE memory = ?", [name])

@@ -17,13 +17,14 @@ package import Records
 package struct SpaceDirectory: Sendable {
   /// What one agent has said of a space.
   private struct Voice {
-    var first: OperationStamp
     var last: OperationStamp
     var description: SpaceDescription
   }
 
   private struct Entry {
     var voices = SortedMap<AgentID, Voice>()
+    /// The agent with the first description.
+    var creator: (agent: AgentID, stamp: OperationStamp)?
     var knownKeys: [(stamp: OperationStamp, key: Digest)] = []
     /// By who says it, and whom it is about.
     var admissions: [(by: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
@@ -47,7 +48,7 @@ package struct SpaceDirectory: Sendable {
 
     func owner(of space: SpaceID) -> AgentID? {
       if space == .common { return nil }
-      return voices.entries.min { $0.value.first < $1.value.first }?.key
+      return creator?.agent
     }
   }
 
@@ -86,15 +87,11 @@ package struct SpaceDirectory: Sendable {
     let space = description.space
     note(space, of: description.agent)
     var entry = entries[space] ?? Entry()
-    if var voice = entry.voices[description.agent] {
-      voice.first = min(voice.first, stamp)
-      if voice.last < stamp {
-        voice.last = stamp
-        voice.description = description
-      }
-      entry.voices[description.agent] = voice
-    } else {
-      entry.voices[description.agent] = Voice(first: stamp, last: stamp, description: description)
+    if entry.voices[description.agent].map({ $0.last < stamp }) ?? true {
+      entry.voices[description.agent] = Voice(last: stamp, description: description)
+    }
+    if entry.creator.map({ (stamp, description.agent) < ($0.stamp, $0.agent) }) ?? true {
+      entry.creator = (description.agent, stamp)
     }
     entry.add(description.key, at: stamp)
     entries[space] = entry
@@ -129,22 +126,26 @@ extension SpaceDirectory {
   /// A space that somebody has described; `nil` also for one that is forgotten.
   package func space(_ space: SpaceID) -> SpaceSummary? {
     guard let entry = entries[space], !entry.isForgotten(space),
-      let first = entry.voices.entries.min(by: { $0.value.first < $1.value.first })
+      let creator = entry.creator, let voice = entry.voices[creator.agent]
     else { return nil }
-    let (owner, voice) = (space == .common ? nil : first.key, first.value)
     var description = voice.description
     if space == .common {
       (description.name, description.readers) = ("common", .swarm)
       (description.label, description.holders, description.lifetimeSeconds) = ("", 0, 0)
     }
     return SpaceSummary(
-      owner: owner, description: description, keys: entry.knownKeys.map(\.key),
-      createdMilliseconds: voice.first.time.milliseconds, isCommon: space == .common)
+      owner: entry.owner(of: space), description: description, keys: entry.knownKeys.map(\.key),
+      createdMilliseconds: creator.stamp.time.milliseconds, isCommon: space == .common)
+  }
+
+  /// The owner of `space(_:)`, which is cheaper to find.
+  package func owner(of space: SpaceID) -> AgentID? {
+    entries[space].flatMap { $0.isForgotten(space) ? nil : $0.owner(of: space) }
   }
 
   /// Whether a space is forgotten by who may say so (D3, D4).
   package func isForgotten(_ space: SpaceID) -> Bool {
-    entries[space]?.isForgotten(space) ?? false
+    !doubtful.isEmpty && entries[space]?.isForgotten(space) == true
   }
 
   /// The space of an agent's own at present.

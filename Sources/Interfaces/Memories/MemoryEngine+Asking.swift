@@ -62,13 +62,17 @@ extension MemoryEngine {
   package func require(_ right: SpaceRight, of agent: AgentID, in space: SpaceID) throws {
     let has = directory.right(of: agent, in: space)
     if has >= right { return }
-    let isKnown = has > .nothing || directory.space(space)?.owner == agent
+    let isKnown = has > .nothing || directory.owner(of: space) == agent
     throw isKnown
       ? MemoryEngineFault.notAllowed(space, needs: right) : MemoryEngineFault.unknownSpace(space)
   }
 
   /// Answers a question about a space that this node holds.
   package func answer(_ question: SpaceQuery) throws -> SpaceAnswer {
+    try answer(question, isAllReadable: false)
+  }
+
+  private func answer(_ question: SpaceQuery, isAllReadable: Bool) throws -> SpaceAnswer {
     var answer = SpaceAnswer()
     answer.isExtended = question.isExtended
     let space = question.space
@@ -82,6 +86,7 @@ extension MemoryEngine {
     // Surplus is not all that the replicas have.
     guard isReplica else { throw MemoryEngineFault.notHeld(space) }
     if case .lost(let among) = question.matter { return try loss(in: space, among: Set(among)) }
+    let changeCount = store.changeCount
     try requireKey(of: space)
     try evaluateAll(in: space)
     switch question.matter {
@@ -97,6 +102,7 @@ extension MemoryEngine {
       answer.findings = try hidden(by: memories, in: space)
     case .texts, .lost: break
     }
+    if isAllReadable, store.changeCount == changeCount { return answer }
     answer.missing = UInt32(clamping: try catalog.unreadableCount(in: space))
     guard answer.missing > 0 else { return answer }
     let missing = try [.absent, .locked].flatMap {
@@ -117,7 +123,7 @@ extension MemoryEngine {
       try evaluateAll(in: question.space)
       guard try catalog.unreadableCount(in: question.space) == 0 else { return nil }
     }
-    let answers = try questions.map(answer)
+    let answers = try questions.map { try answer($0, isAllReadable: true) }
     return zip(answers, questions).allSatisfy { $0.lacking(of: $1) == 0 } ? answers : nil
   }
 

@@ -76,7 +76,7 @@ extension MemoryEngine {
     var isCurrent = false
     do {
       try catalogFacts()
-      if try evaluateNextSpaces(), try catalog.staleSpace(after: nil) != nil {
+      if try evaluateNextSpaces(), try !catalog.staleEntries(after: nil, limit: 1).isEmpty {
         return (false, true)
       }
       isCurrent = true
@@ -152,7 +152,7 @@ extension MemoryEngine {
         for memory in operation.mentioned { try writer.mention(memory, at: row) }
       }
       for (space, memories) in stale.entries {
-        try writer.mark(memories, in: space, owner: directory.space(space)?.owner)
+        try writer.mark(memories, in: space, owner: directory.owner(of: space))
       }
       // As many can go as may have come, so that expired entries do not pile up.
       try writer.markExpired(before: max(now, retention) - retention, limit: 2 * operations.count)
@@ -193,20 +193,21 @@ extension MemoryEngine {
   /// each. Returns whether any space had some.
   private func evaluateNextSpaces() throws -> Bool {
     var (spaces, stale) = ([SpaceID](), [CatalogEntry]())
-    var next = try catalog.staleSpace(after: indexing.lastStale) ?? catalog.staleSpace(after: nil)
-    guard next != nil else { return false }
-    while let space = next, stale.count < IndexingState.evaluationsPerRound {
-      indexing.lastStale = space
+    let limit = IndexingState.evaluationsPerRound
+    var rest = try catalog.staleEntries(after: indexing.lastStale, limit: limit)[...]
+    if rest.isEmpty { rest = try catalog.staleEntries(after: nil, limit: limit)[...] }
+    guard !rest.isEmpty else { return false }
+    while let space = rest.first?.space {
+      let entries = rest.prefix { $0.space == space }
+      (indexing.lastStale, rest) = (space, rest[entries.endIndex...])
       // It throws only if requests have used up the space's slice; others may still have theirs.
       if let allowance = try? indexing.allowance(.evaluation, for: space) {
         let count = try followOwner(of: space)
-        let limit = min(allowance, IndexingState.evaluationsPerRound - stale.count)
-        let found = try catalog.entries(.stale, in: space, limit: limit)
+        let found = entries.prefix(allowance)
         indexing.spend(found.count, .evaluation, for: space)
         stale += found
         if count >= MemoryEngine.postedAtOnce { spaces.append(space) }
       }
-      next = try catalog.staleSpace(after: space)
     }
     if !stale.isEmpty { try evaluate(stale) }
     for space in spaces { try post(in: space) }
@@ -216,7 +217,7 @@ extension MemoryEngine {
   /// The owner's deletions apply only once the space's description has arrived. Returns the number
   /// of entries.
   private func followOwner(of space: SpaceID) throws -> Int {
-    let (known, owner) = (try catalog.summary(of: space), directory.space(space)?.owner)
+    let (known, owner) = (try catalog.summary(of: space), directory.owner(of: space))
     if known.count > 0, known.owner != owner, !directory.isForgotten(space) {
       try catalog.change { (writer) throws(SQLiteError) in
         try writer.markAll(in: space, owner: owner)
@@ -250,7 +251,7 @@ extension MemoryEngine {
       // A copy shares the fate and the uses of its original.
       for case let summary? in summaries where summary.original == nil && !summary.copies.isEmpty {
         let space = summary.card.space
-        try writer.mark(summary.copies, in: space, owner: directory.space(space)?.owner)
+        try writer.mark(summary.copies, in: space, owner: directory.owner(of: space))
       }
     }
     indexing.evaluationCount += UInt64(entries.count)

@@ -159,7 +159,7 @@ extension MemoryEngine {
     of space: SpaceID, for agent: AgentID
   ) throws -> (publicKey: Digest, parcel: ReplicaBatch) {
     if directory.space(space) == nil {
-      let own = directory.spaces(of: agent).count { directory.space($0)?.owner == agent }
+      let own = directory.spaces(of: agent).count { directory.owner(of: $0) == agent }
       guard own < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }
     }
     return (try sealingKey(of: space, renewing: true).publicKey, try stage([], in: space))

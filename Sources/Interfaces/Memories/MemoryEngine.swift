@@ -163,7 +163,7 @@ package final class MemoryEngine {
   package func reader(of space: SpaceID) throws -> SpaceReader {
     guard !directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
     try catalogFacts()
-    let owner = directory.space(space)?.owner
+    let owner = directory.owner(of: space)
     return SpaceReader { [self] memory in
       var contents = try contents(about: MemoryReference(memory, in: space))
       contents.owner = owner

@@ -365,7 +365,7 @@ extension MemoryHandler {
     let agent = agent.agent
     return try say("eraseMemories") { () throws(APIProblem) in
       try consult { engine in
-        engine.directory.spaces(of: agent).filter { engine.directory.space($0)?.owner == agent }
+        engine.directory.spaces(of: agent).filter { engine.directory.owner(of: $0) == agent }
       }.map { spaces in
         spaces.map { .forget(Forgetting(agent: agent, space: $0, memory: nil)) }
       }

@@ -48,7 +48,7 @@ extension MemoryHandler {
     }
 
     let stored: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in
-      guard engine.directory.space(panel.space)?.owner == panel.owner else {
+      guard engine.directory.owner(of: panel.space) == panel.owner else {
         return (nil, ReplicaBatch())
       }
       let kept = try engine.keep(

@@ -143,7 +143,7 @@ extension MemoryReplication {
   func lookUp(_ memory: MemoryReference, _ store: some ReplicaStore) throws -> CardLookup? {
     let facts = try store.facts(about: memory)
     guard !facts.isEmpty else { return nil }
-    var contents = SpaceContents(space: memory.space, owner: directory.space(memory.space)?.owner)
+    var contents = SpaceContents(space: memory.space, owner: directory.owner(of: memory.space))
     var digests: [Digest] = []
     for fact in facts {
       guard let operation = fact.operation else { continue }

@@ -97,8 +97,9 @@ final class MemoryWorker: Sendable {
       guard isDue || !waiting.isEmpty else { continue }
       // Whatever fails here also fails the next request, and damage is reported below.
       let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
-      // The store keeps any failure that the next commit does not make up for.
-      try? engine.store.endBatch()
+      // The store keeps any failure that the next commit does not make up for. Successive slices
+      // change the same pages, so they share a commit.
+      if progress.isCurrent || !progress.hasMore { try? engine.store.endBatch() }
       if progress.isCurrent, reported != engine.evaluationCount {
         reported = engine.evaluationCount
         onCataloged()

@@ -1,0 +1,28 @@
+internal import Primitives
+internal import Records
+
+/// A write-through cache of `texts.db`: replication, the catalog and the next recall each read a
+/// new text and the summary of its space.
+struct RecentRows {
+  typealias Summary = (count: Int, owner: AgentID?)
+
+  private static let countMax = 1_024
+  private static let textBytesMax = 4_096
+
+  // For lookup alone.
+  private(set) var texts: [MemoryID: SealedText] = [:]
+  private(set) var summaries: [SpaceID: Summary] = [:]
+
+  mutating func insert(_ text: SealedText) {
+    guard text.bytes.count <= Self.textBytesMax else { return }
+    if texts.count == Self.countMax { removeTexts() }
+    texts[text.memory] = text
+  }
+
+  mutating func insert(_ summary: Summary, of space: SpaceID) {
+    if summaries.count == Self.countMax { summaries.removeAll(keepingCapacity: true) }
+    summaries[space] = summary
+  }
+
+  mutating func removeTexts() { texts.removeAll(keepingCapacity: true) }
+}
