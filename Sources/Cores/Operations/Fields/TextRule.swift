@@ -56,7 +56,10 @@ struct TextRule {
       throw OperationFault(field, .tooManyBytes(maximum: bytesMax, actual: text.utf8.count))
     }
     let bytes = text.utf8Span.span
-    let tally = bytes.withUnsafeBufferPointer(TextRule.tally)
+    let tally =
+      text.isPrintableASCII
+      ? (scalars: bytes.count, hasSuspects: false, isBlank: text.utf8.allSatisfy { $0 == 0x20 })
+      : bytes.withUnsafeBufferPointer(TextRule.tally)
     if tally.hasSuspects && hasControl(bytes) { throw OperationFault(field, .controlCharacter) }
     if tally.scalars < length.lowerBound {
       throw OperationFault(field, .tooShort(minimum: length.lowerBound, actual: tally.scalars))

@@ -30,6 +30,9 @@ enum TextCheck {
   static func check(
     _ text: String, _ length: ClosedRange<Int>, allowsLines: Bool
   ) -> Result<FieldValue, BrokenRule> {
+    if length.contains(text.utf8.count), text.utf8.first != 0x20, text.isPrintableASCII {
+      return .success(.text(text))
+    }
     var count = 0
     var previous: UInt8 = 0
     var isBlank = true
@@ -82,7 +85,8 @@ extension String {
 
   /// The text with line feeds at the ends of its lines, where other systems have other bytes.
   var withLineFeeds: String {
-    utf8.contains(0x0D) ? String(map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : self
+    !isPrintableASCII && utf8.contains(0x0D)
+      ? String(map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : self
   }
 
   /// The text without the escape sequences of terminals (ECMA-48) and without control characters,
