@@ -36,6 +36,32 @@ struct WriteBehindTests {
     #expect(rows == Set(maker.model.rows.values) && storage.statistics.rowCommits == 1)
   }
 
+  @Test func `a snapshot flushes only for the tables that it names`() throws {
+    let (directory, durable) = (try TemporaryDirectory(), Monitor<UInt64>(0))
+    var options = StorageOptions()
+    options.rowDelayNanoseconds = { _ in 1 << 50 }
+    let (storage, _) = try SwarmStorage.open(
+      directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
+      onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
+    for sequence in UInt64(1)...3 {
+      var batch = StorageBatch(sequence: sequence)
+      batch.rows = [Row(TestTables.marks, [.text("\(sequence)")])]
+      #expect(storage.submit(batch) == .accepted)
+      durable.wait { $0 == sequence ? () : nil }
+      for (table, count) in [(TestTables.notes, sequence - 1), (TestTables.marks, sequence)] {
+        let found = Monitor<Result<Int, any Error>?>(nil)
+        _ = storage.read { reader in
+          try reader.beginSnapshot(currentIn: [table])
+          return try reader.rows("SELECT id FROM marks", limit: 10).count
+        } completion: { result in
+          found.update { $0 = result }
+        }
+        let seen = try found.wait { $0 }.get()
+        #expect(seen == Int(count) && storage.statistics.rowCommits == count)
+      }
+    }
+  }
+
   @Test func `prompt rows may reflect bundles that only the tail has`() throws {
     let (directory, durable) = (try TemporaryDirectory(), Monitor<UInt64>(0))
     var options = StorageOptions()

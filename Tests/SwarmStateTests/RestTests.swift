@@ -245,6 +245,33 @@ struct RestingRun {
     #expect(run.tables.answer(Samples.question, Samples.bob)?.isCounted == true)
   }
 
+  @Test func `a recent truth does not bring evicted answers back for good`() throws {
+    var run = try RestTests.answered()
+    run.tables.rest(Samples.question)
+    run.store()
+    try run.apply(Placed(.resolve(Samples.resolution()), at: Samples.stamp(20)), effort: 5)
+    #expect(run.reads == 1 && !run.tables.hasUnwrittenSums)
+    #expect(run.tables.score(Samples.bob)?.resolvedAnswers == 1)
+    run.store()
+    try RestTests.expect(run, isAwake: false)
+  }
+
+  @Test func `rows of one size and different layouts are read as each is alone`() throws {
+    let run = try RestTests.answered()
+    let row = try #require(
+      run.stored.rows.values.first { $0.table == LiveTables.answerSchema.number })
+    let rows = [("abc", "d"), ("a", "bcd"), ("b", "cde"), ("abcd", "")].map { first, second in
+      var values = row.values
+      (values[4], values[5]) = (.text(first), .text(second))
+      return Row(LiveTables.answerSchema, values)
+    }
+    #expect(
+      rows.map { $0.hasLayout(Array(rows[1].fields), of: rows[1]) } == [false, true, true, false])
+    var answers = StoredAnswers()
+    for row in rows { try answers.append(answer: row) }
+    #expect(try answers.list == rows.map { try StoredAnswer($0) })
+  }
+
   @Test func `a start finds sums and marks that were changed`() throws {
     var run = try RestTests.answered()
     run.rest(endedBefore: 1 << 48)

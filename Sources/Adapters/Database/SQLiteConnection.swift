@@ -1,6 +1,7 @@
 internal import Encryption
 internal import CPlatform
 internal import CSQLite
+internal import Records
 
 /// One connection to one database file; used by one thread at a time.
 ///
@@ -25,6 +26,8 @@ package final class SQLiteConnection {
   /// Searched by length first, which is faster than hashing the text.
   private var statements: [(length: Int, use: UInt64, statement: SQLiteStatement)] = []
   private var uses: UInt64 = 0
+  /// The tables that `has(table:)` has found.
+  private var knownTables: Set<String> = []
   /// Where the pages of a commit wait for each other; made by the first commit.
   private var frames: UnsafeMutableRawPointer?
   /// The path of the file.
@@ -138,6 +141,14 @@ package final class SQLiteConnection {
     let statement = try prepare(sql)
     statements.append((length, uses, statement))
     return statement
+  }
+
+  /// Whether the file has a table that nothing drops.
+  package func has(table name: String) throws(SQLiteError) -> Bool {
+    if knownTables.contains(name) { return true }
+    let isPresent = try integer("SELECT 1 FROM sqlite_master WHERE name = ?", [.text(name)]) != nil
+    if isPresent { knownTables.insert(name) }
+    return isPresent
   }
 
   /// Runs `body` in a transaction that takes the write lock at once; rolls back when it throws.

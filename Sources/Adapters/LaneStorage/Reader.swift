@@ -39,6 +39,15 @@ package final class Reader {
     return try body()
   }
 
+  /// Begins the snapshot, with a flush only if one of `tables` needs it. Other tables, and
+  /// `applied`, may then lack acknowledged steps.
+  package func beginSnapshot(currentIn tables: [TableSchema]) throws {
+    precondition(snapshot == (true, false), "a snapshot begins at the first read")
+    if buffered?.hasRows(of: tables) == true { try buffered?.commitRows() }
+    try committed.beginRead()
+    snapshot.isOpen = true
+  }
+
   /// `state.db` with the rows of every acknowledged step.
   var state: SQLiteConnection {
     get throws {

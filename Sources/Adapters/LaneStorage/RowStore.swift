@@ -13,6 +13,8 @@ final class RowStore: Sendable {
     var steps: [StateWriter.Step] = []
     var rowCount = 0
     var byteCount = 0
+    /// For each table, the number of steps up to the last one with a row of it.
+    var lastSteps: [UInt16: Int] = [:]
     /// The steps that were committed before these.
     var storedCount = 0
     var isTimerSet = false
@@ -91,10 +93,13 @@ final class RowStore: Sendable {
 
   /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
   func add(_ step: StateWriter.Step) throws(StorageFailure) {
-    let isPrompt = isShortOfRoom || step.rows.contains { options.promptTables.contains($0.table) }
+    var tables: [UInt16] = []
+    for row in step.rows where !tables.contains(row.table) { tables.append(row.table) }
+    let isPrompt = isShortOfRoom || tables.contains(where: options.promptTables.contains)
     let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
       let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
       buffer.steps.append(step)
+      for table in tables { buffer.lastSteps[table] = buffer.storedCount + buffer.steps.count }
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
       let isBlocking =
@@ -107,6 +112,13 @@ final class RowStore: Sendable {
     if isBlocking { try commitRows() }
     // A full queue leads to a flush as well.
     if let signal { _ = worker.submit(signal) }
+  }
+
+  /// Whether a row of any of some tables awaits its commit.
+  func hasRows(of tables: [TableSchema]) -> Bool {
+    buffer.withLock { buffer in
+      tables.contains { buffer.lastSteps[$0.number] ?? 0 > buffer.storedCount }
+    }
   }
 
   /// Moves the log's tail into its database, and commits the rows.

@@ -45,44 +45,68 @@ enum RowPack {
 
   /// Decodes a record of `columns`.
   static func decoded(_ values: [ColumnValue]) -> Result<[Row], LedgerFinding> {
-    entries(values, in: 0..<UInt64.max).map { $0.map(\.row) }
+    var rows: [Row] = []
+    rows.reserveCapacity(Int(min(values[1].unsigned, UInt64(rowsMax))))
+    return forEach(values, in: 0..<UInt64.max) { row, _ in rows.append(row) }.map { rows }
   }
 
   /// The same for the rows of some heights.
   static func entries(_ values: [ColumnValue], in heights: Range<UInt64>) -> Result<
     [(row: Row, height: UInt64)], LedgerFinding
   > {
+    var rows: [(row: Row, height: UInt64)] = []
+    return forEach(values, in: heights) { rows.append(($0, $1)) }.map { rows }
+  }
+
+  private static func forEach(
+    _ values: [ColumnValue], in heights: Range<UInt64>, _ body: (Row, _ height: UInt64) -> Void
+  ) -> Result<Void, LedgerFinding> {
     let (prefix, count, entries) = (values[0].blob, values[1].unsigned, values[4].blob)
     guard checksum(prefix, count, values[2].unsigned, entries) == values[3].blob else {
       return .failure(LedgerFinding("packs", values[0].name, "it fails its checksum"))
     }
-    var (rows, cursor, fields) = (
-      [(row: Row, height: UInt64)](), WireCursor(), [Range<Int>](repeating: 0..<0, count: 16)
-    )
-    let span = entries.span.bytes
     do throws(WireError) {
-      for _ in 0..<count {
-        let (digest, height, width, mask) = try (
-          cursor.readDigest(span), values[2].unsigned - UInt64(cursor.readUInt8(span)),
-          Int(cursor.readUInt8(span)), cursor.readUInt16(span)
-        )
-        for index in 0..<width where mask >> index & 1 == 1 {
-          fields[index] = cursor.offset..<Row.Field(at: cursor.offset, in: entries).end
-          cursor = WireCursor(offset: fields[index].upperBound)
-        }
-        guard heights.contains(height) else { continue }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(fields.reduce(prefix.count) { $0 + $1.count })
-        bytes += prefix
-        entries.withUnsafeBufferPointer {
-          for field in fields[..<width] { bytes += UnsafeBufferPointer(rebasing: $0[field]) }
-        }
-        rows.append((Row(abridged: bytes, digest: digest), height))
+      try decode(entries, count: count, after: prefix) { age, digest, bytes in
+        let height = values[2].unsigned - UInt64(age)
+        if heights.contains(height) { body(Row(abridged: Array(bytes), digest: digest), height) }
       }
     } catch {
       return .failure(LedgerFinding("packs", values[0].name, "it cannot be decoded: \(error)"))
     }
-    return .success(rows)
+    return .success(())
+  }
+
+  /// Builds each row by patching the one before it.
+  private static func decode(
+    _ entries: [UInt8], count: UInt64, after prefix: [UInt8],
+    _ body: (_ age: UInt8, _ digest: Digest, _ encoded: UnsafeBufferPointer<UInt8>) -> Void
+  ) throws(WireError) {
+    var (row, cursor) = (prefix, WireCursor())
+    // The offset in `row` of each column after the first, and of the end.
+    var starts = InlineArray<17, Int>(repeating: prefix.count)
+    let span = entries.span.bytes
+    for _ in 0..<count {
+      let (digest, age, width, mask) = try (
+        cursor.readDigest(span), cursor.readUInt8(span), Int(cursor.readUInt8(span)),
+        cursor.readUInt16(span)
+      )
+      for index in 0..<width where mask >> index & 1 == 1 {
+        let field = cursor.offset..<Row.Field(at: cursor.offset, in: entries).end
+        let old = starts[index]..<starts[index + 1]
+        if field.count == old.count {
+          row.withUnsafeMutableBytes { row in
+            span.extracting(field).withUnsafeBytes {
+              UnsafeMutableRawBufferPointer(rebasing: row[old]).copyMemory(from: $0)
+            }
+          }
+        } else {
+          row.replaceSubrange(old, with: entries[field])
+          for later in index + 1..<starts.count { starts[later] += field.count - old.count }
+        }
+        cursor = WireCursor(offset: field.upperBound)
+      }
+      row.withUnsafeBufferPointer { body(age, digest, $0.extracting(..<starts[width])) }
+    }
   }
 
   private static func encode(_ rows: ArraySlice<Row>, after start: Int, age: (Row) -> UInt8)
@@ -123,7 +147,7 @@ enum RowPack {
 extension LedgerReads {
   /// Whether the file has a table; one that only older programs have opened lacks some.
   func has(table name: String) throws(LedgerError) -> Bool {
-    try !select("SELECT 1 FROM sqlite_master WHERE name = ? LIMIT 1", [.text(name)]).isEmpty
+    try LedgerError.wrapping(in: directory) { try connection.has(table: name) }
   }
 
   /// The abridged rows whose keys begin with some columns, of which there is at least one.
@@ -134,12 +158,14 @@ extension LedgerReads {
     let (start, needle) = (
       Row.encoded(table: table, key), Row.encoded(table: table, [last]).dropFirst(2)
     )
-    return try select(
+    let packs = try select(
       "SELECT \(RowPack.columns) FROM packs WHERE prefix = ?1 AND (?2 IS NULL OR instr(entries,"
         + " ?2))",
       [.bytes(Row.encoded(table: table, [first])), key.count > 1 ? .bytes(Array(needle)) : .null],
       RowPack.decoded
-    ).joined().filter { $0.encoded.starts(with: start) }
+    )
+    let rows = packs.count == 1 ? packs[0] : packs.flatMap(\.self)
+    return key.count == 1 ? rows : rows.filter { $0.encoded.starts(with: start) }
   }
 
   /// The number of abridged rows, by the index that finds them.

@@ -25,14 +25,25 @@ enum TreeChanges {
     var edits: [TrieEdit] = []
     edits.reserveCapacity(bytes.count / byteCount)
     do throws(WireError) {
-      while cursor.offset < bytes.count {
-        let key = try cursor.readDigest(span)
-        let hasValue = try cursor.readUInt8(span) == 1
-        edits.append(TrieEdit(key: key, value: hasValue ? try cursor.readDigest(span) : nil))
-      }
+      while cursor.offset < bytes.count { edits.append(try read(span, &cursor)) }
     } catch {
       return nil
     }
     return edits
+  }
+
+  /// The first edit; `nil` when the bytes begin with none.
+  static func first(in bytes: [UInt8]) -> TrieEdit? {
+    var cursor = WireCursor()
+    // The only error is that the bytes end early.
+    return try? read(bytes.span.bytes, &cursor)
+  }
+
+  private static func read(_ span: RawSpan, _ cursor: inout WireCursor) throws(WireError)
+    -> TrieEdit
+  {
+    let key = try cursor.readDigest(span)
+    return try TrieEdit(
+      key: key, value: cursor.readUInt8(span) == 1 ? cursor.readDigest(span) : nil)
   }
 }

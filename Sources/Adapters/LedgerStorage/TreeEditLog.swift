@@ -49,12 +49,11 @@ final class TreeEditLog: TrieEditLog {
     }
     if let recent { return recent }
     let size = TreeChanges.byteCount
-    guard let bytes = file?.read(at: Int(index) * size, count: size) else {
+    guard let edit = file?.read(at: Int(index) * size, count: size).flatMap(TreeChanges.first)
+    else {
       throw TrieFault("the scratch file in \(directory) cannot be read")
     }
-    return TrieEdit(
-      key: TreeFile.digest(bytes, at: 0),
-      value: bytes[32] == 0 ? nil : TreeFile.digest(bytes, at: 33))
+    return edit
   }
 
   /// Returns false if the disk is nearly full.

@@ -54,14 +54,13 @@ extension Ledger {
 
   /// Tells that a true answer was declared, and what that made of the records of all whose answers
   /// it judges.
-  mutating func tellTruth(_ resolution: Resolution, of index: Int) {
+  mutating func tellTruth(_ resolution: Resolution, judging answers: [JudgedAnswer]) {
     let question = resolution.question
     let truth = tables.choice(resolution.key, of: question) ?? resolution.value
     events.append(.closed(question, .verified, truth: truth))
-    for answer in orderedAnswers(to: index) {
-      guard let isRight = tables.answer(question, answer.agent)?.isCorrect,
-        let score = tables.score(answer.agent)
-      else { continue }
+    for answer in answers {
+      guard let isRight = answer.isCorrect else { continue }
+      let score = answer.score
       events.append(
         .record(
           answer.agent,

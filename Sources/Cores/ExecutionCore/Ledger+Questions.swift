@@ -51,10 +51,18 @@ extension Ledger {
     put(Ledger.row(of: answer, questions[index], at: questions[index].hasPolicy ? 0 : place))
   }
 
+  /// The verdicts on `orderedAnswers`.
+  private func judgedAnswers(to index: Int) -> [JudgedAnswer] {
+    let answers = tables.answersByStamp(to: questions[index].question)
+    if questions[index].hasPolicy { return answers }
+    let byAgent = Dictionary(uniqueKeysWithValues: answers.map { ($0.agent, $0) })
+    return questions[index].answers.compactMap { byAgent[$0.agent] }
+  }
+
   /// The answers to a question in an order that is the same at every node.
   func orderedAnswers(to index: Int) -> [(agent: AgentID, key: AnswerKey)] {
     questions[index].hasPolicy
-      ? tables.answersByStamp(to: questions[index].question)
+      ? tables.answersByStamp(to: questions[index].question).map { ($0.agent, $0.key) }
       : questions[index].answers.map { ($0.agent, $0.key) }
   }
 
@@ -155,9 +163,10 @@ extension Ledger {
           [.bytes(resolution.question.bytes), .integer(Int64(height)), .integer(Int64(timestamp))]))
     }
     noteLife(of: index)
-    tellTruth(resolution, of: index)
+    let answers = judgedAnswers(to: index)
+    tellTruth(resolution, judging: answers)
     if ruleNumber >= QuestionLifecycle.commonRules {
-      copyScores(of: questions[index])
+      copyScores(of: answers)
     } else {
       learn(from: questions[index], strength: 1 << 16, judge: resolution.resolver)
     }
@@ -168,11 +177,10 @@ extension Ledger {
   }
 
   /// Puts the scores of everybody who answered into their accounts, up to what a row may hold.
-  private mutating func copyScores(of state: QuestionState) {
-    for answer in state.answers {
-      guard let index = accountIndexes[answer.agent], let score = tables.score(answer.agent) else {
-        continue
-      }
+  private mutating func copyScores(of answers: [JudgedAnswer]) {
+    for answer in answers {
+      guard let index = accountIndexes[answer.agent] else { continue }
+      let score = answer.score
       accounts[index].right = Int64(min(score.correct, 1 << 24)) << 16
       accounts[index].wrong = Int64(min(score.resolvedAnswers - score.correct, 1 << 24)) << 16
       touch(index)

@@ -83,7 +83,7 @@ extension Ledger {
       preconditionFailure("\(question) is woken and not at rest")
     }
     var stakes: [RestoredStake] = []
-    var answers = StoredAnswers()
+    var answers = StoredAnswers(capacity: rows.count)
     for row in rows {
       if row.table == Ledger.stakeSchema.number {
         stakes.append(try Ledger.stake(FinalColumns(row: row)))

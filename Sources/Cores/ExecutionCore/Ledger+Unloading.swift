@@ -49,7 +49,7 @@ extension Ledger {
           summary.questions.mayBeUnloaded(question), !absent.contains(question)
         else { continue }
         let rows = try Ledger.unloadedSchemas.flatMap { try read($0.number, question) }
-        try check(rows, in: Ledger.unloadedSchemas, of: question)
+        try check(rows, in: Ledger.schemasToCheck(among: rows), of: question)
         if rows.first?.table == LiveTables.tombstoneSchema.number {
           expiry.expired.insert(question)
         }
@@ -84,6 +84,18 @@ extension Ledger {
     }
     guard let life, life.isOver else { return nil }
     return QuestionSettlement(life: life, answersCounted: counted, outcome: kept)
+  }
+
+  /// The tables in which a loaded question's row may be stale or missing. A current state row rules
+  /// out a tombstone, and until then the rows of the posting have only one version.
+  private static func schemasToCheck(among rows: [Row]) -> [TableSchema] {
+    let present = rows.map(\.table)
+    guard present.contains(questionStateSchema.number) else { return unloadedSchemas }
+    return ownSchemas
+      + StoredQuestion.schemas.filter {
+        $0.number == LiveTables.tombstoneSchema.number
+          ? present.contains($0.number) : !present.contains($0.number)
+      }
   }
 
   /// Compares rows with the tree, since a stale or missing one would change the next root. Ground

@@ -123,6 +123,8 @@ package struct SparseMerkleTrie: Sendable {
     case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
     case .page(let page):
       var cursor = try SectionCursor(page, depth: depth)
+      // Execution checks the rows that it is about to edit.
+      page.cache(cursor.table.sections)
       while cursor.section.depth > depth {
         if key.bit(depth) { cursor.skipSubtree(depth: depth + 1) }
         depth += 1

@@ -53,6 +53,12 @@ final class TriePage: Sendable {
 
   private var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
 
+  /// Keeps sections that were checked against the hash, if they had to be computed.
+  func cache(_ checked: [Section]) {
+    guard firstLeaf < Self.cachedLeavesMax else { return }
+    sections.withLock { if case .evicted = $0 { $0 = .cached(checked) } }
+  }
+
   func evictSections() {
     sections.withLock { if case .cached = $0 { $0 = .evicted } }
   }

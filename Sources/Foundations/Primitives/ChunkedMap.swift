@@ -137,7 +137,11 @@ extension ChunkedMap {
     }
     let size = chunks[position.chunk].count
     if size < Self.chunkMax {
-      chunks[position.chunk].insert(Slot(key, value), at: position.offset)
+      if position.offset == size {
+        chunks[position.chunk].append(Slot(key, value))
+      } else {
+        chunks[position.chunk].insert(Slot(key, value), at: position.offset)
+      }
       return
     }
     if position.chunk == chunks.count - 1 && position.offset == size {

@@ -61,6 +61,19 @@ extension Row {
     return encoded.count >= end && (0..<end).allSatisfy { encoded[$0] == other.encoded[$0] }
   }
 
+  /// Whether the columns have the types and sizes of `fields`, which are those of another row.
+  package func hasLayout(_ fields: [Field], of other: Row) -> Bool {
+    guard encoded.count == other.encoded.count else { return false }
+    let (own, others) = (encoded.span, other.encoded.span)
+    for field in fields {
+      // The type, and the length if there is one.
+      for offset in field.start..<field.content.lowerBound where own[offset] != others[offset] {
+        return false
+      }
+    }
+    return true
+  }
+
   /// The value of the column at an index. O(index).
   package subscript(index: Int) -> ColumnValue { value(of: field(index)) }
 

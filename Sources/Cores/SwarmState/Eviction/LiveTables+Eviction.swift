@@ -323,15 +323,18 @@ extension LiveTables {
     precondition(!rowHash.isEnabled, "the hash over all rows is over answers that come back")
     let question = index(of: question)
     for word in stored.words { keep(word.text, word.key, to: question) }
-    // In ascending order, so that no insertion moves the others.
-    let order = stored.list.indices.map { (agent: index(of: stored.list[$0].agent), place: $0) }
-      .sorted { $0 < $1 }
+    for answer in stored.list where answer.text != nil {
+      keep(answer.text, answer.key, to: question)
+    }
+    let order = orderByAgent(stored.list[...])
+    let judgement = judgement(of: question)
     for (agent, position) in order {
       let answer = stored.list[position]
       let place = questions[Int(question)].answers.search(agent)
       if place.isFound { continue }
-      keep(answer.text, answer.key, to: question)
-      install(AnswerEntry(answer, lanes.compact(answer.stamp)), by: agent, to: question, at: place)
+      install(
+        AnswerEntry(answer, lanes.compact(answer.stamp)), by: agent, to: question, at: place,
+        under: judgement)
     }
   }
 }

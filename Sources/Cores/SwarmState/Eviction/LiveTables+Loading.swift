@@ -131,6 +131,14 @@ extension LiveTables {
       && stored.mark == questions[Int(question)].mark
   }
 
+  /// The order in which inserting answers moves none of the others.
+  mutating func orderByAgent(_ answers: ArraySlice<StoredAnswer>) -> [(
+    agent: UInt32, position: Int
+  )] {
+    answers.indices.map { UInt64(index(of: answers[$0].agent)) << 32 | UInt64($0) }.sorted()
+      .map { (UInt32($0 >> 32), Int($0 & 0xffff_ffff)) }
+  }
+
   /// Takes answers back as far as `effort` goes; they are there when all are.
   private mutating func wake(
     _ index: UInt32, with stored: StoredAnswers, within effort: inout Int
@@ -138,15 +146,17 @@ extension LiveTables {
     let judgement = shownJudgement(of: index)
     while loading.progress.next < stored.list.count {
       guard effort > 0 else { return false }
-      let answer = stored.list[loading.progress.next]
-      let agent = self.index(of: answer.agent)
-      var entry = AnswerEntry(answer, lanes.compact(answer.stamp))
-      entry.standing = shownStanding(of: answer, by: agent, under: judgement)
-      loading.progress.answers[agent] = entry
-      if let text = answer.text { loading.progress.texts[answer.key] = text }
-      loading.progress.sealedCount += answer.isSealed ? 1 : 0
-      loading.progress.next += 1
-      effort -= StepCost.review
+      let next = stored.list[loading.progress.next...].prefix(max(1, effort / StepCost.review))
+      for (agent, position) in orderByAgent(next) {
+        let answer = stored.list[position]
+        var entry = AnswerEntry(answer, lanes.compact(answer.stamp))
+        entry.standing = shownStanding(of: answer, by: agent, under: judgement)
+        loading.progress.answers[agent] = entry
+        if let text = answer.text { loading.progress.texts[answer.key] = text }
+        loading.progress.sealedCount += answer.isSealed ? 1 : 0
+      }
+      loading.progress.next += next.count
+      effort -= next.count * StepCost.review
     }
     while loading.progress.next < stored.list.count + stored.words.count {
       guard effort > 0 else { return false }
@@ -261,7 +271,9 @@ extension LiveTables {
       questions[Int(question)].changed = totals.appliedOperations
       loading.visited = noIndex
     }
-    if questions[Int(question)].isEvicted, !isOver(question) {
+    // A ground truth ends a question, also if it is younger than the horizon.
+    let isResolved = isVisit && questions[Int(question)].effective != noIndex
+    if questions[Int(question)].isEvicted, !isResolved, !isOver(question) {
       eviction.reopened.append(question)
     } else if isVisit {
       sleep(question)

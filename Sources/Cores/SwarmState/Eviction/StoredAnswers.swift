@@ -50,18 +50,25 @@ package struct StoredAnswer: Hashable, Sendable {
   package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
 
   /// Reads a row in place that has the key and the value of another answer; `nil` if it is invalid.
-  fileprivate init?(_ row: Row, _ fields: [Row.Field], like same: StoredAnswer) {
-    guard let question = QuestionID(fields[0], of: row), let agent = AgentID(fields[1], of: row),
-      AnswerKey(fields[2], of: row) == same.key, let confidence = UInt32(fields[6], of: row),
-      confidence <= 1_000_000, let stake = UInt64(fields[7], of: row),
-      let time = UInt64(fields[8], of: row), let lane = Digest(fields[9], of: row),
-      let number = UInt64(fields[10], of: row), let index = UInt64(fields[11], of: row),
-      index >> Columns.openedShift == 0
+  fileprivate init?(
+    _ bytes: RawSpan, digest: Digest, _ fields: Span<Row.Field>, like same: StoredAnswer
+  ) {
+    func word(_ column: Int, _ index: Int) -> UInt64 {
+      let offset = fields[column].content.lowerBound + 8 * index
+      return UInt64(bigEndian: bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self))
+    }
+    func integer(_ column: Int) -> UInt64 { word(column, 0).byteSwapped }
+    guard word(2, 0) == same.key.high, word(2, 1) == same.key.low, integer(6) <= 1_000_000,
+      integer(11) >> Columns.openedShift == 0
     else { return nil }
-    (self.question, self.agent, confidenceMillionths) = (question, agent, confidence)
+    question = QuestionID(high: word(0, 0), low: word(0, 1))
+    agent = AgentID(high: word(1, 0), low: word(1, 1))
+    confidenceMillionths = UInt32(integer(6))
+    let lane = Digest(words: word(9, 0), word(9, 1), word(9, 2), word(9, 3))
     stamp = OperationStamp(
-      time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number, index: Int(index))
-    (rowDigest, hasStake, isSealed, openedAfter) = (row.digest, stake > 0, false, 0)
+      time: HybridTime(raw: integer(8)), lane: LaneID(digest: lane), number: integer(10),
+      index: Int(integer(11)))
+    (rowDigest, hasStake, isSealed, openedAfter) = (digest, integer(7) > 0, false, 0)
     (key, spelling, text, words) = (same.key, same.spelling, same.text, same.words)
   }
 
@@ -83,7 +90,9 @@ package struct StoredAnswer: Hashable, Sendable {
 
 /// The answers to a question as storage holds them, and what was said in its debates, in any order.
 package struct StoredAnswers: Sendable {
-  private static let columnCount = LiveTables.answerSchema.columns.count
+  private static let types = LiveTables.answerSchema.columns.map(\.type)
+  /// The sizes of the columns of bytes.
+  private static let sizes: [(column: Int, bytes: Int)] = [(0, 16), (1, 16), (2, 16), (9, 32)]
 
   /// The answers.
   package private(set) var list: [StoredAnswer] = []
@@ -95,26 +104,49 @@ package struct StoredAnswers: Sendable {
   /// The first few distinct values, with their indices in `list`: many agents give the same
   /// answer.
   private var wordings: [(value: [UInt8], index: Int)] = []
-  /// Scratch space for the columns of a row.
+  /// The last row whose columns were located; abridged rows mostly share their layout.
+  private var located: Row?
+  /// Its columns; none if they do not fit the table.
   private var fields: [Row.Field] = []
 
-  package init() {}
+  package init(capacity: Int = 0) { list.reserveCapacity(capacity) }
+
+  /// Whether a frontier includes the operations of all answers.
+  package func areCovered(by frontier: Frontier) -> Bool {
+    list.indices.allSatisfy { list[$0].stamp.number <= frontier[list[$0].stamp.lane] }
+  }
 
   /// Takes a row of `LiveTables.answerSchema`.
   package mutating func append(answer row: Row) throws(RestoreError) {
-    fields.removeAll(keepingCapacity: true)
-    for field in row.fields { fields.append(field) }
-    let value = fields.count == StoredAnswers.columnCount ? fields[3].content : 0..<0
-    let same = row.encoded.withUnsafeBufferPointer { bytes in
-      let said = UnsafeBufferPointer(rebasing: bytes[value])
-      return wordings.first { $0.value.count == said.count && $0.value.elementsEqual(said) }?.index
-    }
-    if let same {
-      if let answer = StoredAnswer(row, fields, like: list[same]) { return append(answer) }
+    if located.map({ row.hasLayout(fields, of: $0) }) != true { locateColumns(of: row) }
+    let (value, bytes) = (fields.isEmpty ? 0..<0 : fields[3].content, row.encoded)
+    if let same = index(saying: bytes.span.extracting(value)) {
+      if let answer = StoredAnswer(
+        bytes.span.bytes, digest: row.digest, fields.span, like: list[same])
+      {
+        return append(answer)
+      }
     } else if !value.isEmpty, wordings.count < 8 {
       wordings.append((Array(row.encoded[value]), list.count))
     }
     append(try StoredAnswer(row))
+  }
+
+  private mutating func locateColumns(of row: Row) {
+    fields.removeAll(keepingCapacity: true)
+    for field in row.fields { fields.append(field) }
+    let fits =
+      fields.elementsEqual(Self.types) { $0.type == $1 }
+      && Self.sizes.allSatisfy { fields[$0.column].content.count == $0.bytes }
+    if fits { located = row } else { (located, fields) = (nil, []) }
+  }
+
+  private func index(saying value: Span<UInt8>) -> Int? {
+    next: for (known, index) in wordings where known.count == value.count {
+      for offset in known.indices where known[offset] != value[offset] { continue next }
+      return index
+    }
+    return nil
   }
 
   /// Takes one more.

@@ -160,11 +160,17 @@ extension LiveTables {
     _ entry: AnswerEntry, by agent: UInt32, to question: UInt32,
     at place: ChunkedMap<UInt32, AnswerEntry>.Position
   ) {
+    let judgement = restoration.isActive ? nil : judgement(of: question)
+    install(entry, by: agent, to: question, at: place, under: judgement)
+  }
+
+  /// The same with the question's judgement at hand.
+  mutating func install(
+    _ entry: AnswerEntry, by agent: UInt32, to question: UInt32,
+    at place: ChunkedMap<UInt32, AnswerEntry>.Position, under judgement: Judgement?
+  ) {
     var entry = entry
-    if !restoration.isActive {
-      let judgement = judgement(of: question)
-      entry.standing = standing(of: entry, by: agent, under: judgement)
-    }
+    if !restoration.isActive { entry.standing = standing(of: entry, by: agent, under: judgement) }
     var old: AnswerStanding = []
     let lesson = questions[Int(question)].lesson
     var taught: TaughtAnswer?

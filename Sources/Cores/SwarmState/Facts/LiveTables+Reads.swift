@@ -58,14 +58,20 @@ extension LiveTables {
   }
 
   /// The answers to a question that are in memory, in the order of their stamps. O(n log n).
-  package func answersByStamp(to question: QuestionID) -> [(agent: AgentID, key: AnswerKey)] {
+  package func answersByStamp(to question: QuestionID) -> [JudgedAnswer] {
     guard let index = indexes.questions[question] else { return [] }
-    let lanes = lanes
-    var found: [(agent: AgentID, key: AnswerKey, stamp: CompactStamp)] = []
-    for (agent, answer) in questions[Int(index)].answers {
-      found.append((agents[Int(agent)].agent, answer.key, answer.stamp))
+    let (lanes, answers) = (lanes, questions[Int(index)].answers)
+    var (found, stamps) = ([JudgedAnswer](), [CompactStamp]())
+    found.reserveCapacity(answers.count)
+    stamps.reserveCapacity(answers.count)
+    for (agent, answer) in answers {
+      found.append(
+        JudgedAnswer(
+          agent: agents[Int(agent)].agent, key: answer.key, isCorrect: answer.standing.isCorrect,
+          score: agents[Int(agent)].score))
+      stamps.append(answer.stamp)
     }
-    return found.sorted { lanes.precedes($0.stamp, $1.stamp) }.map { ($0.agent, $0.key) }
+    return stamps.indices.sorted { lanes.precedes(stamps[$0], stamps[$1]) }.map { found[$0] }
   }
 
   /// The policy of a posted question, if it has one.

@@ -58,14 +58,4 @@ extension LiveTables {
     texts[place][key] = text
   }
 
-  /// A judgement with the texts that it needs.
-  func withTexts(of question: UInt32, _ judgement: Judgement) -> Judgement {
-    guard let resolution = judgement.resolution,
-      let truth = judgement.posted.truth(
-        resolution.value, key: resolution.key, aliases: resolution.aliases)
-    else { return judgement }
-    var judgement = judgement
-    judgement.texts = JudgedTexts(truth: truth, answers: texts[question] ?? AnswerTexts())
-    return judgement
-  }
 }

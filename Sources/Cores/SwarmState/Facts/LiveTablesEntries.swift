@@ -152,6 +152,8 @@ struct AnswerStanding: OptionSet {
   static let counted = AnswerStanding(rawValue: 1)
   static let resolved = AnswerStanding(rawValue: 2)
   static let correct = AnswerStanding(rawValue: 4)
+
+  var isCorrect: Bool? { contains(.resolved) ? contains(.correct) : nil }
 }
 
 /// An answer without its text; its question and agent say where it stands.

@@ -126,6 +126,18 @@ package struct ResolutionSummary: Hashable, Sendable {
   }
 }
 
+/// An answer with its verdict and its agent's score.
+package struct JudgedAnswer: Sendable {
+  /// Its author.
+  package let agent: AgentID
+  /// Its canonical form.
+  package let key: AnswerKey
+  /// Whether it is right; `nil` when it does not count toward accuracy.
+  package let isCorrect: Bool?
+  /// The author's score over all questions.
+  package let score: Score
+}
+
 /// An answer as the live tables know it; its text is in storage.
 package struct AnswerSummary: Hashable, Sendable {
   /// What it says, in canonical form.
@@ -158,7 +170,7 @@ extension AnswerSummary {
     self.init(
       key: key, confidenceMillionths: confidenceMillionths,
       isCounted: standing.contains(.counted),
-      isCorrect: standing.contains(.resolved) ? standing.contains(.correct) : nil, stamp: stamp)
+      isCorrect: standing.isCorrect, stamp: stamp)
   }
 }
 

@@ -3,14 +3,25 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// What the answers to a question are judged by (I3, I4).
-struct Judgement {
+/// What the answers to a question are judged by (I3, I4). A class, because the compiler would copy
+/// it several times for each answer.
+final class Judgement: Sendable {
   let posted: QuestionEntry.Posted
   let askerMayAsk: Bool
   /// The resolution that closes the question.
   let resolution: ResolutionEntry?
   /// The matcher for the ground truth, where equal keys do not suffice.
-  var texts: JudgedTexts?
+  let texts: JudgedTexts?
+
+  init(
+    _ posted: QuestionEntry.Posted, askerMayAsk: Bool, resolution: ResolutionEntry?,
+    texts answers: @autoclosure () -> AnswerTexts?
+  ) {
+    (self.posted, self.askerMayAsk, self.resolution) = (posted, askerMayAsk, resolution)
+    texts = resolution.flatMap { posted.truth($0.value, key: $0.key, aliases: $0.aliases) }.map {
+      JudgedTexts(truth: $0, answers: answers() ?? AnswerTexts())
+    }
+  }
 
   /// What an answer that is not sealed contributes, by an agent that may answer; `isEarly` says
   /// whether it precedes the resolution.
@@ -53,15 +64,13 @@ extension LiveTables {
   func judgement(of question: UInt32) -> Judgement? {
     guard let posted = questions[Int(question)].posted else { return nil }
     let effective = questions[Int(question)].effective
-    return withTexts(
-      of: question,
-      Judgement(
-        posted: posted, askerMayAsk: agents[Int(posted.asker)].may(.ask),
-        resolution: effective == noIndex ? nil : resolutions[Int(effective)]))
+    return Judgement(
+      posted, askerMayAsk: agents[Int(posted.asker)].may(.ask),
+      resolution: effective == noIndex ? nil : resolutions[Int(effective)], texts: texts[question])
   }
 
-  /// What an answer contributes.
-  func standing(
+  /// What an answer contributes. Inlined, or mutating callers would copy the tables.
+  @inline(__always) func standing(
     of answer: AnswerEntry, by agent: UInt32, under judgement: Judgement?
   ) -> AnswerStanding {
     guard let judgement, !answer.isSealed, agents[Int(agent)].may(.answer) else { return [] }
@@ -77,11 +86,9 @@ extension LiveTables {
   func shownJudgement(of question: UInt32) -> Judgement? {
     guard let posted = shownPosting(of: question) else { return nil }
     let effective = shownSums(of: question).effective
-    return withTexts(
-      of: question,
-      Judgement(
-        posted: posted, askerMayAsk: shownMay(posted.asker, .ask),
-        resolution: effective == noIndex ? nil : shownResolution(effective)))
+    return Judgement(
+      posted, askerMayAsk: shownMay(posted.asker, .ask),
+      resolution: effective == noIndex ? nil : shownResolution(effective), texts: texts[question])
   }
 
   /// What an answer that was read from storage contributes as readers see it.

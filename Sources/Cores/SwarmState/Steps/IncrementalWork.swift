@@ -36,7 +36,7 @@ enum DeferredUpdate {
 }
 
 /// A fact as it was before the operation at work replaced it; `nil` when it is new.
-enum ReplacedFact {
+indirect enum ReplacedFact {
   case registration(UInt32, AgentEntry.Registered?)
   case posting(UInt32, QuestionEntry.Posted?)
   case resolution(UInt32, ResolutionEntry?)
@@ -66,6 +66,11 @@ struct EarlierView {
     self.fact = fact
     self.lessons = lessons
     self.grounds = grounds
+  }
+
+  mutating func keep(_ score: Score, of agent: UInt32) {
+    let position = scores.search(agent)
+    if !position.isFound { scores.insert(agent, score, at: position) }
   }
 }
 

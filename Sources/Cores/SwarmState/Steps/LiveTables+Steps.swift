@@ -169,8 +169,7 @@ extension LiveTables {
 
   /// Keeps what is about to change, as it was before the operation.
   mutating func keepEarlier(agent: UInt32) {
-    guard work.earlier != nil, work.earlier?.scores[agent] == nil else { return }
-    work.earlier?.scores[agent] = agents[Int(agent)].score
+    work.earlier?.keep(agents[Int(agent)].score, of: agent)
   }
 
   mutating func keepEarlier(question: UInt32) {

@@ -83,6 +83,10 @@ extension Int64: ColumnCoded {}
 extension ColumnCoded where Self: FixedWidthInteger {
   static var columnType: ColumnType { .integer }
   var column: ColumnValue { .integer(Int64(truncatingIfNeeded: self)) }
+  init?(_ field: Row.Field, of row: Row) {
+    guard field.type == .integer else { return nil }
+    self.init(column: .integer(row.integer(in: field)))
+  }
   init?(column: ColumnValue) {
     guard case .integer(let number) = column else { return nil }
     self.init(truncatingIfNeeded: number)

@@ -336,8 +336,10 @@ struct ExecutionState {
   private mutating func remember(_ executed: ExecutedBlock, _ changes: LedgerChanges) {
     guard !isHistoryTorn else { return }
     do {
-      try history.note(executed, changes, of: ledger) { [database, unflushed] table, key in
-        try unflushed.row(table: table, key: key, over: database.reads)
+      try database.reads.inTransaction {
+        try history.note(executed, changes, of: ledger) { [database, unflushed] table, key in
+          try unflushed.row(table: table, key: key, over: database.reads)
+        }
       }
     } catch {
       // Proofs of earlier heights are given up, execution is not: it needs no stored row.

@@ -11,6 +11,11 @@ struct PackedAnswers: Sendable {
   /// The number of answers below which the live rows are faster.
   private static let countMin = 16
 
+  /// The live tables that must have no row of the question.
+  private static let excludingTables = [LiveTables.displacedAnswerSchema, LiveTables.debateSchema]
+  /// The live tables that a lookup reads, or its fallback.
+  static let liveTables = excludingTables + [LiveTables.answerSchema]
+
   private let question: QuestionID
   private let count: Int
   private let mark: UInt64
@@ -33,14 +38,14 @@ struct PackedAnswers: Sendable {
       try reads.packedRows(table: LiveTables.answerSchema.number, key: [name])
     }
     guard let rows, rows.count == count else { return nil }
-    for table in [LiveTables.displacedAnswerSchema, LiveTables.debateSchema] {
+    for table in Self.excludingTables {
       if try live.hasRow(of: table, where: name) { return nil }
     }
-    var answers = StoredAnswers()
+    var answers = StoredAnswers(capacity: count)
     for row in rows { try answers.append(answer: row) }
     let applied = try live.applied()
     guard answers.mark == mark,
-      answers.list.allSatisfy({ $0.stamp.number <= applied[$0.stamp.lane] })
+      answers.areCovered(by: applied)
     else { return nil }
     return .to(question, answers)
   }

@@ -16,7 +16,10 @@ extension SwarmHost {
     // Storage that has stopped has told so.
     _ = stores.storage.read(as: .urgent) { reader in
       try SwarmRepair.findingDamagedRows {
-        try zip(wanted, packed).flatMap { wanted, packed in
+        if packed.allSatisfy({ $0 != nil }) {
+          try reader.beginSnapshot(currentIn: PackedAnswers.liveTables)
+        }
+        return try zip(wanted, packed).flatMap { wanted, packed in
           try packed?.read(from: ledger, beside: reader).map { [$0] } ?? reader.find([wanted])
         }
       }

@@ -46,6 +46,8 @@ final class UnloadedQuestions: QuestionStore {
   /// `reader` must not have begun its snapshot.
   func prefetch(_ questions: [QuestionID], from reader: Reader) throws {
     let commit = committedSequence
+    // A question is unloaded only once its rows are committed.
+    try reader.beginSnapshot(currentIn: [])
     for question in questions {
       _ = try cache.value(of: question, at: commit) { try reader.question(question) }
     }
