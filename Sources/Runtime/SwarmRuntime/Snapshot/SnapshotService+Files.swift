@@ -69,7 +69,11 @@ extension SnapshotService {
     {
       do { return try write(after: earlier) } catch  where !(error is SnapshotExport.GivenUp) {
         logger.log(
-          .warning, "cannot extend the last snapshot; writing a full one", ["reason": "\(error)"])
+          .warning, "cannot extend the last snapshot; writing a full one",
+          [
+            "snapshot": paths.served(earlier.manifest.height),
+            "reason": LedgerDamage(error)?.finding ?? "\(error)",
+          ])
       }
     }
     return try write(after: nil)
