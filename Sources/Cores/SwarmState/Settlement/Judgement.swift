@@ -3,7 +3,7 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// What the answers to a question are judged by (I3, I4). A class, because the compiler would copy
+/// The criteria for the answers to a question (I3, I4). A class, because the compiler would copy
 /// it several times for each answer.
 final class Judgement: Sendable {
   let posted: QuestionEntry.Posted
@@ -69,7 +69,7 @@ extension LiveTables {
       resolution: effective == noIndex ? nil : resolutions[Int(effective)], texts: texts[question])
   }
 
-  /// What an answer contributes. Inlined, or mutating callers would copy the tables.
+  /// The standing of an answer. Inlined, or mutating callers would copy the tables.
   @inline(__always) func standing(
     of answer: AnswerEntry, by agent: UInt32, under judgement: Judgement?
   ) -> AnswerStanding {
