@@ -12,11 +12,7 @@ extension MemoryHandler {
   /// What the node does about memories; refused while some members know of none.
   func memoryBackend() throws(APIProblem) -> any MemoryBackend {
     guard backend.rules >= MemoryOperation.rules, let memories else {
-      throw APIProblem(
-        .notReady,
-        "memories are available only after all nodes run version"
-          + " \(ProtocolVersion.version(knowing: MemoryOperation.rules)) or later",
-        pauseSeconds: 5)
+      throw APIProblem(needingRules: MemoryOperation.rules, "memories are available")
     }
     return memories
   }

@@ -165,11 +165,7 @@ extension MemoryHandler {
   > {
     guard backend.rules >= MemoryRestoration.rules || !batch.memories.contains(where: \.isLost)
     else {
-      throw APIProblem(
-        .notReady,
-        "lost content can be reimported only after all nodes run version"
-          + " \(ProtocolVersion.version(knowing: MemoryRestoration.rules)) or later",
-        pauseSeconds: 5)
+      throw APIProblem(needingRules: MemoryRestoration.rules, "lost content can be reimported")
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     let room = backend.writeAllowance(of: agent, after: 0)?.room ?? .max

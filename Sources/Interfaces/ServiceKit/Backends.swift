@@ -30,11 +30,19 @@ package protocol ClockBackend: AnyObject {
 extension ClockBackend {
   /// Refuses a feature until a protocol version is in force.
   package func requireRules(_ rules: UInt16, _ feature: String) throws(APIProblem) {
-    guard self.rules < rules else { return }
-    throw APIProblem(
+    if self.rules < rules { throw APIProblem(needingRules: rules, feature) }
+  }
+}
+
+extension APIProblem {
+  /// The refusal of a feature whose protocol version is not in force here. A node that replays its
+  /// ledger cannot tell whether it is elsewhere.
+  package init(needingRules rules: UInt16, _ feature: String, untilThen advice: String? = nil) {
+    self.init(
       .notReady,
-      "\(feature) only after all nodes run version \(ProtocolVersion.version(knowing: rules)) or"
-        + " later",
+      "\(feature) only after this node has caught up and all nodes run version"
+        + " \(ProtocolVersion.version(knowing: rules)) or later"
+        + (advice.map { "; until then, \($0)" } ?? ""),
       pauseSeconds: 5)
   }
 }

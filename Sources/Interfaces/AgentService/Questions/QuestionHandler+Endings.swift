@@ -69,7 +69,7 @@ extension QuestionHandler {
       throw APIProblem(
         .forbidden, "only the asker \(known.asker) or the operator can close this question")
     }
-    try requirePolicyRules("questions can be closed")
+    try backend.requireRules(QuestionPolicy.rules, "questions can be closed")
     var call = self
     // Only the ledger closes a question, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
@@ -123,15 +123,6 @@ extension QuestionHandler {
     }
   }
 
-  /// Refuses what the cluster's rules do not have yet.
-  func requirePolicyRules(_ what: String) throws(APIProblem) {
-    guard backend.rules < QuestionPolicy.rules else { return }
-    let version = ProtocolVersion.version(knowing: QuestionPolicy.rules)
-    throw APIProblem(
-      .notReady, "\(what) only after all nodes run version \(version) or later",
-      pauseSeconds: 5)
-  }
-
   fileprivate func resolve(
     _ request: ResolutionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
@@ -171,7 +162,7 @@ extension QuestionHandler {
     of request: ResolutionRequest, to question: QuestionSummary
   ) throws(APIProblem) -> [String] {
     if request.aliases.isEmpty { return [] }
-    try requirePolicyRules("ground truth can have aliases")
+    try backend.requireRules(QuestionPolicy.rules, "ground truth can have aliases")
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }

@@ -172,7 +172,8 @@ extension QuestionHandler {
     if request.manner.policy != QuestionPolicy()
       || request.form.type == AnswerFormat.Kind.exact.name
     {
-      try requirePolicyRules("questions can have closeAfterAnswers, forfeit and the type exact")
+      try backend.requireRules(
+        QuestionPolicy.rules, "questions can have closeAfterAnswers, forfeit and the type exact")
     }
     guard backend.rules < AnswerFormat.rules else {
       let text = request.text
@@ -189,11 +190,8 @@ extension QuestionHandler {
     }
     guard request.form.isGiven || request.manner.isGiven else { return nil }
     throw APIProblem(
-      .notReady,
-      "questions can have types, modes, rounds and rewards only after all nodes run version"
-        + " \(ProtocolVersion.version(knowing: AnswerFormat.rules)) or later; until then, omit"
-        + " them",
-      pauseSeconds: 5)
+      needingRules: AnswerFormat.rules, "questions can have types, modes, rounds and rewards",
+      untilThen: "omit them")
   }
 
   private func replay(

@@ -172,11 +172,7 @@ extension SessionHandler {
     }
     guard backend.rules < SessionsEnd.rules else { return }
     throw APIProblem(
-      .notReady,
-      "sessions are available only after all nodes run version"
-        + " \(ProtocolVersion.version(knowing: SessionsEnd.rules)) or later; until then, use the"
-        + " API key",
-      pauseSeconds: 5)
+      needingRules: SessionsEnd.rules, "sessions are available", untilThen: "use the API key")
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {

@@ -190,11 +190,7 @@ extension WebhookHandler {
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
     guard backend.commandRules >= WebhookTerms.rules else {
-      throw APIProblem(
-        .notReady,
-        "webhooks are available only after all nodes run version"
-          + " \(ProtocolVersion.version(knowing: WebhookTerms.rules)) or later",
-        pauseSeconds: 5)
+      throw APIProblem(needingRules: WebhookTerms.rules, "webhooks are available")
     }
     try requireKeyForWebhooks()
     try check(url: request.url)
