@@ -1,3 +1,4 @@
+import Glibc
 import LedgerStorage
 import Merkle
 import Platform
@@ -61,6 +62,17 @@ struct SnapshotLayersTests {
       }
       if version == 0 || version == 5 { #expect(layers.takesDelta == (version == 0)) }
     }
+  }
+
+  @Test mutating func `a truncated base takes no further delta`() throws {
+    let changed = Dictionary(uniqueKeysWithValues: (0..<1_000).map { note($0, 0) })
+    model = changed
+    _ = try write(changed)
+    _ = try write([:])
+    #expect(layers?.takesDelta == true)
+    let base = "\(directory.path)/1/layer.0"
+    try #require(truncate(base, Int(Files.byteCount(of: base)) - 1) == 0)
+    #expect(layers?.takesDelta == false)
   }
 
   @Test(arguments: [1, 2]) mutating func `a changed or new row that no layer has is noticed`(

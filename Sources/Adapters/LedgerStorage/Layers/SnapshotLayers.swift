@@ -7,8 +7,8 @@ package import Platform
 /// The rows of a snapshot as a base and deltas, one immutable file each, which successive snapshots
 /// share through hard links. Of each key the last run counts.
 ///
-/// Record 0 of a layer is the size of the rows that count, with their entries; `SnapshotRun`s
-/// follow.
+/// A layer has `SnapshotRun`s from record 1 on. It ends with record 0: the size of the rows that
+/// count, with their entries.
 package struct SnapshotLayers: Sendable {
   private static let namePrefix = "layer."
   private static let layersMax = 64
@@ -32,9 +32,11 @@ package struct SnapshotLayers: Sendable {
   /// The number of layers.
   package var count: Int { files.count }
 
-  /// Whether another delta is better than a new base: less than half of the files is obsolete.
+  /// Whether another delta is better than a new base: less than half of the files is obsolete,
+  /// and none is truncated.
   package var takesDelta: Bool {
-    guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8
+    guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8,
+      files.allSatisfy({ $0.part(0) != nil })
     else { return false }
     return files.reduce(0) { $0 + $1.byteCount } / 2
       <= size.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
