@@ -225,4 +225,26 @@ import Testing
     #expect(four.finalized.allSatisfy { !$0.isEmpty })
     for engine in four.engines { #expect(engine.assumedDelay <= .milliseconds(100)) }
   }
+
+  @Test(arguments: [false, true])
+  func `a notarization goes with the finalize vote, unless the next leader has it`(
+    hasLeaderVoted: Bool
+  ) throws {
+    var four = try Four()
+    four.confirms = false
+    for index in 0..<4 { four.step(index, .work(true)) }
+    // The proposal, then the notarize votes.
+    for _ in 0..<2 {
+      for index in 0..<4 { four.confirm(index) }
+      four.deliver()
+    }
+    let next = Int(four.engines[0].leader(of: 2))
+    if hasLeaderVoted {
+      four.confirm(next)
+      four.deliver()
+    }
+    four.confirm((next + 1) % 4)
+    let told = four.queue.filter { if case .certificate = $0.message { true } else { false } }
+    #expect(told.map(\.to) == (hasLeaderVoted ? [] : [next]))
+  }
 }

@@ -112,7 +112,10 @@ extension BFT {
   /// Hands the journal what the turn's votes rest on.
   mutating func endTurn(into effects: inout BFTEffects) {
     let endsAmnesia = amnesia?.phase == .settled && stepsInFlight.isEmpty
-    guard !records.isEmpty || endsAmnesia else { return }
+    guard !records.isEmpty || endsAmnesia else {
+      if let notarization = unpassed.take() { pass(notarization, into: &effects) }
+      return
+    }
     if endsAmnesia { amnesia?.phase = .saving(step: nextStep) }
     recordsSinceCheckpoint += records.count
     var isCheckpoint = false
@@ -125,7 +128,7 @@ extension BFT {
     }
     effects.journal = VoteStep(
       sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
-    stepsInFlight.append((nextStep, held))
+    stepsInFlight.append((nextStep, held, unpassed.take()))
     nextStep += 1
     records = []
     held = []

@@ -53,6 +53,7 @@ extension BFT {
     while let first = stepsInFlight.first, first.sequence <= sequence {
       stepsInFlight.removeFirst()
       if amnesia?.phase == .saving(step: first.sequence) { amnesia = nil }
+      if let notarization = first.notarization { pass(notarization, into: &effects) }
       for waiting in first.votes { release(waiting, at: now, into: &effects) }
     }
   }
@@ -166,7 +167,11 @@ extension BFT {
     guard isNew else { return }
     parentLackedAt = nil
     noteOpen(certificate)
-    pass(certificate, into: &effects)
+    if statement.kind == .notarize, case nil = unpassed {
+      unpassed = certificate
+    } else {
+      pass(certificate, into: &effects)
+    }
     if statement.kind == .finalize { finalize(certificate, at: now, into: &effects) }
     guard statement.view >= view, statement.epoch == epoch else { return }
     enter(statement.view + 1, at: now)
@@ -176,13 +181,17 @@ extension BFT {
   ///
   /// Every validator counts votes, so that most have it at the same moment. Whoever lacks a vote
   /// learns of a notarization or a finalization with the next proposal, or asks after a while. Only
-  /// who makes that proposal is told at once; and those who merely follow learn what is final, each
+  /// who makes that proposal is told; and those who merely follow learn what is final, each
   /// from so many validators that one of them is honest. All validators are told that a view was
   /// given up, since their timers differ.
-  private func pass(_ certificate: Certificate, into effects: inout BFTEffects) {
-    guard let own else { return }
+  func pass(_ certificate: Certificate, into effects: inout BFTEffects) {
     let statement = certificate.statement
+    guard let own, statement.epoch == epoch else { return }
     let next = leader(of: statement.view + 1)
+    // A finalize vote shows that its signer has the notarization.
+    if statement.kind == .notarize, views[statement.view]?.finalizes.vote(of: next) != nil {
+      return
+    }
     for peer in peers where peer.isConnected && peer.view <= statement.view {
       let isTold =
         switch (statement.kind, validators.index(of: peer.node)) {

@@ -95,8 +95,11 @@ package struct BFT: ProtocolCore {
   // Journal.
   var records: [[UInt8]] = []
   var held: [HeldVote] = []
+  /// A new notarization for the next leader. It waits for the step of this turn, if there is one, to
+  /// share a packet with the finalize vote.
+  var unpassed: Certificate?
   var nextStep: UInt64 = 1
-  var stepsInFlight: [(sequence: UInt64, votes: [HeldVote])] = []
+  var stepsInFlight: [(sequence: UInt64, votes: [HeldVote], notarization: Certificate?)] = []
   var recordsSinceCheckpoint = 0
   /// The latest epoch in which this key may have signed: none is signed in below it. Above `epoch`
   /// when the ledger was lost and is made again, and the votes were not.
