@@ -19,6 +19,47 @@ struct DemandTests {
     }
   }
 
+  /// Takes a wanted bundle for each count of operations.
+  private mutating func writeFinal(_ counts: [Int]) {
+    for count in counts {
+      rig.take(author.write(count))
+      rig.plane.handle(.wanted(.bundle(author.end)), at: rig.now)
+    }
+    rig.run()
+    rig.execute()
+  }
+
+  @Test mutating func `concurrent writers that return one by one share a block`() {
+    writeFinal([8, 8, 8])
+    for round in 1...5 {
+      for _ in 0..<3 {
+        #expect(rig.blockCount == round)
+        rig.run(2)
+        writeFinal([8])
+      }
+    }
+    #expect(rig.blockCount == 6 && rig.plane.executed(author.lane) == 18)
+  }
+
+  @Test mutating func `writers that do not return delay one block by at most 25 ms`() {
+    writeFinal([8, 8, 8])
+    writeFinal([1])
+    rig.run(24)
+    #expect(rig.blockCount == 1)
+    rig.run(1)
+    #expect(rig.blockCount == 2)
+    writeFinal([1])
+    #expect(rig.blockCount == 3)
+  }
+
+  @Test(arguments: [[100], [1, 1, 1]])
+  mutating func `few writers do not wait, whatever local writes share their blocks`(counts: [Int]) {
+    rig.take(author.write(20), author.write(20))
+    writeFinal(counts)
+    writeFinal([1])
+    #expect(rig.blockCount == 2)
+  }
+
   @Test mutating func `without a waiter there are at most five blocks a second`() {
     for _ in 0..<200 {
       rig.take(author.write())

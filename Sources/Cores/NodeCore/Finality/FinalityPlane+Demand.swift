@@ -9,6 +9,10 @@ internal import SwarmState
 struct Demand: Sendable {
   /// The last wanted bundle of each lane, while it is not final.
   var bundles = SortedMap<LaneID, UInt64>()
+  /// The latest wanted bundles that are not final, oldest first.
+  var recent: [LanePosition] = []
+  /// The wait for the clients that the last final block has answered.
+  var returning: BatchWait?
   /// The height whose root is to be certified.
   var height: UInt64 = 0
   /// Demand that the validators have yet to hear of.
@@ -39,6 +43,8 @@ extension FinalityPlane {
         windows[end.lane] != nil || demand.bundles.count < BlockLimits.entriesMax
       else { return }
       demand.bundles[end.lane] = end.number
+      if demand.recent.count == BatchWait.operationsMax { demand.recent.removeFirst() }
+      demand.recent.append(end)
     case .root(let height):
       guard height > demand.height else { return }
       demand.height = height
@@ -71,6 +77,7 @@ extension FinalityPlane {
     for end in block.body.advances where demand.bundles[end.lane] ?? .max <= end.number {
       demand.bundles[end.lane] = nil
     }
+    demand.recent.removeAll { [windows] in $0.number <= windows[$0.lane]?.final ?? 0 }
     if !block.body.advances.isEmpty { (demand.lazyUntil, demand.isOverdue) = (nil, false) }
   }
 

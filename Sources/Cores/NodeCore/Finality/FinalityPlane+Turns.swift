@@ -92,6 +92,7 @@ extension FinalityPlane {
 
   private mutating func take(_ block: FinalizedBlock, at now: Moment) {
     let change = lastChange
+    demand.returning = waitForWriters(at: now)
     for advance in block.block.body.advances {
       let before = windows[advance.lane]?.final ?? 0
       counters.bundlesFinalized += advance.number - min(advance.number, before)
@@ -153,20 +154,14 @@ extension FinalityPlane {
   private mutating func propose(
     _ wanted: BodyWanted, _ gossip: borrowing Gossip, at now: Moment
   ) {
-    deferred = nil
-    deferredUntil = nil
+    (deferred, deferredUntil, batchTarget) = (nil, nil, nil)
     if isBacklogged {
       deferred = wanted
       return
     }
     let advances = advances(wanted, gossip)
     let isWanted = !advances.isEmpty && isAdvanceDue(after: wanted.parentChain)
-    if isWanted, isGathering(wanted, advances) {
-      deferred = wanted
-      deferredUntil = now.instant + configuration.engine.gatherDelay
-      isDeferredWhole = true
-      return
-    }
+    if isWanted, beginBatch(wanted, advances, gossip, at: now) { return }
     guard !isWanted, isBehind(wanted) || !isDue(at: now, after: wanted.parentChain) else {
       return offer(wanted, advances, at: now)
     }
@@ -174,18 +169,6 @@ extension FinalityPlane {
     // for bundles, but not until others lose patience.
     deferred = wanted
     deferredUntil = now.instant + configuration.emptyDelay
-    isDeferredWhole = false
-  }
-
-  /// Whether a block that has something to carry waits for more: several bundles came while the
-  /// block before was agreed on, so that others will follow, and they hold little. Not when a view
-  /// was lost, which this block may have to make good.
-  private func isGathering(_ wanted: BodyWanted, _ advances: [CutAdvance]) -> Bool {
-    guard configuration.engine.gatherDelay > .zero, wanted.parentChain.count == 1,
-      wanted.parent.view + 1 == wanted.view
-    else { return false }
-    let load = CutBuilder.load(of: advances, over: CutBase(after: wanted.parentChain), windows)
-    return load.bundles > 1 && load.operations < FinalityPlane.gatheredMax
   }
 
   /// Whether execution is so far behind that a block after this parent must be empty
@@ -229,12 +212,18 @@ extension FinalityPlane {
   private mutating func offerDeferred(_ gossip: borrowing Gossip, at now: Moment) {
     guard let wanted = deferred else { return }
     if let until = deferredUntil, until <= now.instant { deferredUntil = nil }
-    guard !isBacklogged, deferredUntil == nil || !isDeferredWhole else { return }
+    guard !isBacklogged else { return }
+    if let target = batchTarget, deferredUntil != nil,
+      wantedOperations(after: wanted.parentChain, gossip) < target
+    {
+      return
+    }
     let isOver = deferredUntil == nil && (hasWork(at: now) || engine.hasUnfinalized)
     let isDue = !isBehind(wanted) && isDue(at: now, after: wanted.parentChain)
     guard isOver || isDue || isAdvanceDue(after: wanted.parentChain) else { return }
     let advances = hasAdvance ? advances(wanted, gossip) : []
     guard isOver || isDue || !advances.isEmpty else { return }
+    if batchTarget == nil, !isDue, beginBatch(wanted, advances, gossip, at: now) { return }
     deferred = nil
     deferredUntil = nil
     offer(wanted, advances, at: now)

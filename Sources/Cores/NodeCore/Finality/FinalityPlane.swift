@@ -27,8 +27,6 @@ package struct FinalityPlane: Sendable {
   /// Blocks that are handed out for execution and not yet reported, at most; more only when none of
   /// the first so many has a certificate.
   static let executingMax = 256
-  /// Operations that are worth a block at once, whatever follows.
-  static let gatheredMax = 256
 
   let configuration: FinalityPlaneConfiguration
   /// The engine.
@@ -89,8 +87,8 @@ package struct FinalityPlane: Sendable {
   /// `nil` when it waits for work.
   var deferred: BodyWanted?
   var deferredUntil: Instant?
-  /// Whether it waits until then whatever comes, so that it carries more.
-  var isDeferredWhole = false
+  /// The wanted operations that it waits for, if it has something to carry; see `BatchWait`.
+  var batchTarget: Int?
   /// Until when nobody makes a block only to vouch for what was executed.
   var vouchAt: Instant?
   var demand = Demand()
