@@ -26,6 +26,16 @@ struct LifeBench: Sendable {
     var snapshots: UInt64 = 0
   }
 
+  /// The point up to which work counts.
+  private enum End {
+    /// Everything is final: enough for a load that spans many flushes.
+    case final
+    /// Buffered rows and a snapshot in progress are written, too.
+    case flushed
+    /// Likewise after closed questions have ended.
+    case quiescent
+  }
+
   static let columns: [ReportField<Cost>] = [
     ReportField("load", "LOAD", .left) { .text($0.name) },
     ReportField("operations", "COUNT") { .number($0.count) },
@@ -50,20 +60,22 @@ struct LifeBench: Sendable {
     let lone = try context.withCluster(of: LifeBench.nodeCount) { cluster in
       let load = try LifeLoad(cluster, settings)
       return try measure("lone final question", cluster, context.console) {
-        for _ in 0..<5 * settings.seconds {
+        for _ in 0..<10 * settings.seconds {
           try load.ask(1, level: "final", at: 0)
           SystemClock.pause(milliseconds: 200)
         }
-        return 5 * settings.seconds
+        return 10 * settings.seconds
       }
     }
     return try [lone]
       + ["local", "final"].map { level in
         try context.withCluster(of: 3) { cluster in
           let load = try LifeLoad(cluster, settings)
-          return try measure("\(level) question, 3 nodes", cluster, context.console) {
+          return try measure(
+            "\(level) question, 3 nodes", cluster, context.console, until: .flushed
+          ) {
             try Threads.map([0, 1, 2]) {
-              try load.ask(200 * settings.seconds, level: level, at: $0).count
+              try load.ask(600 * settings.seconds, level: level, at: $0).count
             }.reduce(0, +)
           }
         }
@@ -79,7 +91,7 @@ struct LifeBench: Sendable {
       [console = context.console] cluster in
       var load = try LifeLoad(cluster, settings)
       func fill(_ name: String, to target: Int) throws -> Cost {
-        try measure(name, cluster, console, lingering: true) {
+        try measure(name, cluster, console, until: .quiescent) {
           let before = load.answerCount
           try load.run(until: max(target, before + 1))
           return load.answerCount - before
@@ -101,10 +113,8 @@ struct LifeBench: Sendable {
     return try costs + [baseline(count: costs[2].count, context.console)]
   }
 
-  /// With `lingering`, the cost includes the ending of closed questions, the rows that are
-  /// written behind, and a snapshot in progress.
   private func measure(
-    _ name: String, _ cluster: LocalCluster, _ console: Console, lingering: Bool = false,
+    _ name: String, _ cluster: LocalCluster, _ console: Console, until end: End = .final,
     _ load: () throws -> Int
   ) throws -> Cost {
     let snapshots = try cluster.settle().views[0].snapshots
@@ -113,10 +123,12 @@ struct LifeBench: Sendable {
       try cluster.settle()
       return count
     } afterwards: {
-      guard lingering else { return }
-      SystemClock.pause(
-        milliseconds: Int(QuestionLifecycle.patience(under: ProtocolVersion.known)) + 1_500)
-      try cluster.settle()
+      guard end != .final else { return }
+      if end == .quiescent {
+        SystemClock.pause(
+          milliseconds: Int(QuestionLifecycle.patience(under: ProtocolVersion.known)) + 1_500)
+        try cluster.settle()
+      }
       SystemClock.pause(milliseconds: Int(WriteBehind.delayNanoseconds(rows: .max) / 1_000_000))
       try cluster.settle()
       for node in cluster.probes(timeoutMilliseconds: 30_000) {
@@ -127,7 +139,7 @@ struct LifeBench: Sendable {
     }
     cost.snapshots = try cluster.settle().views[0].snapshots - snapshots
     // The allocator takes a second to return the buffers of the last snapshot.
-    if lingering { SystemClock.pause(milliseconds: 2_000) }
+    if end == .quiescent { SystemClock.pause(milliseconds: 2_000) }
     cost.heapBytes =
       try cluster.processIDs.map(ProcessUsage.heapBytes).reduce(0, +) / cluster.processIDs.count
     console.error(
