@@ -16,6 +16,6 @@ struct InlineBudgetTests {
 
   @Test func `large frames and those of a long turn go to a thread`() {
     #expect(admitted(bytes: 1_025, every: 10_000_000) == 0)
-    #expect(admitted(turnAge: 1_000_000, every: 10_000_000) == 0)
+    #expect(admitted(turnAge: 3_000_000, every: 10_000_000) == 0)
   }
 }

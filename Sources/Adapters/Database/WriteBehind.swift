@@ -6,7 +6,7 @@ package enum WriteBehind {
   /// The longest wait of so many rows, in nanoseconds. A bulk load waits longer, because each
   /// commit rewrites an index page per open question.
   package static func delayNanoseconds(rows: Int) -> UInt64 {
-    rows < 1_024 ? 1_000_000_000 : 10_000_000_000
+    rows < 1_024 ? 5_000_000_000 : 10_000_000_000
   }
 
   /// Whether so many rows, or bytes of them, are to be committed now.

@@ -161,14 +161,17 @@ final class LedgerWriter {
     throws(SQLiteError)
   {
     guard !rows.isEmpty else { return }
-    try RowPack.store(rows.filter(\.isAbridged), heights, at: height, connection)
-    try RowPack.remove(rows.filter(\.isRemoval), connection)
+    // By index: copying a row touches its buffer, which has long left the CPU cache.
+    let abridged = rows.indices.filter { rows[$0].isAbridged }.map { rows[$0] }
+    let whole = abridged.isEmpty ? rows : rows.filter { !$0.isAbridged }
+    try RowPack.store(abridged, heights, at: height, connection)
+    try RowPack.remove(rows.indices.filter { rows[$0].isRemoval }.map { rows[$0] }, connection)
     let upsert = try connection.cached(
       """
       INSERT INTO rows VALUES (?, ?, ?, ?, ?) ON CONFLICT (table_number, key)
       DO UPDATE SET value = excluded.value, digest = excluded.digest, height = excluded.height
       """)
-    for row in RowOrder.sorted(rows.filter { !$0.isAbridged }, keyColumnCounts: keyColumnCounts) {
+    for row in RowOrder.sorted(whole, keyColumnCounts: keyColumnCounts) {
       let key = (0..<(keyColumnCounts[row.table] ?? 0)).map { row[$0] }
       if row.isRemoval {
         try connection.run(

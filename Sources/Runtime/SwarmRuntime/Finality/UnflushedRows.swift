@@ -38,6 +38,8 @@ struct UnflushedRows {
   mutating func add(_ block: ExecutedBlock, _ changes: LedgerChanges) {
     if startNanoseconds == nil {
       startNanoseconds = SystemClock.nanoseconds
+      rows.reserveCapacity(expectedCount)
+      edits.reserveCapacity(expectedCount)
       heights.reserveCapacity(expectedCount)
       indexes.reserveCapacity(expectedCount)
     }

@@ -8,7 +8,7 @@ package struct InlineBudget {
   private static let framesPerWindow = 32
   private static let windowNanoseconds: UInt64 = 100_000_000
   /// Bounds the delay of a turn however many swarms share the loop.
-  private static let turnNanosecondsMax: UInt64 = 1_000_000
+  private static let turnNanosecondsMax: UInt64 = 3_000_000
 
   private var windowEnd: UInt64 = 0
   private var remaining = 0
