@@ -64,15 +64,15 @@ struct SnapshotLayersTests {
     }
   }
 
-  @Test mutating func `a truncated base takes no further delta`() throws {
+  @Test mutating func `a truncated base is noticed under its deltas`() throws {
     let changed = Dictionary(uniqueKeysWithValues: (0..<1_000).map { note($0, 0) })
     model = changed
     _ = try write(changed)
     _ = try write([:])
-    #expect(layers?.takesDelta == true)
+    #expect(layers?.isTruncated == false)
     let base = "\(directory.path)/1/layer.0"
     try #require(truncate(base, Int(Files.byteCount(of: base)) - 1) == 0)
-    #expect(layers?.takesDelta == false)
+    #expect(layers?.isTruncated == true)
   }
 
   @Test(arguments: [1, 2]) mutating func `a changed or new row that no layer has is noticed`(

@@ -32,11 +32,12 @@ package struct SnapshotLayers: Sendable {
   /// The number of layers.
   package var count: Int { files.count }
 
-  /// Whether another delta is better than a new base: less than half of the files is obsolete,
-  /// and none is truncated.
+  /// Whether a file has lost its end, of which a delta reads nothing.
+  package var isTruncated: Bool { files.contains { $0.part(0) == nil } }
+
+  /// Whether another delta is better than a new base: less than half of the files is obsolete.
   package var takesDelta: Bool {
-    guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8,
-      files.allSatisfy({ $0.part(0) != nil })
+    guard files.count < SnapshotLayers.layersMax, let size = files.last?.part(0), size.count == 8
     else { return false }
     return files.reduce(0) { $0 + $1.byteCount } / 2
       <= size.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
