@@ -40,6 +40,14 @@ struct TailJournalTests {
     try TestFiles.write(bytes, to: "\(image.path)/log.tail")
   }
 
+  @Test func `verification covers its bundles`() throws {
+    let report = try Verification.run(directory: image.path, tables: TestTables.all)
+    let all = Array(bundles.joined())
+    #expect(report.findings == [] && report.lanes == Set(all.map(\.header.lane)).count)
+    #expect(Int(report.bundles) == all.count)
+    #expect(Int(report.operations) == all.flatMap(\.operations).count)
+  }
+
   @Test func `a reader in another process finds its bundles`() throws {
     let reader = try Reader(reading: image.path)
     for bundle in bundles.joined() {

@@ -190,16 +190,22 @@ struct LaneCheck: Sendable {
       outcome.report.add(.init(.operations, lane: lane, number: number, "cannot be read"))
       return
     }
-    outcome.report.operations += UInt64(operations.count)
     let bundle = SignedBundle(
       signedHeader: SignedHeader(header: header, signature: signature), operations: operations)
+    LaneCheck.checkContent(of: bundle, lane: lane, number: number, &outcome.report)
+  }
+
+  /// Checks the signature of a bundle, and checks and counts its operations.
+  static func checkContent(
+    of bundle: SignedBundle, lane: LaneID, number: UInt64, _ report: inout VerificationReport
+  ) {
+    report.operations += UInt64(bundle.operations.count)
     guard Verified(checking: bundle) == nil else { return }
     if !bundle.isConsistent {
-      outcome.report.add(
-        .init(.operations, lane: lane, number: number, "do not match the header"))
+      report.add(.init(.operations, lane: lane, number: number, "do not match the header"))
     }
     if Verified(checking: bundle.signedHeader) == nil {
-      outcome.report.add(.init(.signature, lane: lane, number: number, "was not made by the node"))
+      report.add(.init(.signature, lane: lane, number: number, "was not made by the node"))
     }
   }
 

@@ -33,7 +33,7 @@ struct ScrubRound {
     // The rows first: the lanes are never behind them.
     let state = snapshot(of: .state, &outcome)
     do {
-      let tail = try TailJournal.heads(in: directory)
+      let tail = try TailJournal.read(in: directory).heads
       if let log = snapshot(of: .log, &outcome), let state { run(state, tail, log, &outcome) }
     } catch {
       outcome.interruption = "\(error)"

@@ -90,8 +90,15 @@ package struct TailJournal {
     var damage: JournalDamage?
     /// The first bundle after all corruption, if there is one.
     var afterDamage: BundleHeader?
+
+    /// The last bundle of each lane.
+    var heads: Frontier {
+      bundles.reduce(into: Frontier()) { $0[$1.header.lane] = $1.header.number }
+    }
   }
 
+  /// Beside a writer, call this after taking a snapshot of the rows and before taking one of
+  /// `log.db`, so that no bundle that moves is missed.
   static func read(in directory: String) throws(SQLiteError) -> Scan {
     let file: [UInt8]
     do throws(IOError) { file = try JournalFile.read(name, in: Directory(directory)) } catch {
@@ -121,14 +128,6 @@ package struct TailJournal {
     }
     guard file.count < byteCount else { return scan }
     return Scan(bundles: scan.bundles, damage: JournalDamage(name, at: file.count, "truncated"))
-  }
-
-  /// The last bundle of each lane. Beside a writer, call it after taking a snapshot of the rows and
-  /// before taking one of `log.db`, so that no bundle that moves is missed.
-  static func heads(in directory: String) throws(SQLiteError) -> Frontier {
-    try read(in: directory).bundles.reduce(into: Frontier()) {
-      $0[$1.header.lane] = $1.header.number
-    }
   }
 
   /// Moves the bundles that a crash has left in the journal into the log.

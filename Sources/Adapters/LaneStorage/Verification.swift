@@ -4,6 +4,7 @@ internal import Platform
 internal import Primitives
 package import Records
 internal import Synchronization
+internal import Wire
 
 /// Checks a swarm's directory from the outside: every hash, signature, link, subtree and row.
 ///
@@ -41,7 +42,7 @@ package enum Verification {
     let state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.rows, in: &stateReport) { () throws(SQLiteError) in try beginSnapshot(state) }
-    let tail = try TailJournal.heads(in: directory)
+    let tail = try TailJournal.read(in: directory)
     check(.head, in: &report) { () throws(SQLiteError) in try beginSnapshot(log) }
     _ = FileCheck(connection: state, file: .state, tables: tables).run(&stateReport)
     _ = FileCheck(connection: log, file: .log, tables: tables).run(&report)
@@ -56,7 +57,7 @@ package enum Verification {
     let threads = (0..<threadCount).map { _ in
       WorkerThread { work.run(DatabaseFile.log.file(in: directory)) }
     }
-    let rows = StateCheck(connection: state, tables: tables, tail: tail)
+    let rows = StateCheck(connection: state, tables: tables, tail: tail.heads)
     rows.run(heads: lanes.map(\.head), &stateReport)
     for thread in threads {
       thread.join()
@@ -68,6 +69,7 @@ package enum Verification {
     checkTrees(check, lanes, stretches.map(\.count), outcomes, &report)
     check.checkTables(&report)
     checkTail(in: directory, of: log, &report)
+    checkBundles(of: tail, after: lanes.map(\.head), &report)
     report.nanoseconds = SystemClock.nanoseconds - start
     return (report, stateReport)
   }
@@ -96,6 +98,28 @@ package enum Verification {
         throw log.corruption("\(damage)")
       }
     }
+  }
+
+  /// Checks and counts the bundles that only the tail has.
+  private static func checkBundles(
+    of tail: TailJournal.Scan, after heads: [LaneHead], _ report: inout VerificationReport
+  ) {
+    var log = LogAppender(after: heads)
+    for bundle in tail.bundles where !log.holds(bundle.header) {
+      let (lane, number) = (bundle.header.lane, bundle.header.number)
+      guard log.isContinued(by: bundle.header) else {
+        // Corrupt frames are the finding of `checkTail`.
+        if tail.damage == nil {
+          report.add(.init(.gap, lane: lane, number: number, "does not continue the log"))
+        }
+        break
+      }
+      log.append(bundle)
+      report.bundles += 1
+      report.bytes += UInt64(bundle.encoded.count)
+      LaneCheck.checkContent(of: bundle, lane: lane, number: number, &report)
+    }
+    report.lanes = max(report.lanes, log.heads.count)
   }
 
   static func beginSnapshot(_ connection: SQLiteConnection) throws(SQLiteError) {
