@@ -22,7 +22,7 @@ typealias Kill = (
     (.skipLeaderCheck, "usurper", 4, 1, .leadership),
     (.pruneAboveFloor, "hailstorm", 4, 4, .voteExclusivity),
     (.naiveAmnesia, "lost-journal", 4, 1, .voteExclusivity),
-    (.nullifyInDoubt, "late-votes", 4, 1, .abstention),
+    (.nullifyInDoubt, "late-votes", 4, 2, .abstention),
     (.ignoreBreach, "two-chains", 4, 1, .breachIsFound),
   ]
 

@@ -95,8 +95,8 @@ package struct BFT: ProtocolCore {
   // Journal.
   var records: [[UInt8]] = []
   var held: [HeldVote] = []
-  /// A new notarization for the next leader. It waits for the step of this turn, if there is one, to
-  /// share a packet with the finalize vote.
+  /// A new notarization for the next leader. It waits for the step of this turn, if there is one,
+  /// to share a packet with the finalize vote.
   var unpassed: Certificate?
   var nextStep: UInt64 = 1
   var stepsInFlight: [(sequence: UInt64, votes: [HeldVote], notarization: Certificate?)] = []
