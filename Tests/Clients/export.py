@@ -135,6 +135,7 @@ class Export(ExportCase):
             self.assertEqual(ledger["answers", question, self.member["id"]]["reasoning"], "It is on the Seine.")
             self.assertEqual(ledger["outcomes", question]["phase"], "VERIFIED")
         self.assertEqual(database.query("SELECT sum(answers) FROM field_1min"), [{"sum": database.count("answers")}])
+        self.tool("cluster stop 4")  # Flushes its buffered rows.
         with contextlib.closing(sqlite3.connect(self.home / "swarm/node-4/data/finality/ledger/ledger.db")) as file:
             counts = dict(file.execute("SELECT table_number, count(*) FROM rows GROUP BY 1"))
         for table, number in dict(agents=1, questions=2, truths=4, outcomes=33).items():
