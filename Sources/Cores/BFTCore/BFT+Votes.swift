@@ -181,9 +181,8 @@ extension BFT {
   ///
   /// Every validator counts votes, so that most have it at the same moment. Whoever lacks a vote
   /// learns of a notarization or a finalization with the next proposal, or asks after a while. Only
-  /// who makes that proposal is told; and those who merely follow learn what is final, each
-  /// from so many validators that one of them is honest. All validators are told that a view was
-  /// given up, since their timers differ.
+  /// the next leader gets a notarization. Non-validators get a finalization from f + 1 validators,
+  /// of which one is honest. All validators get a nullification, since their timers differ.
   func pass(_ certificate: Certificate, into effects: inout BFTEffects) {
     let statement = certificate.statement
     guard let own, statement.epoch == epoch else { return }
