@@ -9,7 +9,7 @@ internal import Telemetry
 /// stop.
 package enum NodeProgram {
   /// The version of the program.
-  package static let version = "0.8.0"
+  package static let version = "0.9.0"
   /// The swarm that every node hosts.
   package static let swarmName = Genesis.swarmName
   /// Runs a node on this thread, which must be the first of the process.

@@ -3,7 +3,7 @@ package enum ThisProgram {
   /// The name under which it is called in help texts.
   package static let name = "swarmoracle"
   /// Its version.
-  package static let version = "0.8.0"
+  package static let version = "0.9.0"
   /// The day of that version, for the manual page.
   package static let date = "2026-12-21"
 }

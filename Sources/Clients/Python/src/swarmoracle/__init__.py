@@ -30,4 +30,4 @@ __all__ = [
     "shard",
 ]
 __all__ += _generated.__all__
-__version__ = "0.8.0"
+__version__ = "0.9.0"
