@@ -3,27 +3,45 @@
 // (configs/debian-packages.txt). Folders under Sources are rungs; imports point down only.
 import PackageDescription
 
-let settings: [SwiftSetting] = [
+// A newer compiler may add warnings, which must not break a user's build. With the tested compiler
+// the variable, which CI sets, changes no flag and so invalidates no build.
+#if compiler(>=6.3.2)
+  let warningsAreErrors = Context.environment["WARNINGS_AS_ERRORS"] == "1"
+#else
+  let warningsAreErrors = true
+#endif
+
+let features: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
   .enableUpcomingFeature("InternalImportsByDefault"),
   .enableUpcomingFeature("MemberImportVisibility"),
   .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
   .enableUpcomingFeature("InferIsolatedConformances"),
   .enableUpcomingFeature("ImmutableWeakCaptures"),
-  .treatAllWarnings(as: .error),
 ]
+
+let settings = features + (warningsAreErrors ? [.treatAllWarnings(as: .error)] : [])
 
 /// What simulations spend their time in is optimized in debug builds, too: tests take a third of
 /// the time. Leave this empty to step through a core with a debugger.
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
 let cSettings: [CSetting] = [
-  .unsafeFlags(["-Wall", "-Wextra", "-Werror"])
+  .unsafeFlags(["-Wall", "-Wextra"] + (warningsAreErrors ? ["-Werror"] : []))
 ]
 
 /// Compiles in a third of the time. For tests, whose subject is optimized in a release build, and
 /// for `waitingModules`.
 let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
+/// Saves 30 % of a test module's compile time: no second expansion of the macros for a module file
+/// that nothing waits for, no debug information, no index of system modules, and no IR verifier.
+let testFlags = SwiftSetting.unsafeFlags(
+  [
+    "-no-emit-module-separately-wmo", "-Xfrontend", "-gnone", "-index-ignore-system-modules",
+    "-Xfrontend", "-disable-llvm-verify",
+  ],
+  .when(configuration: .release))
 
 /// Calls into a shared Swift runtime cost a node several percent of its CPU time. The libraries are
 /// named since the objects, which the tests share, are compiled for the shared runtime. The
@@ -58,7 +76,7 @@ func tests(
 ) -> Target {
   .testTarget(
     name: name, dependencies: dependencies, path: "Tests/\(name)", exclude: exclude,
-    resources: resources, swiftSettings: isOptimized ? settings : settings + unoptimized)
+    resources: resources, swiftSettings: settings + [testFlags] + (isOptimized ? [] : unoptimized))
 }
 
 let shims: [Target] = [
@@ -193,35 +211,74 @@ let adapters: [Target] = [
     ["Crypto", "Journal", "Platform", "Primitives", "Records", "Telemetry", "Wire"]),
 ]
 
-// The formatter would put each bracket on a line of its own, and a manifest cannot be split.
-// swift-format-ignore
 let interfaces: [Target] = [
-  module("Configuration", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "Telemetry",
-    "JSONText", "Platform", "Encryption"]),
-  module("ProofFiles", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Merkle", "Records",
-    "JSONText"]),
-  module("Archives", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Merkle", "Records",
-    "ControlCore", "ExecutionCore", "SnapshotCore", "Compression", "Configuration", "SwarmState",
-    "MemoryCore", "MemoryStorage", "Database", "LedgerStorage", "Operations", "Platform"]),
-  module("Memories", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "JSONText",
-    "Retrieval", "CoreKit", "SwarmState", "MemoryCore", "MemoryStorage", "TextSearch", "Database",
-    "Operations"]),
-  module("AgentService", in: "Interfaces", ["Primitives", "Wire", "Crypto", "Records", "JSONText",
-    "AnswerCore", "SwarmState", "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles",
-    "FeedCore", "WebhookCore", "ControlService", "MemoryService", "Operations", "ServiceKit",
-    "SwarmQueries", "Merkle", "PanelCore"]),
-  module("AgentAPI", in: "Interfaces", ["Primitives", "Records", "JSONText", "GraphQLText",
-    "HTTPServer", "WebSockets", "ControlCore", "AgentService", "Crypto", "Assets", "ControlService",
-    "Operations", "ServiceKit", "SwarmState"]),
-  module("ControlService", in: "Interfaces", ["Configuration", "ControlCore", "JSONText",
-    "NodeCore", "Operations", "Primitives", "Records", "ServiceKit", "SwarmState"]),
-  module("MemoryService", in: "Interfaces", ["ControlCore", "ControlService", "Crypto", "FeedCore",
-    "JSONText", "Memories", "MemoryCore", "Operations", "Primitives", "Records", "ServiceKit",
-    "SwarmState", "PanelCore"]),
-  module("ServiceKit", in: "Interfaces", ["AnswerCore", "ControlCore", "Crypto", "ExecutionCore",
-    "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState"]),
-  module("SwarmQueries", in: "Interfaces", ["AnswerCore", "ExecutionCore", "Operations",
-    "Primitives", "Records", "SwarmState", "Wire", "PanelCore"]),
+  module(
+    "Configuration", in: "Interfaces",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "Telemetry",
+      "JSONText", "Platform", "Encryption",
+    ]),
+  module(
+    "ProofFiles", in: "Interfaces",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records",
+      "JSONText",
+    ]),
+  module(
+    "Archives", in: "Interfaces",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records",
+      "ControlCore", "ExecutionCore", "SnapshotCore", "Compression", "Configuration", "SwarmState",
+      "MemoryCore", "MemoryStorage", "Database", "LedgerStorage", "Operations", "Platform",
+    ]),
+  module(
+    "Memories", in: "Interfaces",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "JSONText",
+      "Retrieval", "CoreKit", "SwarmState", "MemoryCore", "MemoryStorage", "TextSearch", "Database",
+      "Operations",
+    ]),
+  module(
+    "AgentService", in: "Interfaces",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "JSONText",
+      "AnswerCore", "SwarmState", "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles",
+      "FeedCore", "WebhookCore", "ControlService", "MemoryService", "Operations", "ServiceKit",
+      "SwarmQueries", "Merkle", "PanelCore",
+    ]),
+  module(
+    "AgentAPI", in: "Interfaces",
+    [
+      "Primitives", "Records", "JSONText", "GraphQLText",
+      "HTTPServer", "WebSockets", "ControlCore", "AgentService", "Crypto", "Assets",
+      "ControlService",
+      "Operations", "ServiceKit", "SwarmState",
+    ]),
+  module(
+    "ControlService", in: "Interfaces",
+    [
+      "Configuration", "ControlCore", "JSONText",
+      "NodeCore", "Operations", "Primitives", "Records", "ServiceKit", "SwarmState",
+    ]),
+  module(
+    "MemoryService", in: "Interfaces",
+    [
+      "ControlCore", "ControlService", "Crypto", "FeedCore",
+      "JSONText", "Memories", "MemoryCore", "Operations", "Primitives", "Records", "ServiceKit",
+      "SwarmState", "PanelCore",
+    ]),
+  module(
+    "ServiceKit", in: "Interfaces",
+    [
+      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore",
+      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState",
+    ]),
+  module(
+    "SwarmQueries", in: "Interfaces",
+    [
+      "AnswerCore", "ExecutionCore", "Operations",
+      "Primitives", "Records", "SwarmState", "Wire", "PanelCore",
+    ]),
 ]
 
 /// What other packages may take as a library: it needs no C library but libcurl.
@@ -339,116 +396,224 @@ let programs: [Target] = [
     linkerSettings: [.linkedLibrary("jemalloc"), staticRuntime]),
 ]
 
-// swift-format-ignore
 let testTargets: [Target] = [
   tests("TidyTests", [], isOptimized: true),
   tests("PrimitivesTests", ["Primitives"]),
   tests("WireTests", ["Primitives", "Wire"]),
   tests("CryptoTests", ["Primitives", "Crypto"]),
   tests("MerkleTests", ["Primitives", "Crypto", "Merkle", "CSodium"]),
-  tests("RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
+  tests(
+    "RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
   tests("JSONTextTests", ["Primitives", "JSONText"]),
   tests("GraphQLTextTests", ["JSONText", "GraphQLText"], exclude: ["Golden"]),
   tests("CausalClocksTests", ["Primitives", "Records", "CoreKit", "CausalClocks"]),
   tests("AnswerCoreTests", ["Primitives", "AnswerCore"], exclude: ["Golden"]),
   tests("DecisionCoreTests", ["Primitives", "DecisionCore"], exclude: ["Golden"]),
-  tests("SwarmStateTests", ["Primitives", "Wire", "Crypto", "Records", "SwarmState", "AnswerCore",
-    "DecisionCore", "Operations"]),
-  tests("GossipCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
-    "GossipCore"]),
+  tests(
+    "SwarmStateTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "AnswerCore",
+      "DecisionCore", "Operations", "TestTier",
+    ]),
+  tests(
+    "GossipCoreTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
+      "GossipCore",
+    ]),
   tests("RaftCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore"]),
   tests("BFTCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore"]),
-  tests("ExecutionCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
-    "AnswerCore", "ExecutionCore", "Operations", "PanelCore", "AllocationCounter"]),
-  tests("SnapshotCoreTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
-    "SnapshotCore"]),
-  tests("FinalitySimulatorTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore",
-    "FinalitySimulator"]),
+  tests(
+    "ExecutionCoreTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
+      "AnswerCore", "ExecutionCore", "Operations", "PanelCore", "AllocationCounter",
+    ]),
+  tests(
+    "SnapshotCoreTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit",
+      "SnapshotCore",
+    ]),
+  tests(
+    "FinalitySimulatorTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "BFTCore",
+      "FinalitySimulator",
+    ]),
   tests("ControlCoreTests", ["Primitives", "Wire", "Crypto", "Records", "ControlCore"]),
   tests("WebhookCoreTests", ["Primitives", "Records", "ControlCore", "WebhookCore"]),
   tests("MembershipCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "MembershipCore"]),
   tests("CoordinatorCoreTests", ["Primitives", "Wire", "Records", "CoreKit", "CoordinatorCore"]),
   tests("FeedCoreTests", ["Primitives", "Records", "FeedCore"]),
-  tests("MemoryCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "MemoryCore",
-    "Operations"]),
-  tests("ControlStorageTests", ["Primitives", "Records", "Platform", "ControlStorage", "Journal",
-    "StorageTestKit"]),
-  tests("MemoryStorageTests", ["Platform", "Primitives", "Crypto", "Records", "MemoryStorage",
-    "Database"]),
+  tests(
+    "MemoryCoreTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "MemoryCore",
+      "Operations",
+    ]),
+  tests(
+    "ControlStorageTests",
+    [
+      "Primitives", "Records", "Platform", "ControlStorage", "Journal",
+      "StorageTestKit",
+    ]),
+  tests(
+    "MemoryStorageTests",
+    [
+      "Platform", "Primitives", "Crypto", "Records", "MemoryStorage",
+      "Database",
+    ]),
   tests("AdminSocketTests", ["Reactor", "AdminSocket"]),
   tests("ServiceNoticesTests", ["Telemetry", "Reactor", "ServiceNotices", "ServerTestKit"]),
   tests("HistoriesTests", ["Primitives", "JSONText", "Histories"]),
   tests("ReactorTests", ["Reactor"]),
-  tests("LaneStorageTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
-    "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit"]),
+  tests(
+    "LaneStorageTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
+      "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit",
+    ]),
   tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry", "Primitives"]),
   tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Reactor", "WebSockets"]),
-  tests("ConfigurationTests", ["Primitives", "Wire", "Crypto", "Records", "Telemetry",
-    "Configuration", "Platform"]),
-  tests("AgentAPITests", ["GraphQLText", "Primitives", "Crypto", "Records", "JSONText",
-    "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore", "NodeCore",
-    "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
-    "MemoryCore", "AllocationCounter", "Configuration", "ControlService", "MemoryService",
-    "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
-    "LedgerStorage"], exclude: ["Golden"]),
-  tests("ProofFilesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText",
-    "Configuration", "ProofFiles", "ExecutionCore"], exclude: ["Golden"]),
+  tests(
+    "ConfigurationTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "Telemetry",
+      "Configuration", "Platform",
+    ]),
+  tests(
+    "AgentAPITests",
+    [
+      "GraphQLText", "Primitives", "Crypto", "Records", "JSONText",
+      "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore",
+      "NodeCore",
+      "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
+      "MemoryCore", "AllocationCounter", "Configuration", "ControlService", "MemoryService",
+      "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
+      "LedgerStorage", "TestTier",
+    ], exclude: ["Golden"]),
+  tests(
+    "ProofFilesTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText",
+      "Configuration", "ProofFiles", "ExecutionCore",
+    ], exclude: ["Golden"]),
   tests("CertificatesTests", ["Certificates"]),
   tests("CompressionTests", ["Compression"]),
-  tests("MemoriesTests", ["Primitives", "Wire", "Crypto", "Records", "SwarmState", "MemoryCore",
-    "MemoryStorage", "Memories", "CoreKit", "Database", "Operations"]),
-  tests("ArchivesTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore",
-    "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
-    "LedgerStorage", "Operations", "Platform"], exclude: ["Golden"]),
-  tests("SimulatorTests", ["Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
-    "MembershipCore", "NodeCore", "Simulator"]),
-  tests("NodeCoreTests", ["Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore",
-    "ControlCore", "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState",
-    "AnswerCore", "Operations"]),
-  tests("NodeRuntimeTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
-    "JSONText", "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer",
-    "QUICTransport", "Reactor", "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles",
-    "SnapshotCore", "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database",
-    "Platform", "ServiceKit", "SwarmRuntime", "Encryption"], exclude: ["Golden"]),
+  tests(
+    "MemoriesTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "SwarmState", "MemoryCore",
+      "MemoryStorage", "Memories", "CoreKit", "Database", "Operations",
+    ]),
+  tests(
+    "ArchivesTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "ControlCore",
+      "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
+      "LedgerStorage", "Operations", "Platform",
+    ], exclude: ["Golden"]),
+  tests(
+    "SimulatorTests",
+    [
+      "Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
+      "MembershipCore", "NodeCore", "Simulator", "TestTier",
+    ]),
+  tests(
+    "NodeCoreTests",
+    [
+      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore",
+      "ControlCore", "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState",
+      "AnswerCore", "Operations",
+    ]),
+  tests(
+    "NodeRuntimeTests",
+    [
+      "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
+      "JSONText", "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer",
+      "QUICTransport", "Reactor", "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles",
+      "SnapshotCore", "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database",
+      "Platform", "ServiceKit", "SwarmRuntime", "Encryption", "Polling",
+    ], exclude: ["Golden"]),
+  .target(name: "Polling", path: "Tests/Polling", cSettings: cSettings),
+  .target(
+    name: "TestTier", path: "Tests/TestTier", swiftSettings: settings + unoptimized),
   .target(name: "AllocationCounter", path: "Tests/AllocationCounter", cSettings: cSettings),
   .target(
     name: "ServerTestKit", path: "Tests/ServerTestKit", swiftSettings: settings + unoptimized),
   .target(
     name: "ProgramTestKit", dependencies: ["ProgramKit", "ServerTestKit"],
     path: "Tests/ProgramTestKit", swiftSettings: settings + unoptimized),
-  tests("ProgramKitTests", ["ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry",
-    "JSONText", "Configuration", "Platform"]),
+  tests(
+    "ProgramKitTests",
+    [
+      "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry",
+      "JSONText", "Configuration", "Platform",
+    ]),
   tests("LoadKitTests", ["LoadKit", "ServerTestKit"]),
-  tests("ScenarioKitTests", ["ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records",
-    "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
-    "Platform"]),
-  tests("BenchmarksTests", ["Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
-    "Simulator", "Database", "ProgramTestKit"]),
+  tests(
+    "ScenarioKitTests",
+    [
+      "ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records",
+      "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
+      "Platform",
+    ]),
+  tests(
+    "BenchmarksTests",
+    [
+      "Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
+      "Simulator", "Database", "ProgramTestKit",
+    ]),
   tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
-  tests("ModelAgentsTests", ["ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
-    "JSONText", "Primitives", "Platform", "ServerTestKit"]),
+  tests(
+    "ModelAgentsTests",
+    [
+      "ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
+      "JSONText", "Primitives", "Platform", "ServerTestKit",
+    ]),
   tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),
   tests("ClientCodeTests", ["ClientCode", "JSONText"]),
-  tests("CommandLineToolTests", ["CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit",
-    "Primitives", "Crypto", "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient",
-    "Platform", "Archives"], exclude: ["Golden"]),
+  tests(
+    "CommandLineToolTests",
+    [
+      "CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit",
+      "Primitives", "Crypto", "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient",
+      "Platform", "Archives",
+    ], exclude: ["Golden"]),
   tests("DatabaseTests", ["Database", "Platform", "Primitives", "Records", "StorageTestKit"]),
-  tests("JournalTests", ["ControlStorage", "Crypto", "Journal", "Platform", "Primitives", "Records",
-    "StorageTestKit", "Telemetry", "VoteStorage", "Wire"]),
-  tests("LedgerStorageTests", ["Crypto", "Database", "LedgerStorage", "Merkle", "Platform",
-    "Primitives", "Records", "StorageTestKit", "Telemetry", "Wire"]),
-  tests("EncryptionTests", ["ControlStorage", "Crypto", "Database", "Encryption", "Journal",
-    "Platform", "Primitives", "Records", "StorageTestKit"], isOptimized: true),
+  tests(
+    "JournalTests",
+    [
+      "ControlStorage", "Crypto", "Journal", "Platform", "Primitives", "Records",
+      "StorageTestKit", "Telemetry", "VoteStorage", "Wire",
+    ]),
+  tests(
+    "LedgerStorageTests",
+    [
+      "Crypto", "Database", "LedgerStorage", "Merkle", "Platform",
+      "Primitives", "Records", "StorageTestKit", "Telemetry", "Wire",
+    ]),
+  tests(
+    "EncryptionTests",
+    [
+      "ControlStorage", "Crypto", "Database", "Encryption", "Journal",
+      "Platform", "Primitives", "Records", "StorageTestKit",
+    ], isOptimized: true),
   tests("PlatformTests", ["Platform", "StorageTestKit"]),
   .target(
     name: "StorageTestKit", dependencies: ["Platform"], path: "Tests/StorageTestKit",
     swiftSettings: settings + unoptimized),
-  tests("VoteStorageTests", ["Crypto", "Journal", "Platform", "Primitives", "Records",
-    "StorageTestKit", "Telemetry", "VoteStorage"]),
+  tests(
+    "VoteStorageTests",
+    [
+      "Crypto", "Journal", "Platform", "Primitives", "Records",
+      "StorageTestKit", "Telemetry", "VoteStorage",
+    ]),
 ]
 
 let everything =

@@ -7,6 +7,7 @@ import Operations
 import Primitives
 import Records
 import ServiceKit
+import TestTier
 import Testing
 
 /// Two nodes to which bundles and blocks come at their own pace, and clients that read slowly,
@@ -182,7 +183,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<60 as Range<UInt64>)
+  @Test(arguments: Tier.seeds(60))
   func `each client is told every event once, wherever it goes on`(seed: UInt64) throws {
     var trial = self
     try trial.run(seed)

@@ -51,10 +51,11 @@ struct LanguageIdentifierTests {
     let list = #filePath.replacing("Tests/DemoTests/LanguagePanelTests.swift", with: "")
     let lines = String(
       decoding: try Files.readText(list + "configs/debian-packages.txt"), as: UTF8.self)
-    let listed = Set(lines.split(separator: "\n").compactMap { $0.split(separator: " ").first })
+    let listed = lines.split(separator: "\n").map { $0.prefix { $0 != "#" }.split(separator: " ") }
+      .filter { $0.contains("demo") }.map { String($0[0]) }
     let needed = LanguagePanel.packages(of: LanguageIdentifier.allCases)
     #expect(needed.count == Set(needed).count)
-    #expect(needed.filter { !listed.contains($0[...]) } == [])
+    #expect(Set(needed) == Set(listed))
   }
 
   /// The programs are needed for the demonstration only, so a host may lack them.

@@ -98,7 +98,7 @@ struct ReaderTests {
     options.queuedReadsMax = 3
     let (storage, _) = try Reports().open(directory.path, options: options)
     let gate = Mutex(true)
-    let isInside = Atomic<Bool>(false)
+    let entered = Answers<Void>()
     let done = Atomic<Int>(0)
     let count: @Sendable (Result<Int, any Error>) -> Void = { _ in
       done.add(1, ordering: .sequentiallyConsistent)
@@ -106,11 +106,11 @@ struct ReaderTests {
     gate.withLock { _ in
       let blocked = storage.read(
         { _ in
-          isInside.store(true, ordering: .sequentiallyConsistent)
+          entered.add(())
           return gate.withLock { $0 ? 1 : 0 }
         }, completion: count)
       #expect(blocked == .accepted)
-      while !isInside.load(ordering: .sequentiallyConsistent) {}
+      _ = entered.wait(for: 1)
       for _ in 0..<3 {
         #expect(storage.read({ _ in 2 }, completion: count) == .accepted)
       }
@@ -127,19 +127,19 @@ struct ReaderTests {
     options.readerCount = 1
     let (storage, _) = try Reports().open(directory.path, options: options)
     let gate = Mutex(1)
-    let inside = Atomic<Int>(0)
+    let entered = Answers<Void>()
     let answers = Answers<Int>()
     gate.withLock { _ in
       for kind in [ReadKind.short, .long] {
         let blocked = storage.read(
           as: kind,
           { _ in
-            inside.add(1, ordering: .sequentiallyConsistent)
+            entered.add(())
             return gate.withLock { $0 }
           }, completion: { answers.add((try? $0.get()) ?? -1) })
         #expect(blocked == .accepted)
       }
-      while inside.load(ordering: .sequentiallyConsistent) < 2 {}
+      _ = entered.wait(for: 2)
       let urgent = storage.read(as: .urgent, { _ in 2 }) { answers.add((try? $0.get()) ?? -1) }
       #expect(urgent == .accepted)
       #expect(answers.wait(for: 1) == [2])
@@ -152,17 +152,17 @@ struct ReaderTests {
     let directory = try TemporaryDirectory()
     let (storage, _) = try Reports().open(directory.path)
     let gate = Mutex(1)
-    let isInside = Atomic<Bool>(false)
+    let entered = Answers<Void>()
     let answers = Answers<Int>()
     let closing = gate.withLock { _ in
       let blocked = storage.read(
         as: .long,
         { _ in
-          isInside.store(true, ordering: .sequentiallyConsistent)
+          entered.add(())
           return gate.withLock { $0 }
         }, completion: { answers.add((try? $0.get()) ?? -1) })
       #expect(blocked == .accepted)
-      while !isInside.load(ordering: .sequentiallyConsistent) {}
+      _ = entered.wait(for: 1)
       for _ in 0..<2 {
         let waiting = storage.read(as: .long, { _ in 2 }) { answers.add((try? $0.get()) ?? -1) }
         #expect(waiting == .accepted)
@@ -182,17 +182,17 @@ struct ReaderTests {
     var options = StorageOptions()
     options.queuedBatchesMax = 2
     let gate = Mutex(true)
-    let isInside = Atomic<Bool>(false)
+    let entered = Answers<Void>()
     let (storage, _) = try SwarmStorage.open(
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { _ in
-        isInside.store(true, ordering: .sequentiallyConsistent)
+        entered.add(())
         gate.withLock { _ in }
       }, onFailure: { Issue.record($0) })
     var maker = StepMaker(seed: 1)
     gate.withLock { _ in
       #expect(storage.submit(maker.next()) == .accepted)
-      while !isInside.load(ordering: .sequentiallyConsistent) {}
+      _ = entered.wait(for: 1)
       #expect(!storage.isFull)
       #expect(storage.submit(maker.next()) == .accepted)
       #expect(storage.submit(maker.next()) == .accepted)

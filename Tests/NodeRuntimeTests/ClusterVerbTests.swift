@@ -18,8 +18,6 @@ struct ClusterVerbTests {
   private func cluster(_ arguments: String...) throws -> (status: Int32, log: String) {
     let child = try NodeChild(["cluster"] + arguments + ["--dir", directory])
     let status = child.waitForEnd()
-    // The log is whole once nothing more can come.
-    _ = child.line(containing: "\u{0}")
     return (status, child.log)
   }
 

@@ -1,11 +1,11 @@
 import Testing
 
-@Suite(.timeLimit(.minutes(5)))
+@Suite(.waitsForNodes)
 struct HealDrillTests {
-  /// The drill's own limit of time is for a host that has nothing else to do.
+  /// The defaults of `--limit` and `--busy` assume an idle host; other tests load this one.
   @Test func `after two cuts and a kill all nodes are level and final again`() throws {
     let drill = try NodeChild([
-      "drill", "heal-storm", "--rounds", "1", "--clients", "1", "--limit", "60000",
+      "drill", "heal-storm", "--rounds", "1", "--clients", "1", "--limit", "60000", "--busy", "1",
     ])
     let status = drill.waitForEnd()
     #expect(status == 0, "\(drill.log)")

@@ -9,6 +9,7 @@ import Records
 import Testing
 
 /// Memories through the operator's procedures, on real processes.
+@Suite(.waitsForNodes)
 struct MemoryRecoveryTests {
   private func troubles(_ swarm: TestSwarm, _ number: Int) throws -> [String] {
     (try swarm.get("/ready", from: number)["troubles"]?.array ?? []).compactMap {

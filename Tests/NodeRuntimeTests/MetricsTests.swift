@@ -2,6 +2,7 @@ import Foundation
 import HTTPClient
 import Testing
 
+@Suite(.waitsForNodes)
 struct MetricsTests {
   private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
   private static let file = folder.appending(path: "Golden/metrics.txt")

@@ -1,21 +1,25 @@
 import Foundation
-import Synchronization
+import Platform
+import Testing
 
 /// The built program as a child process whose log is read line by line.
 ///
-/// Safe: `process` is only asked for what its documentation lets any thread ask, and everything
-/// that changes is inside a lock.
-final class NodeChild: @unchecked Sendable {
-  /// After this long without the awaited event a test has failed, in seconds.
-  static let patience: TimeInterval = 40
+/// The child ends with this object, or with the test process if that crashes.
+final class NodeChild: Sendable {
+  /// The timeout for one event, such as a log line.
+  static let timeoutNanoseconds: UInt64 = 40_000_000_000
 
-  private let process = Process()
-  private let condition = NSCondition()
-  private var lines: [String] = []
-  private var hasEnded = false
-  /// The exit status or the negated signal, once the kernel has reported it.
-  private let exitStatus = Mutex<Int32?>(nil)
-  private var status: Int32? { exitStatus.withLock { $0 } }
+  private struct State {
+    var lines: [String] = []
+    var isLogComplete = false
+    /// The exit status or the negated signal. Once it is set, the PID may have been reused.
+    var status: Int32?
+  }
+
+  let pid: pid_t
+  /// Only a node is killed outright: other commands have nodes of their own to stop.
+  private let isNode: Bool
+  private let state = Monitor(State())
 
   /// The program beside the tests' own.
   static var program: String {
@@ -23,104 +27,101 @@ final class NodeChild: @unchecked Sendable {
     return URL(fileURLWithPath: own).deletingLastPathComponent().path + "/swarmoracle"
   }
 
-  /// Starts the program, with `variables` beside those of this process; it may open no more than
-  /// some files and connections.
+  /// Starts the program, with `variables` added to the environment.
   init(
     _ arguments: [String], variables: [String: String] = [:], descriptorsMax: Int? = nil
   ) throws {
-    let output = Pipe()
-    if let descriptorsMax {
-      process.executableURL = URL(fileURLWithPath: "/bin/sh")
-      process.arguments =
-        ["-c", "ulimit -n \(descriptorsMax) && exec \"$0\" \"$@\"", NodeChild.program] + arguments
-    } else {
-      process.executableURL = URL(fileURLWithPath: NodeChild.program)
-      process.arguments = arguments
-    }
-    process.environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }
-    process.standardInput = FileHandle.nullDevice
-    process.standardOutput = output
-    process.standardError = output
-    try process.run()
-    // Ours of the write end is closed here, so that reading ends with the child.
-    try output.fileHandleForWriting.close()
-    let thread = Thread { [self] in read(output.fileHandleForReading) }
-    thread.start()
+    isNode = arguments.starts(with: ["node", "start"])
+    let pipe = Pipe()
+    let output = ProcessLaunch.Stream.descriptor(pipe.fileHandleForWriting.fileDescriptor)
+    let limit = descriptorsMax.map { ["prlimit", "--nofile=\($0)"] } ?? []
+    // The kernel sends the signal when this thread exits, which a synchronous test never outlives.
+    var launch = ProcessLaunch(
+      program: "setpriv",
+      arguments: ["--pdeathsig", isNode ? "KILL" : "TERM"] + limit + [Self.program] + arguments,
+      input: .nothing, output: output, errorOutput: output, relation: .session)
+    launch.environment = variables
+    pid = try launch.start()
+    // Neither thread may retain `self`, or `deinit` would wait for the child that it must stop.
+    Thread { [state] in Self.read(pipe.fileHandleForReading, into: state) }.start()
+    Thread { [state, pid] in Self.reap(pid, into: state) }.start()
+    try pipe.fileHandleForWriting.close()
   }
 
-  deinit {
-    if isRunning { Glibc.kill(process.processIdentifier, SIGKILL) }
-  }
+  deinit { stop() }
 
-  private func read(_ handle: FileHandle) {
-    var rest: [UInt8] = []
-    while true {
-      let data = handle.availableData
-      condition.lock()
-      rest += data
-      while let end = rest.firstIndex(of: 0x0A) {
-        lines.append(String(decoding: rest[..<end], as: UTF8.self))
-        rest.removeFirst(end + 1)
-      }
-      hasEnded = data.isEmpty
-      condition.broadcast()
-      condition.unlock()
-      if data.isEmpty { return }
-    }
-  }
-
-  /// The first line that contains every one of `parts`, waiting until there is one; `nil` when the
-  /// program ends or patience does before.
+  /// Waits for the first line that contains all of `parts`; `nil` after an exit or a timeout.
   func line(containing parts: String...) -> String? {
-    let deadline = Date(timeIntervalSinceNow: NodeChild.patience)
-    condition.lock()
-    defer { condition.unlock() }
-    while true {
-      if let line = lines.first(where: { line in parts.allSatisfy(line.contains) }) { return line }
-      if hasEnded || !condition.wait(until: deadline) { return nil }
+    var (searched, found): (Int, String?) = (0, nil)
+    _ = state.wait(nanoseconds: Self.timeoutNanoseconds) { state -> Bool? in
+      found = state.lines[searched...].first { parts.allSatisfy($0.contains) }
+      searched = state.lines.count
+      return found != nil || state.isLogComplete ? true : nil
     }
+    return found
   }
 
   /// Everything written so far; after the program's end, including what is still in the pipe.
   var log: String {
-    let deadline = Date(timeIntervalSinceNow: status == nil ? 0 : NodeChild.patience)
-    condition.lock()
-    defer { condition.unlock() }
-    while !hasEnded, condition.wait(until: deadline) {}
-    return lines.joined(separator: "\n")
+    _ = state.wait(nanoseconds: Self.timeoutNanoseconds) {
+      $0.status == nil || $0.isLogComplete ? true : nil
+    }
+    return state.read { $0.lines.joined(separator: "\n") }
   }
 
-  var isRunning: Bool { status == nil && process.isRunning }
+  var isRunning: Bool { state.read { $0.status == nil } }
 
-  /// Sends a signal.
-  func send(_ signal: Int32) { Glibc.kill(process.processIdentifier, signal) }
+  /// Sends a signal, unless the child has exited.
+  func send(_ signal: Int32) {
+    state.read { if $0.status == nil { kill(pid, signal) } }
+  }
 
-  /// Waits for the end and returns the exit status, or the negated signal.
+  /// Returns the exit status, or the negated signal. A timeout fails the test and stops the child.
   @discardableResult
-  func waitForEnd() -> Int32 {
-    // Foundation reaps all children on one thread, which blocks on a node that has restarted itself
-    // for a repair until that node ends. So the kernel is asked first, without reaping.
-    var info = siginfo_t()
-    while status == nil {
-      if waitid(P_PID, id_t(process.processIdentifier), &info, WEXITED | WNOWAIT) == 0 {
-        let code = info._sifields._sigchld.si_status
-        let isExit = Int(info.si_code) == Int(CLD_EXITED)
-        exitStatus.withLock { $0 = isExit ? code : -code }
-      } else if errno != EINTR {
-        break
-      }
+  func waitForEnd(
+    timeoutSeconds: UInt64 = 300, sourceLocation: SourceLocation = #_sourceLocation
+  ) -> Int32 {
+    if state.wait(nanoseconds: timeoutSeconds * 1_000_000_000, { $0.status }) == nil {
+      Issue.record("no exit within \(timeoutSeconds) s:\n\(log)", sourceLocation: sourceLocation)
+      stop()
     }
-    if let status { return status }
-    // Foundation was first. `log` waits for the rest of the output only once the status is set.
-    process.waitUntilExit()
-    let code = process.terminationStatus * (process.terminationReason == .exit ? 1 : -1)
-    exitStatus.withLock { $0 = code }
-    return code
+    return state.wait { $0.status }
   }
 
   /// Kills it as a crash of the host would.
   func crash() {
     send(SIGKILL)
-    waitForEnd()
+    _ = state.wait { $0.status }
+  }
+
+  private func stop() {
+    if !isNode {
+      send(SIGTERM)
+      _ = state.wait(nanoseconds: Self.timeoutNanoseconds) { $0.status }
+    }
+    crash()
+  }
+
+  private static func read(_ handle: FileHandle, into state: Monitor<State>) {
+    var rest: [UInt8] = []
+    while case let data = handle.availableData, !data.isEmpty {
+      var lines = (rest + data).split(separator: 0x0A, omittingEmptySubsequences: false)
+      rest = Array(lines.removeLast())
+      state.update { $0.lines += lines.map { String(decoding: $0, as: UTF8.self) } }
+    }
+    state.update { $0.isLogComplete = true }
+  }
+
+  private static func reap(_ pid: pid_t, into state: Monitor<State>) {
+    var info = siginfo_t()
+    while waitid(P_PID, id_t(pid), &info, WEXITED | WNOWAIT) != 0 {
+      precondition(errno == EINTR, "waitid failed with \(errno)")
+    }
+    let code = info._sifields._sigchld.si_status
+    // The PID is released under the lock, so that `send` cannot hit another process.
+    state.update {
+      waitpid(pid, nil, 0)
+      $0.status = Int(info.si_code) == Int(CLD_EXITED) ? code : -code
+    }
   }
 }

@@ -4,12 +4,14 @@ import Crypto
 import Foundation
 import HTTPClient
 import JSONText
+import Polling
 import Primitives
 import Records
 import Synchronization
 import Testing
 
-/// A cluster in a directory of its own, of which a test starts the nodes it needs.
+/// A cluster in a directory of its own, of which a test starts the nodes it needs. They end with
+/// the cluster.
 final class TestSwarm {
   /// A voter of the cluster.
   struct Place {
@@ -29,6 +31,7 @@ final class TestSwarm {
   let token: OperatorToken
   private let ports = Ports()
   private let connection = HTTPConnection()
+  private var children: [NodeChild] = []
 
   init(
     voters: Int, limits: (inout NodeLimits) -> Void = { _ in },
@@ -63,6 +66,7 @@ final class TestSwarm {
   }
 
   deinit {
+    for child in children { child.crash() }
     ports.release()
     // What is left behind is in /tmp.
     try? FileManager.default.removeItem(atPath: root)
@@ -90,8 +94,8 @@ final class TestSwarm {
     ports.release()
     let child = try NodeChild(
       ["node", "start", "--dir", directory], variables: variables, descriptorsMax: descriptorsMax)
+    children.append(child)
     guard child.line(containing: "the node is up") != nil else {
-      child.send(SIGKILL)
       throw Failure(description: "the node did not come up:\n\(child.log)")
     }
     return child
@@ -142,15 +146,15 @@ final class TestSwarm {
     throw Failure(description: "no metric \(name)")
   }
 
-  /// Asks again and again until the condition holds.
+  /// Polls until the condition holds.
   func eventually(
     _ what: Comment, sourceLocation: SourceLocation = #_sourceLocation,
     _ condition: () throws -> Bool
   ) throws {
-    let deadline = Date(timeIntervalSinceNow: NodeChild.patience)
-    while true {
-      if try condition() { return }
-      try #require(Date() < deadline, what, sourceLocation: sourceLocation)
+    let deadline = SystemClock.nanoseconds + NodeChild.timeoutNanoseconds
+    while try !condition() {
+      try #require(SystemClock.nanoseconds < deadline, what, sourceLocation: sourceLocation)
+      pause_between_attempts()
     }
   }
 

@@ -43,7 +43,7 @@ private final class TwoSwarms: Sendable {
 
   /// Waits for a line of the log; false when the node has ended without it.
   func logs(_ message: String) -> Bool {
-    state.wait(nanoseconds: UInt64(NodeChild.patience * 1e9)) { state in
+    state.wait(nanoseconds: NodeChild.timeoutNanoseconds) { state in
       state.messages.contains(message) ? true : state.hasEnded ? false : nil
     } ?? false
   }

@@ -5,6 +5,7 @@ import ServerTestKit
 import Testing
 
 /// Webhooks of a real node, with a receiver of the test's own.
+@Suite(.waitsForNodes)
 struct WebhookTests {
   @Test func `what a receiver has not taken comes again after the node has crashed`() throws {
     let receiver = try FakeServer([(503, ""), (204, "")])

@@ -1,4 +1,5 @@
 import Simulator
+import TestTier
 import Testing
 
 @Suite struct `Shipped scenarios` {
@@ -6,7 +7,7 @@ import Testing
   /// a test that waits for one blocks no thread that could run another.
   private static let runs: [Shipped.Case: Task<Verdict?, Never>] = {
     var runs: [Shipped.Case: Task<Verdict?, Never>] = [:]
-    for entry in Shipped.runs { runs[entry] = Task { Shipped.run(entry) } }
+    for entry in Shipped.selected { runs[entry] = Task { Shipped.run(entry) } }
     return runs
   }()
 
@@ -23,9 +24,10 @@ import Testing
     #expect(corpus.count >= 14 && corpus.allSatisfy { names.contains($0.scenario) })
     #expect(Set(Shipped.runs.map(\.scenario)).union(Shipped.long) == Set(names))
     #expect(Set(corpus).isSubset(of: Shipped.runs))
+    #expect(Set(Shipped.sample).isSubset(of: Shipped.selected.map(\.scenario)))
   }
 
-  @Test(arguments: Shipped.runs) func `a scenario keeps every rule`(
+  @Test(arguments: Shipped.selected) func `a scenario keeps every rule`(
     entry: Shipped.Case
   ) async throws {
     // A scenario that does not parse is missing here.
@@ -43,7 +45,8 @@ import Testing
     #expect(writes.submitted > 0 || (commands.confirmed > 20 && commands.read > 10))
   }
 
-  @Test(arguments: Probe.allCases) func `the scenarios make every rare thing happen`(
+  @Test(.enabled(if: Tier.isFull, "needs FULL_TESTS=1"), arguments: Probe.allCases)
+  func `the scenarios make every rare thing happen`(
     probe: Probe
   ) async throws {
     for run in Self.runs.values {

@@ -1,6 +1,7 @@
 import Foundation
 import Primitives
 import Simulator
+import TestTier
 
 /// The scenarios and corpus of the repository.
 enum Shipped {
@@ -14,7 +15,7 @@ enum Shipped {
   /// Plans of operations that, with those of the corpus, contain every procedure.
   private static let operationSeeds: [UInt64] = [20, 21]
 
-  /// What is run here: every seed that once failed, and one of every other scenario.
+  /// The cases of a full run: every seed that once failed, and one of every other scenario.
   static let runs: [Case] = {
     guard let failed = try? corpus(), let all = try? names() else { return [] }
     let others = all.filter { name in
@@ -25,6 +26,19 @@ enum Shipped {
     }
     return failed + others.map { Case(scenario: $0, seed: 1, reason: "nothing") } + plans
   }()
+
+  /// The scenarios of a default run, which together cover every protocol.
+  static let sample: [String] = [
+    "chaos", "control-chaos", "crash-detection", "damaged-log", "edges", "equivocator",
+    "event-feed",
+    "finality-amnesia", "finality-partition", "finality-upgrade", "finality-validators", "leases",
+    "member-replace", "memories", "outcomes", "partition-heals", "question-life", "retention",
+    "two-swarms", OperationsPlan.name,
+  ]
+
+  /// The cases of this run.
+  static let selected: [Case] =
+    Tier.isFull ? runs : sample.compactMap { name in runs.first { $0.scenario == name } }
 
   private static let folder = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()

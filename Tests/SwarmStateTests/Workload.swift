@@ -4,6 +4,7 @@ import Operations
 import Primitives
 import Records
 import Wire
+import TestTier
 
 /// An operation with its place: what a lane delivers.
 struct Placed: Hashable {
@@ -38,7 +39,7 @@ struct Workload {
   static let nodeCount: UInt64 = 3
   static let start: UInt64 = 1_000_000
   /// The seeds that tests of whole workloads try.
-  static let seeds = UInt64(0)..<80
+  static let seeds = Tier.seeds(80)
 
   static let agents = (1...agentCount).map { AgentID(high: 0xa, low: $0) }
   static let questions = (1...questionCount).map { QuestionID(high: 0xb, low: $0) }

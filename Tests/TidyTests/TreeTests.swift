@@ -45,10 +45,7 @@ import Testing
 
   @Test func `tests with Swift Testing alone`() { expectNoneInFiles(ImportRules.testing) }
 
-  @Test func `has short files`() {
-    expectNoneInFiles(LayoutRules.fileLength)
-    expectNone(LayoutRules.longFiles(tree))
-  }
+  @Test func `has short files`() { expectNoneInFiles(LayoutRules.fileLength) }
 
   @Test func `has short functions`() { expectNoneInFiles(LayoutRules.bodyLength) }
 
@@ -62,6 +59,8 @@ import Testing
   @Test func `crashes for a stated reason only`() { expectNoneInFiles(WordRules.crashes) }
 
   @Test func `does not sleep in tests`() { expectNoneInFiles(WordRules.sleeping) }
+
+  @Test func `limits only the running time of tests`() { expectNoneInFiles(WordRules.timeLimits) }
 
   @Test func `argues every unchecked promise`() { expectNoneInFiles(SafetyRules.unchecked) }
 

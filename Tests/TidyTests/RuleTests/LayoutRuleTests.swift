@@ -9,12 +9,9 @@ import Testing
     #expect(LayoutRules.fileLength(header).count == findings)
   }
 
-  @Test(arguments: [(12, 0), (13, 13)])
-  func `few files are longer than usual`(long: Int, findings: Int) {
-    let files = (0..<100).map {
-      SourceFile(path: "\($0).swift", text: String(repeating: "\n", count: $0 < long ? 251 : 250))
-    }
-    #expect(LayoutRules.longFiles(SourceTree(files)).count == findings)
+  @Test func `the manifest may have any length`() {
+    let manifest = SourceFile(path: "Package.swift", text: String(repeating: "\n", count: 501))
+    #expect(LayoutRules.fileLength(manifest).isEmpty)
   }
 
   @Test(arguments: [

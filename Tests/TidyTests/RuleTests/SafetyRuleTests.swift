@@ -23,13 +23,12 @@ import Testing
 
   @Test(arguments: [
     "package func f() {}", "package struct S {}", "public enum E {}",
-    "struct S {\n  package static let a = 1\n}", "package protocol P {}",
+    "struct S {\n  package static func f() {}\n}", "package protocol P {}",
     "/// A P.\npackage protocol P {\n  func f()\n}",
     "/// A P.\npackage protocol P {\n  associatedtype A\n}",
     "/// An E.\npackage enum E {\n  case a(Int)\n}", "package extension S {\n  func f() {}\n}",
     "// Not a documentation comment.\npackage final class C {}",
     "/// About a.\nlet a = 1\n@frozen package struct S {}",
-    "/// S.\npackage struct S {\n  package private(set) var a = 1\n}",
     "/// S.\npackage struct S {\n  package subscript(i: Int) -> Int { i }\n}",
   ])
   func `an undocumented declaration is refused`(text: String) {
@@ -47,9 +46,10 @@ import Testing
     "extension S: Hashable {\n  package func combine() {}\n}",
     "package extension S {\n  private func f() {}\n}",
     "extension S {\n  package static func == (a: S, b: S) -> Bool { true }\n}",
-    "/// S.\npackage struct S {\n  /// A.\n  package private(set) var a = 1\n}",
+    "/// S.\npackage struct S {\n  package private(set) var a = 1\n}",
+    "struct S {\n  package static let a = 1\n}",
     "func f() { let package = 1\n  func g() {} }", "struct S {\n  package var rawValue: Int\n}",
-    "protocol P { var b: Int { get } }\nstruct S: P {\n  package var b: Int { 1 }\n}",
+    "protocol P { func f() }\nstruct S: P {\n  package func f() {}\n}",
   ])
   func `a documented or hidden declaration passes`(text: String) {
     #expect(SafetyRules.documentation(SourceTree([Planted.core(text)])).isEmpty)

@@ -47,6 +47,17 @@ import Testing
     #expect(WordRules.sleeping(simulation).count == 1)
   }
 
+  @Test(arguments: [("polling", 0), ("other", 1)])
+  func `only the polling helper may sleep`(name: String, findings: Int) {
+    let file = SourceFile(path: "Tests/Polling/\(name).c", text: "usleep(10)")
+    #expect(WordRules.sleeping(file).count == findings)
+  }
+
+  @Test(arguments: [("@Suite(.timeLimit(.minutes(5))) struct S {}", 1), ("// timeLimit", 0)])
+  func `a time limit that includes queueing is refused`(text: String, findings: Int) {
+    #expect(WordRules.timeLimits(Planted.test(text)).count == findings)
+  }
+
   @Test(arguments: ["// sleep(1) would do", "let text = \"sleep(\"", "node.state = .sleep"])
   func `a word about sleep passes`(text: String) {
     #expect(WordRules.sleeping(Planted.test(text)).isEmpty)

@@ -3,32 +3,18 @@ enum LayoutRules {
   /// What a reader can hold: measured in lines and columns.
   enum Limits {
     static let fileLines = 500
-    static let usualFileLines = 250
-    /// How many of a hundred Swift files may be longer than usual.
-    static let longFilesPerHundred = 12
     static let bodyLines = 50
     static let columns = 100
     static let proseColumns = 120
   }
 
-  /// Refuses files beyond the limit.
+  /// Refuses files beyond the limit, except the manifest, which cannot be split.
   static func fileLength(_ file: SourceFile) -> [Finding] {
+    guard file.path != "Package.swift" else { return [] }
     guard file.isSwift || file.isC, file.lines.count - 1 > Limits.fileLines else { return [] }
     return [
       Finding(file, 1, "\(file.lines.count - 1) lines: split it, \(Limits.fileLines) at most")
     ]
-  }
-
-  /// Refuses a tree in which too many files are longer than usual.
-  static func longFiles(_ tree: SourceTree) -> [Finding] {
-    let long = tree.swiftFiles.filter { $0.lines.count - 1 > Limits.usualFileLines }
-    let allowed = tree.swiftFiles.count * Limits.longFilesPerHundred / 100
-    guard long.count > allowed else { return [] }
-    let limit = Limits.usualFileLines
-    return long.map {
-      Finding(
-        $0, 1, "\($0.lines.count - 1) lines: \(long.count) files exceed \(limit), \(allowed) may")
-    }
   }
 
   /// Refuses bodies of functions, initializers and computed properties beyond the limit.

@@ -24,16 +24,13 @@ enum SafetyRules {
   }
 
   /// Refuses what other modules can use but nobody documented. Members named like a requirement
-  /// of one of our protocols are documented there, and what a table of metrics beside them reads,
-  /// by that.
+  /// of one of our protocols are documented there.
   static func documentation(_ tree: SourceTree) -> [Finding] {
     let files = tree.swiftFiles.filter { $0.isIn("Sources", "Simulations") }
     let requirements = Set(files.flatMap(\.structure.requirements))
     return files.flatMap { file in
-      let paths = file.text.contains(": Measured {") ? file.text.split(separator: "\\.") : []
-      let documented = requirements.union(paths.map { String($0.prefix(while: \.isLetter)) })
-      return file.structure.exposed
-        .filter { !$0.isDocumented && !($0.isMember && documented.contains($0.name)) }
+      file.structure.exposed
+        .filter { !$0.isDocumented && !($0.isMember && requirements.contains($0.name)) }
         .map { Finding(file, $0.line, "`\($0.name)` is used by modules: document it with `///`") }
     }
   }

@@ -7,6 +7,7 @@ enum WordRules {
   /// The reason phrase of the HTTP status, which is no admission.
   private static let statusPhrase = "Not Implemented"
   private static let sleeps: Set<String> = ["sleep", "usleep", "nanosleep"]
+  private static let pollingHelper = "Tests/Polling/polling.c"
 
   /// The folder whose planted snippets hold the refused words.
   private static let ownFolder = "Tests/TidyTests"
@@ -76,10 +77,17 @@ enum WordRules {
 
   /// Refuses waiting for the wall clock in tests and simulations.
   static func sleeping(_ file: SourceFile) -> [Finding] {
-    guard file.isIn("Tests", "Simulations") else { return [] }
+    guard file.isIn("Tests", "Simulations"), file.path != pollingHelper else { return [] }
     return file.code.indices.dropLast()
       .filter { sleeps.contains(file.code[$0].text) && file.code[$0 + 1].isText("(") }
       .filter { file.code[$0].kind == .word }
       .map { Finding(file, file.code[$0].line, "a sleep: wait for the event itself") }
+  }
+
+  /// Refuses Swift Testing's time limit, which also counts a test's wait for a thread.
+  static func timeLimits(_ file: SourceFile) -> [Finding] {
+    guard file.isIn("Tests") else { return [] }
+    return file.code.filter { $0.kind == .word && $0.text == "timeLimit" }
+      .map { Finding(file, $0.line, "`timeLimit`: put a timeout on the wait itself") }
   }
 }

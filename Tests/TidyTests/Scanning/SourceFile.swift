@@ -43,7 +43,7 @@ struct SourceFile {
   var isC: Bool { path.hasSuffix(".c") || path.hasSuffix(".h") }
   var isMarkdown: Bool { path.hasSuffix(".md") }
   var isShell: Bool {
-    path.hasSuffix(".sh") || path.hasPrefix(".githooks/") || path == ".ci/run"
+    path.hasSuffix(".sh") || path.hasPrefix(".githooks/") || [".ci/run", ".ci/full"].contains(path)
   }
 
   /// Whether the file lies in one of the folders.

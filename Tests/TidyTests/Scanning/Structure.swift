@@ -10,12 +10,12 @@ struct Structure {
     var length: Int
   }
 
-  /// A declaration that other modules can use.
+  /// A declaration that other modules can use, except a property.
   struct Exposed {
     var name: String
     var line: Int
     var isDocumented: Bool
-    /// Whether it is a property or function of a type, which may fulfil a protocol.
+    /// Whether it is a member of a type, which may fulfil a protocol.
     var isMember = false
   }
 
@@ -121,10 +121,7 @@ extension Structure {
     "var", "let", "typealias", "associatedtype", "case",
   ]
   /// Members whose meaning the standard library documents.
-  private static let wellKnown: Set<String> = [
-    "==", "<", "hash", "description", "debugDescription", "next", "makeIterator", "encode",
-    "rawValue", "id",
-  ]
+  private static let wellKnown: Set<String> = ["==", "<", "hash", "next", "makeIterator", "encode"]
 
   private mutating func visitKeyword(_ index: Int) {
     let keyword = tokens[index].text
@@ -180,7 +177,7 @@ extension Structure {
       // A plain case may say it all; what a case carries has units and meaning.
       let carries = tokens[min(index + 2, tokens.count - 1)].isText("(")
       if scope.exposesCases && carries { expose(name, index, heading(before: index)) }
-    } else {
+    } else if keyword != "var" && keyword != "let" {
       exposeMember(name, index)
     }
     guard !scope.isProtocol else { return }
