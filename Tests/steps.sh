@@ -2,8 +2,8 @@
 # repository, takes the EXECUTABLE from the first argument, makes a directory for what is written,
 # and in the end removes that and stops the nodes of the cluster in it.
 set -euo pipefail
-export PYTHONDONTWRITEBYTECODE=1
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONPATH="$PWD/Tests/Clients:$PWD/Tests/Interop"
 
 program="$(realpath "${1:-.build/release/swarmoracle}")"
 work="$(mktemp -d)"
@@ -19,13 +19,24 @@ clean_up() {
 trap clean_up EXIT
 
 # Runs a step, for ten minutes at most; shows what it wrote only when it fails.
+# An exit status equal to $skip_status is reported, and is no failure.
 step() {
-  local name="$1"
+  local name="$1" start="$SECONDS" status=0
   shift
-  if ! timeout 600 "$@" >"$work/output" 2>&1; then
-    printf 'failed: %s\n' "$name" >&2
+  timeout 600 "$@" >"$work/output" 2>&1 || status=$?
+  if [ "$status" = "${skip_status:-}" ]; then
+    printf 'skipped: %s: %s\n' "$name" "$(head -n 1 "$work/output")"
+    return
+  elif [ "$status" -ne 0 ]; then
+    printf 'failed: %s (status %d)\n' "$name" "$status" >&2
     cat "$work/output" >&2
     return 1
   fi
-  printf 'passed: %s\n' "$name"
+  printf 'passed: %s (%d s)\n' "$name" "$((SECONDS - start))"
 }
+
+# Installs the tools that all scripts share, and the named Debian packages.
+needs() { step "Debian packages${1:+: $*}" configs/install-packages --for scripts "$@"; }
+
+# Whether only the smoke test is wanted, as in .ci/run.
+is_smoke() { [ "${SMOKE:-}" = 1 ]; }

@@ -9,14 +9,11 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 unset SWARMORACLE_TOKEN
 
-step 'the Python client is installed' bash -c '
-  python3 -m venv "$0/venv" && "$0/venv/bin/pip" install --quiet --disable-pip-version-check \
-    "./Sources/Clients/Python[langgraph,openai-agents,autogen]" "mypy>=1.15" cryptography \
-    psycopg nats-py' "$work"
-python="$work/venv/bin/python"
+needs
+python="$(Tests/virtualenv frameworks)/python"
 step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
 step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/*.test.mjs
-mypy=("$work/venv/bin/mypy" --strict --cache-dir "$work/mypy")
+mypy=("$python" -m mypy --strict --cache-dir .build/mypy)
 step 'types within the Python client' "${mypy[@]}" --package swarmoracle
 step 'types for users of the Python client' "${mypy[@]}" Tests/Clients/follow_through_kills.py \
   Tests/Clients/typed_usage.py
@@ -37,8 +34,3 @@ step 'the adapters do what the stores of their frameworks do' "$python" Tests/Cl
 step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"
-step 'isolated swarms' env -u SWARMORACLE_API PYTHONPATH=Tests/Interop \
-  "$python" Tests/Clients/swarms.py "$program"
-step 'encryption at rest' env -u SWARMORACLE_API "$python" Tests/Clients/encryption.py "$program"
-step 'the write path' env -u SWARMORACLE_API "$python" Tests/Clients/write_path.py "$program"
-step 'export and retention' env -u SWARMORACLE_API "$python" Tests/Clients/export.py "$program"

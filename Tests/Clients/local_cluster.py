@@ -1,4 +1,4 @@
-"""A test case with a cluster of its own. The executable is the script's first argument."""
+"""Fixtures for tests on real nodes. The executable is the script's first argument."""
 
 import contextlib
 import json
@@ -13,8 +13,43 @@ from pathlib import Path
 
 import httpx2
 
-PROGRAM = sys.argv.pop(1)
+PROGRAM = os.path.realpath(sys.argv.pop(1))
 HTTP = httpx2.Client(timeout=60, trust_env=False)
+
+
+def eventually(probe, seconds=90, ignoring=()):
+    """Polls until `probe` returns a true value, and returns it. The exceptions in `ignoring` count as false."""
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            if result := probe():
+                return result
+        except ignoring as error:
+            result = error
+        assert time.monotonic() < deadline, f"timed out after {seconds} s; last result: {result!r}"
+        time.sleep(0.02)
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return server.getsockname()[1]
+
+
+def run_cluster(directory, *arguments):
+    """Runs `swarmoracle cluster`, and returns the cluster's nodes."""
+    command = [PROGRAM, "cluster", *arguments, "--dir", directory]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=300)
+    assert done.returncode == 0, f"cluster {arguments}: {done.stdout}{done.stderr}"
+    return json.loads((directory / "cluster.json").read_text())["nodes"]
+
+
+@contextlib.contextmanager
+def node_settings(directory):
+    """Yields a node's settings, and saves them afterwards."""
+    file = directory / "node.json"
+    settings = json.loads(file.read_text())
+    yield settings
+    file.write_text(json.dumps(settings))
 
 
 class ClusterCase(unittest.TestCase):
@@ -23,8 +58,9 @@ class ClusterCase(unittest.TestCase):
         self.addCleanup(self.tool, "cluster down")
         self.tool(f"cluster up {options} --detach")
         self.tool("cluster down")
-        for file in self.home.glob("swarm/node-*/node.json"):
-            file.write_text(json.dumps(json.loads(file.read_text()) | {"limits": {"snapshotBlocks": 256}} | settings))
+        for directory in self.home.glob("swarm/node-*/"):
+            with node_settings(directory) as stored:
+                stored |= {"limits": {"snapshotBlocks": 256}} | settings
         self.tool("cluster up --detach")
         self.apis = [node["api"] for node in json.loads((self.home / "swarm/cluster.json").read_text())["nodes"]]
         self.node = self.home / "swarm/node-1"
@@ -44,13 +80,7 @@ class ClusterCase(unittest.TestCase):
         return HTTP.request(method, self.apis[node] + path, json=body, headers=headers).raise_for_status().json()
 
     def until(self, condition):
-        deadline = time.monotonic() + 90
-        while True:
-            with contextlib.suppress(httpx2.HTTPError):
-                if condition():
-                    return
-            self.assertLess(time.monotonic(), deadline, "timed out")
-            time.sleep(0.01)
+        eventually(condition, ignoring=httpx2.HTTPError)
 
     def order(self, **command):
         with socket.socket(socket.AF_UNIX) as connection:

@@ -7,20 +7,14 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 from pathlib import Path
 
 import nats
 import psycopg
-from local_cluster import PROGRAM, ClusterCase
+from local_cluster import PROGRAM, ClusterCase, free_port
 from psycopg.rows import dict_row
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
 
 
 class Process:

@@ -9,37 +9,27 @@ import secrets
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from pathlib import Path
 
 import httpx2
+from local_cluster import HTTP, PROGRAM, eventually
 from mock_models import Models
 from swarmoracle import SwarmOracle, shard
 
-PROGRAM = sys.argv.pop(1)
 ROOT = Path(__file__).resolve().parents[2]
 WORK = tempfile.TemporaryDirectory()
 HOME = Path(WORK.name)
 ENVIRONMENTS = ["production", "staging", "testing", "development", "research"]
 NODES = []
-HTTP = httpx2.Client(timeout=60, trust_env=False)
 
 
 def run(line, status=0):
     done = subprocess.run([PROGRAM, *line.split()], cwd=HOME, capture_output=True, text=True, timeout=120)
     assert done.returncode == status, f"{line}: {done.stdout}{done.stderr}"
     return done.stdout if status == 0 else done.stdout + done.stderr
-
-
-def eventually(look):
-    deadline = time.monotonic() + 90
-    while not (found := look()):
-        assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.05)
-    return found
 
 
 def files_with(text, node):

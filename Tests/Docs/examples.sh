@@ -8,7 +8,6 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
 cluster="$work/swarm"
-cp -r Sources/Clients/Python "$work/sdk"
-step 'a virtual environment' python3 -m venv "$work/venv"
-step 'the Python SDK' "$work/venv/bin/pip" install --quiet --disable-pip-version-check "$work/sdk"
-step 'the examples' "$work/venv/bin/python" Tests/Docs/examples.py "$program" "$work"
+needs --for tutorial
+python="$(Tests/virtualenv sdk)/python"
+step 'the examples' "$python" Tests/Docs/examples.py "$program" "$work"

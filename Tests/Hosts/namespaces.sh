@@ -4,6 +4,7 @@
 #
 # Where that is not allowed the script says so, and ends with status 77.
 if [ -z "${IS_IN_NAMESPACES:-}" ]; then
+  "$(dirname "${BASH_SOURCE[0]}")/../../configs/install-packages" --for build iproute2 || exit
   spaces=(--net --mount --pid --fork --kill-child --mount-proc)
   [ "$(id -u)" -eq 0 ] || spaces+=(--map-root-user)
   if ! reason="$(unshare "${spaces[@]}" ip link add bridge type bridge 2>&1)"; then

@@ -8,6 +8,7 @@
 # shellcheck source=Tests/steps.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 unset SWARMORACLE_API SWARMORACLE_TOKEN SSL_CERT_FILE
+needs curl
 
 port="${2:-27301}"
 operator="$cluster/operator.token"

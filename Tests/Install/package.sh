@@ -21,6 +21,11 @@ if [ -e "$program" ] || [ -e "$data" ] || getent passwd swarmoracle >/dev/null; 
   exit 1
 fi
 
+configs/install-packages --for build man-db
+# The lock of install-packages: no other script may change the installed packages meanwhile.
+exec 9<configs/debian-packages.txt
+flock 9
+
 # Files of the system that are called like the program, logs and caches apart. Others may go while
 # they are looked at.
 traces() {

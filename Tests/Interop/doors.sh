@@ -8,19 +8,9 @@
 # what it started and ends with status 0 only if every step did what it should.
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
-# Makes an environment of Python: packages NAME PACKAGE...
-packages() {
-  local name="$1"
-  shift
-  step "Python packages $*" bash -c '
-    python3 -m venv "$0" && "$0/bin/pip" install --quiet --disable-pip-version-check "$@"' \
-    "$work/$name" "$@"
-}
-
-packages new 'mcp>=2.4,<3' 'gql[httpx,websockets]>=4.4,<5' 'graphql-core>=3.3.2,<3.4' 'httpx<1' \
-  'websockets>=15' 'schemathesis>=4.32,<5'
+new="$(Tests/virtualenv clients)"
 # The two generations have one name.
-packages old 'mcp>=1.30,<2'
+old="$(Tests/virtualenv frameworks)"
 
 step 'three nodes' "$program" cluster up 3 --dir "$cluster" --detach
 api="$(python3 -c '
@@ -32,16 +22,16 @@ step 'an agent' \
 
 for generation in new old; do
   step "its client of MCP, $generation, over HTTP and over a pipe" \
-    "$work/$generation/bin/python" Tests/Interop/mcp_client.py \
+    "${!generation}/python" Tests/Interop/mcp_client.py \
     --api "$api" --token-file "$work/token" --program "$program"
 done
 step 'GraphQL through its client, judged by graphql-core' \
-  "$work/new/bin/python" Tests/Interop/graphql_client.py --api "$api" --token-file "$work/token"
+  "$new/python" Tests/Interop/graphql_client.py --api "$api" --token-file "$work/token"
 step 'nothing is lost or told twice while clients change nodes and one is killed' \
-  "$work/new/bin/python" Tests/Interop/follow_doors.py "$program" "$cluster" "$work/token"
+  "$new/python" Tests/Interop/follow_doors.py "$program" "$cluster" "$work/token"
 cat "$work/output"
 # Streams have no end.
-step 'the interface is as its description says' env -C "$work" "$work/new/bin/schemathesis" \
+step 'the interface is as its description says' env -C "$work" "$new/schemathesis" \
   --config-file "$PWD/Tests/Interop/schemathesis.toml" run "$api/openapi-3.1.json" \
   --header "Authorization: Bearer $(cat "$work/token")" \
   --exclude-path-regex '(events|stream|watch)$'

@@ -1,4 +1,4 @@
-"""Tries a node with embedding servers: embeddings.py EXECUTABLE Mocks|Llama, called by embeddings.sh."""
+"""Tries a node with embedding servers: embeddings.py EXECUTABLE Mocks|Llama, called by suite.sh."""
 
 import concurrent.futures
 import contextlib
@@ -6,16 +6,15 @@ import http.server
 import json
 import os
 import pathlib
-import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 import urllib.request
 
-program = sys.argv.pop(1)
+from local_cluster import eventually, free_port, node_settings, run_cluster
+
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -29,13 +28,12 @@ class NodeTest(unittest.TestCase):
         self.token = self.call("/v1/agents/register?consistency=quorum", agent)["apiKey"]
 
     def cluster(self, *arguments):
-        subprocess.run([program, "cluster", *arguments, "--dir", self.directory], check=True, capture_output=True)
-        self.api = json.loads((self.directory / "cluster.json").read_text())["nodes"][0]["api"]
+        self.api = run_cluster(self.directory, *arguments)[0]["api"]
 
     def configure(self, **embeddings):
         self.cluster("down")
-        file = self.directory / "node-1/node.json"
-        file.write_text(json.dumps(json.loads(file.read_text()) | {"embeddings": embeddings}))
+        with node_settings(self.directory / "node-1") as settings:
+            settings["embeddings"] = embeddings
         self.cluster("up", "--detach")
 
     def fetch(self, path, body=None):
@@ -65,10 +63,7 @@ class NodeTest(unittest.TestCase):
         return "embeddings-behind" in self.fetch("/ready")
 
     def until(self, probe, expected):
-        end = time.monotonic() + 120
-        while probe() != expected and time.monotonic() < end:
-            time.sleep(0.1)
-        self.assertEqual(probe(), expected)
+        eventually(lambda: self.assertEqual(probe(), expected) or True, 120, ignoring=AssertionError)
 
 
 class Mocks(NodeTest):
@@ -166,8 +161,7 @@ class Llama(NodeTest):
         wanted = "The physician prescribed antibiotics for the infection."
         notes = [f"Invoice {number} for office chairs was paid by bank transfer. " * 8 for number in range(64)]
         self.remember(wanted, "Quarterly revenue grew again. " * 260, *notes)
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+        port = free_port()
         self.configure(url=f"http://127.0.0.1:{port}", model="minilm")
         self.until(self.is_troubled, True)
         command = [

@@ -26,10 +26,7 @@ member() {
   python3 -c 'import json, sys; d = json.load(open(sys.argv[1])); print(eval(sys.argv[2]))' "$@"
 }
 
-step 'Python packages' bash -c '
-  python3 -m venv "$0/venv" && "$0/venv/bin/pip" install --quiet --disable-pip-version-check \
-    "aioquic>=1.2,<2" "pynacl>=1.5,<2"' "$work"
-python="$work/venv/bin/python"
+python="$(Tests/virtualenv clients)/python"
 
 step 'four nodes' "$program" cluster up 4 --dir "$cluster" --detach
 api="$(member "$cluster/cluster.json" 'd["nodes"][0]["api"]')"

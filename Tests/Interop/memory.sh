@@ -8,10 +8,7 @@
 # own, stops what it started and ends with status 0 only if every step did what it should.
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
-step 'the client for Python' bash -c '
-  python3 -m venv "$0/venv" && cp -r Sources/Clients/Python "$0/client" &&
-    "$0/venv/bin/pip" install --quiet --disable-pip-version-check "$0/client"' "$work"
-python="$work/venv/bin/python"
+python="$(Tests/virtualenv sdk)/python"
 
 step 'five nodes' "$program" cluster up 5 --dir "$cluster" --detach
 step 'one node that holds everything' "$program" cluster up 1 --dir "$work/alone" --detach

@@ -7,19 +7,18 @@ import contextlib
 import http.client
 import http.server
 import json
-import os
 import pathlib
 import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-PROGRAM = os.path.realpath(sys.argv.pop(1))
+from local_cluster import PROGRAM, eventually, free_port, node_settings, run_cluster
+
 # Released metric names that break the conventions of Prometheus, and stay.
 RELEASED_NAMES = {
     "active_agents_total",
@@ -35,22 +34,6 @@ UPGRADE = (
     b"GET /v1/ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
     b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n"
 )
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
-
-
-def eventually(probe, seconds=20):
-    end = time.monotonic() + seconds
-    while True:
-        with contextlib.suppress(OSError):
-            if found := probe():
-                return found
-        if time.monotonic() > end:
-            raise AssertionError(f"not within {seconds} s")
-        time.sleep(0.05)
 
 
 def frame(opcode, payload):
@@ -79,21 +62,20 @@ class Node(unittest.TestCase):
         cls.addClassCleanup(cls.cluster, "down")
         cls.cluster("stop", "1")
         cls.directory = cls.work / "c/node-1"
-        settings = json.loads((cls.directory / "node.json").read_text())
-        cls.configure(settings["api"])
-        (cls.directory / "node.json").write_text(json.dumps(settings))
+        with node_settings(cls.directory) as settings:
+            cls.configure(settings["api"])
         cls.port = int(settings["api"]["listen"].rsplit(":", 1)[1])
         command = [PROGRAM, "node", "start", "--dir", cls.directory]
         log = cls.enterClassContext((cls.work / "log").open("w"))
         cls.process = subprocess.Popen(command, stderr=log, start_new_session=True)
         cls.addClassCleanup(cls.process.wait)
         cls.addClassCleanup(cls.process.terminate)
-        eventually(lambda: cls.call("GET", "/ready")[0] == 200)
+        eventually(lambda: cls.call("GET", "/ready")[0] == 200, 20, OSError)
         cls.token = cls.call("POST", "/v1/agents/register", {"name": "Ada"})[1]["apiKey"]
 
     @classmethod
     def cluster(cls, *arguments):
-        subprocess.run([PROGRAM, "cluster", *arguments, "--dir", cls.work / "c"], check=True, capture_output=True)
+        run_cluster(cls.work / "c", *arguments)
 
     @classmethod
     def connect(cls):
@@ -138,7 +120,7 @@ class Plain(Node):
             proxy = subprocess.Popen(command)
             self.addCleanup(proxy.wait)
             self.addCleanup(proxy.terminate)
-            eventually(lambda port=port: socket.create_connection(("127.0.0.1", port))).close()
+            eventually(lambda port=port: socket.create_connection(("127.0.0.1", port)), 20, OSError).close()
             for path in ["/v1/events?rooms=questions", "/v1/watch"]:
                 with self.subTest(command[0], path=path):
                     stream = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
@@ -245,13 +227,13 @@ class TLS(Node):
         with self.upgraded() as earlier:
             new = self.issue()
             self.process.send_signal(signal.SIGHUP)
-            eventually(lambda: self.served() == new)
+            eventually(lambda: self.served() == new, 20, OSError)
             earlier.sendall(frame(1, b'{"type":"leave","room":"ledger"}'))
             # The frame comes in one TLS record, not in pieces of 4 bytes.
             self.assertIn(b'"left"', earlier.recv(4_096))
         (self.directory / "k.pem").write_text("half a key")
         self.process.send_signal(signal.SIGHUP)
-        eventually(lambda: "certificate not reloaded" in (self.work / "log").read_text())
+        eventually(lambda: "certificate not reloaded" in (self.work / "log").read_text(), 20)
         self.assertEqual(self.served(), new)
 
     def test_a_pending_handshake_uses_no_cpu_and_can_go_on(self):

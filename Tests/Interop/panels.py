@@ -7,28 +7,17 @@ Llama needs llama-server on the PATH and a GGUF file in $MODEL. It checks form, 
 
 import json
 import os
-import socket
 import ssl
 import subprocess
-import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 from pathlib import Path
 
+from local_cluster import PROGRAM, eventually, free_port
 from mock_models import Models, Panel, run
 
-PROGRAM = sys.argv.pop(1)
 QUESTION = "Which is the capital of Australia?"
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + 60
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.05)
-    return result
 
 
 class Case(unittest.TestCase):
@@ -138,7 +127,7 @@ class Mocks(Case):
         panel = self.up(self.work / "panel.json")
         panel.ask(QUESTION, "--truth=Canberra")
         key = (self.swarm / "panels/swarm/members/alpha.token").read_text().strip()
-        [episode] = wait_for(lambda: panel.call("GET", "/v1/memories", key=key)["memories"])
+        [episode] = eventually(lambda: panel.call("GET", "/v1/memories", key=key)["memories"])
         self.assertEqual((episode["task"], episode["output"], episode["success"]), (QUESTION, "Sydney", False))
         panel.ask(QUESTION)
         self.assertIn("The correct answer was: Canberra", self.models.requests[-1][0]["messages"][0]["content"])
@@ -180,8 +169,7 @@ class Mocks(Case):
 
 class Llama(Case):
     def test_a_panel_of_a_real_model(self):
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            port = str(probe.getsockname()[1])
+        port = str(free_port())
         self.start("llama-server", "-m", os.environ["MODEL"], "--host", "127.0.0.1", "--port", port,
                    "-t", "1", "-np", "1", "-c", "4096", "--offline")
 
@@ -192,7 +180,7 @@ class Llama(Case):
             except OSError:
                 return False
 
-        wait_for(is_healthy)
+        eventually(is_healthy)
         (self.work / "panel.json").write_text(json.dumps({
             "url": f"127.0.0.1:{port}", "temperature": 0, "seconds": 280,
             "options": {"max_tokens": 200, "repeat_penalty": 1.2}, "agents": [{"model": "smollm2", "count": 3}]}))

@@ -8,6 +8,7 @@
 # started and ends with status 0 only if every step did what it should.
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
+needs prometheus
 step 'the configuration of Prometheus' promtool check config configs/monitoring/prometheus.yml
 step 'the alarms go off when they should' promtool test rules Tests/Monitoring/alerts.test.yml
 step 'three nodes' "$program" cluster up 3 --dir "$cluster" --detach

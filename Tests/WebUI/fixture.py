@@ -2,12 +2,13 @@
 
 import http.server
 import json
-import subprocess
 import threading
 import time
 import urllib.error
 import urllib.request
 from pathlib import Path
+
+from local_cluster import node_settings, run_cluster
 
 HOSTILE = '<img src=x onerror="window.injected=1"><script>window.injected=1</script>'
 ARABIC = "هل لغة Swift أسرع من Python في هذا الاختبار؟"
@@ -32,15 +33,6 @@ REASONING = """`counter += 1` is **not atomic**:
 See the [threading documentation](https://docs.python.org/3/library/threading.html)."""
 
 
-def wait_for(what, condition):
-    """Returns the first true result of `condition`."""
-    deadline = time.monotonic() + 60
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.05)
-    return result
-
-
 class Receiver(http.server.BaseHTTPRequestHandler):
     """Accepts webhook deliveries, except at /broken."""
 
@@ -59,14 +51,11 @@ class Cluster:
         self.run("up", "4", "--detach")
         self.run("down")
         for index in range(1, 5):
-            path = self.directory / f"node-{index}/node.json"
-            settings = json.loads(path.read_text())
-            settings["api"]["webhookHosts"] = ["127.0.0.1"]
-            if index == 1:
-                settings["backup"] = {"directory": str(self.directory / "backups"), "everySeconds": 10}
-            path.write_text(json.dumps(settings))
-        self.run("up", "--detach")
-        self.nodes = json.loads((self.directory / "cluster.json").read_text())["nodes"]
+            with node_settings(self.directory / f"node-{index}") as settings:
+                settings["api"]["webhookHosts"] = ["127.0.0.1"]
+                if index == 1:
+                    settings["backup"] = {"directory": str(self.directory / "backups"), "everySeconds": 10}
+        self.nodes = self.run("up", "--detach")
         self.url = self.nodes[0]["api"]
         self.operator = (self.directory / "operator.token").read_text().strip()
         receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
@@ -74,8 +63,7 @@ class Cluster:
         self.receiver = f"http://127.0.0.1:{receiver.server_port}"
 
     def run(self, *arguments):
-        command = [self.program, "cluster", *arguments, "--dir", self.directory]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        return run_cluster(self.directory, *arguments)
 
     def call(self, method, path, body=None, token=None):
         headers = {"Content-Type": "application/json", "Authorization": f"Bearer {token or self.operator}"}

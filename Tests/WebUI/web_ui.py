@@ -3,8 +3,10 @@
     web_ui.py EXECUTABLE CLUSTER_DIRECTORY SCREENSHOT_DIRECTORY [PAGE_DIRECTORY]
 
 The tests share one cluster and one tab, and run in order: the last ones kill and remove a node.
+With SMOKE=1, only those in SMOKE_TESTS run.
 """
 
+import os
 import re
 import shutil
 import sys
@@ -12,11 +14,13 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
-from fixture import ARABIC, HOSTILE, LONG_NAME, Cluster, wait_for
+from fixture import ARABIC, HOSTILE, LONG_NAME, Cluster
+from local_cluster import PROGRAM, eventually
 from mock_models import Models, Panel
 from playwright.sync_api import expect, sync_playwright
 
 DESKTOP, PHONE = {"width": 1280, "height": 860}, {"width": 390, "height": 844}
+SMOKE_TESTS = {"test_questions", "test_untrusted_text", "test_sign_in", "test_ask_close_and_resolve"}
 
 
 class Browser:
@@ -527,7 +531,7 @@ def test_own_node_down(ui, cluster):
 def main(program, directory, screenshots, page_directory=None):
     cluster = Cluster(program, directory)
     cluster.seed()
-    wait_for("a healthy cluster", lambda: not cluster.get("/v1/status")["troubles"])
+    eventually(lambda: not cluster.get("/v1/status")["troubles"])
     expect.set_options(timeout=30_000)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
@@ -537,6 +541,8 @@ def main(program, directory, screenshots, page_directory=None):
             ui.serve_from(Path(page_directory))
         page.goto(cluster.url)
         for name, test in [(name, value) for name, value in globals().items() if name.startswith("test_")]:
+            if os.environ.get("SMOKE") == "1" and name not in SMOKE_TESTS:
+                continue
             start = time.monotonic()
             try:
                 test(ui, cluster)
@@ -550,4 +556,4 @@ def main(program, directory, screenshots, page_directory=None):
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main(PROGRAM, *sys.argv[1:])

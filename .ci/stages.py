@@ -1,0 +1,82 @@
+"""The stages of .ci/run and .ci/full. Commands run in Bash at the top of the repository."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Stage:
+    name: str
+    full: str
+    # The command in .ci/run, where {} stands for `full`. Without one, only .ci/full has the stage.
+    quick: str = ""
+    timeout_minutes: int = 30
+    is_prerequisite: bool = False
+
+    def command(self, is_full: bool) -> str:
+        return self.full if is_full else self.quick.replace("{}", self.full)
+
+
+@dataclass(frozen=True)
+class Phase:
+    """Stages that may overlap. They start in order, after the previous phase has ended."""
+
+    concurrency: int
+    stages: list[Stage]
+
+
+SAME, SMOKE = "{}", "export SMOKE=1; {}"
+SUITE = 'Tests/Clients/suite.sh "$PROGRAM"'
+PACKAGE = ".build/deb/swarmoracle_*.deb"
+
+PHASES = [
+    Phase(1, [
+        Stage("packages", "configs/install-packages --for demo --for tests --for tutorial --for scripts", SAME,
+              is_prerequisite=True),
+    ]),
+    Phase(2, [
+        Stage("tests", "FULL_TESTS=1 .ci/test --explicit-target-dependency-import-check error", ".ci/test",
+              timeout_minutes=80),
+        Stage("format", "swift format lint --strict --recursive Package.swift Sources Tests Simulations", SAME),
+        Stage("lint", ".ci/lint", SAME),
+        Stage("tooling", "python3 -B -m unittest discover -s Tests/CI", SAME),
+    ]),
+    Phase(1, [
+        Stage("build", "swift build -c release", SAME, timeout_minutes=60, is_prerequisite=True),
+    ]),
+    # These often wait for downloads and timeouts. Each has its own clusters, on free ports.
+    Phase(2, [
+        Stage("long-partition", '"$PROGRAM" drill long-partition'),
+        Stage("package", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SAME),
+        Stage("apis", 'Tests/Interop/doors.sh "$PROGRAM"', SMOKE),
+        Stage("clients", 'Tests/Clients/live.sh "$PROGRAM"', SAME),
+        Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SAME),
+        Stage("web-ui", 'Tests/WebUI/web-ui.sh "$PROGRAM"', SMOKE),
+        Stage("manual", 'Tests/Docs/examples.sh "$PROGRAM"', SAME),
+        Stage("export", f"{SUITE} export", SAME),
+        Stage("network", f"{SUITE} network", SAME),
+        Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
+        Stage("models", 'Tests/Interop/models.sh "$PROGRAM"', SAME),
+        Stage("panels", f"{SUITE} panels Mocks", SAME),
+        Stage("embeddings", f"{SUITE} embeddings Mocks", SAME),
+        Stage("quic", 'Tests/Interop/interop.sh "$PROGRAM"', SAME),
+        Stage("secure", 'Tests/Hosts/secure.sh "$PROGRAM"', SAME),
+        Stage("hosts", 'Tests/Hosts/hosts.sh "$PROGRAM"', SAME),
+        Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
+        Stage("swarms", f"{SUITE} swarms"),
+        Stage("encryption", f"{SUITE} encryption"),
+        Stage("write-path", f"{SUITE} write_path"),
+        Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),
+        Stage("spelling", 'configs/install-packages --for spelling; "$PROGRAM" demo --spelling --questions 30'),
+    ]),
+    # These saturate the CPUs, have latency limits, or use fixed ports.
+    Phase(1, [
+        Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
+        Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
+        Stage("benchmarks", 'Tests/Campaigns/benchmarks.sh "$PROGRAM"'),
+        Stage("load", 'Tests/Load/all.sh "$PROGRAM"'),
+        Stage("service", f"configs/build-deb; Tests/Service/systemd.sh {PACKAGE}"),
+        Stage("simulations", '"$PROGRAM" simulate --nightly --seeds 2..2', timeout_minutes=60),
+        Stage("asan", ".ci/sanitize address", timeout_minutes=60),
+        Stage("tsan", ".ci/sanitize thread", timeout_minutes=60),
+    ]),
+]

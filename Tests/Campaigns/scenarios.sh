@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Runs every shipped scenario as a drill, if its faults can be injected into real processes.
+#
+#   Tests/Campaigns/scenarios.sh [EXECUTABLE [SCENARIO...]]
+source "$(dirname "${BASH_SOURCE[0]}")/campaign.sh"
+
+for file in Simulations/Scenarios/*.txt; do
+  name="$(basename "$file" .txt)"
+  # It waits for ten minutes, which it does beside other stages.
+  [ "$name" != long-partition ] || continue
+  skip_status=64 attempt "$name" "$program" drill "$name"
+done
+finish
