@@ -13,7 +13,8 @@ needs
 python="$(Tests/virtualenv frameworks)/python"
 step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
 step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/*.test.mjs
-mypy=("$python" -m mypy --strict --cache-dir .build/mypy)
+# With the options of .ci/lint, whose cache then serves.
+mypy=("$python" -m mypy --strict --follow-imports=silent --cache-dir .build/mypy)
 step 'types within the Python client' "${mypy[@]}" --package swarmoracle
 step 'types for users of the Python client' "${mypy[@]}" Tests/Clients/follow_through_kills.py \
   Tests/Clients/typed_usage.py
@@ -26,11 +27,13 @@ import json, sys
 print(",".join(node["api"] for node in json.load(open(sys.argv[1]))["nodes"]))
 ' "$cluster/cluster.json")"
 export SWARMORACLE_API
-step 'a tool for LangChain' "$python" Sources/Clients/Python/examples/langchain_tool.py
-grep -q Canberra "$work/output"
-step 'a loop of AutoGen' "$python" Sources/Clients/Python/examples/autogen_loop.py
-grep -q Canberra "$work/output"
-step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
-step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
+if ! is_smoke; then
+  step 'a tool for LangChain' "$python" Sources/Clients/Python/examples/langchain_tool.py
+  grep -q Canberra "$work/output"
+  step 'a loop of AutoGen' "$python" Sources/Clients/Python/examples/autogen_loop.py
+  grep -q Canberra "$work/output"
+  step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
+  step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
+fi
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"

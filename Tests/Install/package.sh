@@ -7,7 +7,7 @@
 #
 # Needs root or sudo, and Debian's packages in reach of apt. It refuses a machine that has the
 # program or its data already.
-[ "$(id -u)" -eq 0 ] || exec sudo -- "$0" "$@"
+[ "$(id -u)" -eq 0 ] || exec sudo -- env "SMOKE=${SMOKE:-}" "$0" "$@"
 package="$(realpath "${1:?usage: package.sh PACKAGE}")"
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh" /usr/bin/swarmoracle
 
@@ -64,7 +64,7 @@ step 'manual page' bash -c '
   echo "$complaints"
   [ -z "$complaints" ] && cmp manual.1 <(zcat /usr/share/man/man1/swarmoracle.1.gz)'
 step 'scenario by name' swarmoracle simulate leader-crash --seed 1
-step 'drill by name' swarmoracle drill leader-crash
+is_smoke || step 'drill by name' swarmoracle drill leader-crash
 step 'four nodes start' swarmoracle cluster up 4 --dir "$cluster" --detach
 step 'four nodes agree' swarmoracle cluster status --dir "$cluster"
 step 'four nodes stop' swarmoracle cluster down --dir "$cluster"

@@ -20,7 +20,10 @@ export SWARMORACLE_API="$api"
 step 'an agent' \
   "$program" agent register --name doors --save "$work/token" --consistency quorum
 
-for generation in new old; do
+generations=(new old) routes=()
+if is_smoke; then generations=(new) routes=(--include-path /v1/questions); fi
+
+for generation in "${generations[@]}"; do
   step "its client of MCP, $generation, over HTTP and over a pipe" \
     "${!generation}/python" Tests/Interop/mcp_client.py \
     --api "$api" --token-file "$work/token" --program "$program"
@@ -34,6 +37,6 @@ cat "$work/output"
 step 'the interface is as its description says' env -C "$work" "$new/schemathesis" \
   --config-file "$PWD/Tests/Interop/schemathesis.toml" run "$api/openapi-3.1.json" \
   --header "Authorization: Bearer $(cat "$work/token")" \
-  --exclude-path-regex '(events|stream|watch)$'
+  --exclude-path-regex '(events|stream|watch)$' "${routes[@]}"
 grep 'generated' "$work/output"
 step 'the nodes stop' "$program" cluster down --dir "$cluster"

@@ -9,13 +9,14 @@ source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
 python="$(Tests/virtualenv frameworks)/python"
 
+step 'a panel through each client' "$python" Tests/Interop/panel_clients.py \
+  "$program" "$work/panel"
+cat "$work/output"
+if is_smoke; then exit; fi
+
 step 'a node' "$program" cluster up 1 --dir "$cluster" --detach
 api="$(python3 -c '
 import json, sys
 print(json.load(open(sys.argv[1]))["nodes"][0]["api"])' "$cluster/cluster.json")"
 step 'the tools through each adapter' "$python" Tests/Interop/frameworks.py "$api"
-cat "$work/output"
-
-step 'a panel through each client' "$python" Tests/Interop/panel_clients.py \
-  "$program" "$work/panel"
 cat "$work/output"

@@ -31,4 +31,4 @@ test_with_model() {
 }
 
 test_with_model embeddings minilm
-test_with_model panels smollm
+is_smoke || test_with_model panels smollm
