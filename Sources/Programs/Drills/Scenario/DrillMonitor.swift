@@ -13,7 +13,8 @@ final class DrillMonitor {
   }
 
   private struct State: Sendable {
-    var resting: Set<Int> = []
+    var serving: [Int]
+    var removed: Set<Int> = []
     var reigns: [Reign] = []
     var agreedAt: UInt64?
   }
@@ -21,11 +22,12 @@ final class DrillMonitor {
   /// The time between two rounds, in milliseconds.
   private static let periodMilliseconds = 25
 
-  private let state = Monitor(State())
+  private let state: Monitor<State>
   private let threads = ThreadGroup()
 
   /// Starts asking.
   init(_ stage: DrillStage) {
+    state = Monitor(State(serving: stage.serving))
     threads.start { [cluster = stage.cluster, state, threads] in
       let looks = Array(zip(cluster.file.nodes.map(\.id), cluster.probes(timeoutMilliseconds: 100)))
       while !threads.isCancelled {
@@ -36,9 +38,9 @@ final class DrillMonitor {
   }
 
   private static func look(at nodes: [(id: String, look: APIClient)], _ state: Monitor<State>) {
-    let resting = state.value.resting
+    let serving = state.value.serving
     let views = nodes.enumerated().map { index, node in
-      (id: node.id, view: resting.contains(index) ? nil : ControlView(asking: node.look))
+      (id: node.id, view: serving.contains(index) ? ControlView(asking: node.look) : nil)
     }
     let now = SystemClock.nanoseconds
     state.update { state in
@@ -50,12 +52,16 @@ final class DrillMonitor {
           state.reigns.append(Reign(node: index, term: view.term, start: now, end: now))
         }
       }
-      if ControlView.agree(views) { state.agreedAt = state.agreedAt ?? now }
+      let members = views.indices.filter { !state.removed.contains($0) }.map { views[$0] }
+      if ControlView.agree(members) { state.agreedAt = state.agreedAt ?? now }
     }
   }
 
-  /// Leaves nodes alone that cannot answer: waiting for them would slow the look at the others.
-  func rest(_ nodes: Set<Int>) { state.update { $0.resting = nodes } }
+  /// Polls only serving nodes from now on, since a timeout would delay the others. Agreement still
+  /// needs those that are down or paused, but not those that were removed.
+  func updateNodes(from stage: DrillStage) {
+    state.update { ($0.serving, $0.removed) = (stage.serving, stage.removed) }
+  }
 
   /// Forgets that the nodes agreed: what counts is when they do so again.
   func forgetAgreement() { state.update { $0.agreedAt = nil } }

@@ -39,7 +39,7 @@ final class DrillStage {
   private(set) var down: Set<Int> = []
   private(set) var paused: Set<Int> = []
   private(set) var removed: Set<Int> = []
-  /// When what was taken away last was given back.
+  /// The time of the last recovery or operator request, from which agreement is timed.
   private(set) var healedAt: UInt64?
   /// Nodes that were not told yet what stands between them and others.
   private var untold: Set<Int> = []
@@ -230,6 +230,7 @@ final class DrillStage {
       .upgrade:
       isHarm = true
     }
+    if !isHarm { restored() }
     marks.append(
       Mark(
         at: SystemClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,

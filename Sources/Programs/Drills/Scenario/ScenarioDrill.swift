@@ -126,7 +126,7 @@ final class ScenarioDrill {
     case .release(let from, let to): stage.release(from: from, to: to)
     case .fault(let fault): try inflict(fault, dueAt: due, stage)
     }
-    monitor.rest(stage.down.union(stage.paused))
+    monitor.updateNodes(from: stage)
     monitor.forgetAgreement()
   }
 
@@ -218,6 +218,6 @@ final class ScenarioDrill {
     for node in stage.paused.sorted() { try stage.resume(node) }
     for node in stage.down.sorted() where !stage.removed.contains(node) { try stage.start(node) }
     if stage.links.isDivided { stage.heal() }
-    monitor.rest(stage.removed)
+    monitor.updateNodes(from: stage)
   }
 }
