@@ -105,7 +105,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog=".ci/full" if "--full" in sys.argv else ".ci/run")
     parser.add_argument("stages", nargs="*", metavar="STAGE", help="default: all")
     parser.add_argument("--list", action="store_true", help="print the stages and their commands")
-    parser.add_argument("--program", metavar="EXECUTABLE", help="test this executable instead of building one")
+    parser.add_argument("--program", metavar="EXECUTABLE", help="the $PROGRAM of the stages; skips the build stage")
     parser.add_argument("--full", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
 
@@ -117,7 +117,9 @@ def main() -> int:
     if options.program and not (os.path.isfile(options.program) and os.access(options.program, os.X_OK)):
         parser.error(f"{options.program} is not an executable")
     selected = {"packages", *(options.stages or tier)}
-    if not options.program and any("$PROGRAM" in tier[name] for name in selected):
+    if options.program:
+        selected.discard("build")
+    elif any("$PROGRAM" in tier[name] for name in selected):
         selected.add("build")
     commands = {name: command for name, command in tier.items() if name in selected}
     if options.list:

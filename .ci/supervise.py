@@ -16,7 +16,7 @@ from pathlib import Path
 
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 INTERRUPTS = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM}
-# A process that was signalled just before the command ended is not a leak.
+# Time to exit for a process that has just been signalled, by the command or by Ctrl-C.
 GRACE_SECONDS = 5
 CLEANUP_SECONDS = 30
 
@@ -67,7 +67,7 @@ def main(timeout_seconds: str, command: str) -> int:
     child = os.posix_spawnp("bash", shell, os.environ, setsigmask=(), setsigdef=ignored)
 
     status = reap(float(timeout_seconds), until=child)
-    if status is not None and reap(GRACE_SECONDS) is not None:
+    if reap(GRACE_SECONDS) is not None and status is not None:
         return status
     if status is None:
         print(f"failed: interrupted, or not finished within {timeout_seconds} s", flush=True)

@@ -3,13 +3,17 @@
 # and in the end removes that and stops the nodes of the cluster in it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+# Bytecode is cached outside the sources: compiling the agent frameworks takes many seconds.
+unset PYTHONDONTWRITEBYTECODE
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONPATH="$PWD/Tests/Clients:$PWD/Tests/Interop"
 
 program="$(realpath "${1:-.build/release/swarmoracle}")"
 work="$(mktemp -d)"
 cluster="$work/cluster"
+passed_steps=0
 
 clean_up() {
+  trap '' INT TERM
   if [ -f "$cluster/cluster.json" ]; then
     timeout 60 "$program" cluster down --dir "$cluster" >"$work/down.log" 2>&1 ||
       cat "$work/down.log" >&2
@@ -19,24 +23,30 @@ clean_up() {
 trap clean_up EXIT
 
 # Runs a step, for ten minutes at most; shows what it wrote only when it fails.
-# An exit status equal to $skip_status is reported, and is no failure.
+# A failure whose output contains $skip_reason counts as skipped.
 step() {
   local name="$1" start="$SECONDS" status=0
   shift
   timeout 600 "$@" >"$work/output" 2>&1 || status=$?
-  if [ "$status" = "${skip_status:-}" ]; then
-    printf 'skipped: %s: %s\n' "$name" "$(head -n 1 "$work/output")"
+  if [ "$status" -ne 0 ] && [ -n "${skip_reason:-}" ] && grep -q "$skip_reason" "$work/output"; then
+    printf 'skipped: %s: %s\n' "$name" "$(grep -o "$skip_reason.*" "$work/output")"
     return
   elif [ "$status" -ne 0 ]; then
     printf 'failed: %s (status %d)\n' "$name" "$status" >&2
     cat "$work/output" >&2
     return 1
   fi
+  passed_steps=$((passed_steps + 1))
   printf 'passed: %s (%d s)\n' "$name" "$((SECONDS - start))"
 }
 
 # Installs the tools that all scripts share, and the named Debian packages.
-needs() { step "Debian packages${1:+: $*}" configs/install-packages --for scripts "$@"; }
+# It is no step, whose timeout could interrupt dpkg.
+needs() {
+  configs/install-packages --for scripts "$@" >"$work/output" 2>&1 && return
+  cat "$work/output" >&2
+  return 1
+}
 
 # Whether only the smoke test is wanted, as in .ci/run.
 is_smoke() { [ "${SMOKE:-}" = 1 ]; }

@@ -32,7 +32,7 @@ class Packages(unittest.TestCase):
         self.assertIn(f'{self.test_command} "$@"', (ROOT / ".ci/test").read_text())
 
     def test_a_wrong_option_lists_the_groups(self):
-        for options in ["--for", "other"], ["--for"], ["--demo"]:
+        for options in ["--for", "other"], ["--for"], ["--demo"], ["demo"]:
             done = subprocess.run([INSTALL, *options], capture_output=True, text=True)
             self.assertEqual(done.returncode, 64)
             self.assertIn("groups: build demo tests", done.stderr)

@@ -5,14 +5,12 @@ source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
 selection=" ${*:2} "
 failures=()
-count=0
 
 is_selected() { [ -z "${selection// /}" ] || [[ "$selection" == *" $1 "* ]]; }
 
 # attempt 'NAME [DETAIL]' COMMAND...
 attempt() {
   is_selected "${1%% *}" || return 0
-  count=$((count + 1))
   step "$@" || failures+=("$1")
 }
 
@@ -20,7 +18,7 @@ attempt() {
 subcommands() { "$program" help | sed -nE "s/^  $1 ([a-z][a-z-]*) .*/\1/p" | grep .; }
 
 finish() {
-  [ "$count" -gt 0 ] || failures+=("nothing is named$selection")
+  [ "$passed_steps" -gt 0 ] || failures+=("no step has passed")
   [ "${#failures[@]}" -gt 0 ] || exit 0
   printf 'failed: %s\n' "${failures[@]}" >&2
   exit 1

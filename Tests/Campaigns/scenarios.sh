@@ -8,6 +8,6 @@ for file in Simulations/Scenarios/*.txt; do
   name="$(basename "$file" .txt)"
   # It waits for ten minutes, which it does beside other stages.
   [ "$name" != long-partition ] || continue
-  skip_status=64 attempt "$name" "$program" drill "$name"
+  skip_reason='not supported on real processes' attempt "$name" "$program" drill "$file"
 done
 finish

@@ -141,6 +141,15 @@ class Export(ExportCase):
         for table, number in dict(agents=1, questions=2, truths=4, outcomes=33).items():
             self.assertEqual(database.count(table), counts[number], table)
 
+    def test_both_sinks_equal_the_ledger(self):
+        question, database, stream = self.settle(), Postgres(self), JetStream(self)
+        for sink in database, stream:
+            self.tool(f"export {sink.flags} --once --api {self.apis[0]}")
+        ledger = upserted(self.feed([0]))
+        for copy in stored(database), upserted(stream.changes()):
+            for key in ("questions", question), ("answers", question, self.member["id"]), ("outcomes", question):
+                self.assertEqual(copy[key], ledger[key])
+
     def test_text_arrives_unchanged_and_the_dashboard_has_data(self):
         database, choices = Postgres(self), ['a "b"', "c\\d", "{e,f}"]
         chosen, questions = self.ask(choices=choices), {self.settle(text): text for text in TEXTS}

@@ -33,7 +33,7 @@ if ! is_smoke; then
   step 'a loop of AutoGen' "$python" Sources/Clients/Python/examples/autogen_loop.py
   grep -q Canberra "$work/output"
   step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
-  step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
 fi
+step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"

@@ -1,4 +1,4 @@
-"""Tries a node with embedding servers: embeddings.py EXECUTABLE Mocks|Llama, called by suite.sh."""
+"""Tries a node with embedding servers: Tests/Clients/suite.sh EXECUTABLE embeddings Mocks|Llama"""
 
 import concurrent.futures
 import contextlib

@@ -1,6 +1,6 @@
 """Tries a node as it is used on a network: behind proxies, with TLS, and at its transport limits.
 
-    network.py EXECUTABLE
+    Tests/Clients/suite.sh EXECUTABLE network
 """
 
 import contextlib

@@ -1,6 +1,6 @@
 """Tests panels and model agents through the command line.
 
-    panels.py EXECUTABLE Mocks|Llama
+    Tests/Clients/suite.sh EXECUTABLE panels Mocks|Llama
 
 Llama needs llama-server on the PATH and a GGUF file in $MODEL. It checks form, never quality.
 """
