@@ -9,6 +9,10 @@ drill() { attempt "$*" "$program" drill "$@"; }
 names="$(subcommands drill)"
 for name in $names; do
   case "$name" in
+    flip-byte)
+      drill "$name"
+      drill "$name" --answers 400 --seconds 4 --scrub 1
+      ;;
     heal-storm) drill "$name" --rounds 3 ;;
     snapshot-join) drill "$name" --operations 100000 ;;
     restore)

@@ -154,6 +154,8 @@ struct FlipDrill: Drill {
     let place = Files.resolve("data/main", in: try cluster.node(victim).dir)
     let books = RepairLog(directory: place)
     let before = try books.history().count
+    // Rows are written behind, so the file may have none yet. A lasting error is thrown below.
+    _ = try signals.wait(milliseconds: timeout) { (try? FlipPlace(file, in: place)) != nil }
     let target = try FlipPlace(file, in: place)
     let start = SystemClock.milliseconds
     let (old, new) = try target.flip(in: place)

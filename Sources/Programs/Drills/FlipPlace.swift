@@ -16,7 +16,7 @@ struct FlipPlace {
   private static func table(of file: DatabaseFile) -> String {
     switch file {
     case .log: "bundles"
-    case .state: "answer"
+    case .state: "answer_row"
     }
   }
 
@@ -87,23 +87,23 @@ private struct PageFile {
   }
 
   /// Where the middle cell begins, of a page whose cell pointers begin at `pointers`.
-  private static func middleCell(_ page: [UInt8], pointers: Int) throws -> Int {
+  private static func middleCell(_ page: [UInt8], pointers: Int, bytesMin: Int) throws -> Int {
     let count = number(page, 3, 2)
     guard count > 0, pointers + count * 2 <= pageBytes else {
       throw WorkFailure("a page holds no rows; let the clients write more")
     }
     let cell = number(page, pointers + count / 2 * 2, 2)
-    guard cell < pageBytes - 64 else { throw WorkFailure("a page's rows are too short") }
+    guard cell < pageBytes - bytesMin else { throw WorkFailure("a page's rows are too short") }
     return cell
   }
 
   static func middleChild(_ page: [UInt8]) throws -> Int {
-    number(page, try middleCell(page, pointers: 12), 4)
+    number(page, try middleCell(page, pointers: 12, bytesMin: 4), 4)
   }
 
   /// The middle of the part of the middle row that stands on its page.
   static func middleOfMiddleCell(_ page: [UInt8]) throws -> Int {
-    let cell = try middleCell(page, pointers: 8)
+    let cell = try middleCell(page, pointers: 8, bytesMin: 64)
     var length = 0
     var offset = cell
     for _ in 0..<9 {
