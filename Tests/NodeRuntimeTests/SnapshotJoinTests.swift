@@ -166,7 +166,8 @@ struct SnapshotJoinTests {
     }
   }
 
-  @Test(arguments: [1, 900, 6_000])
+  /// The blocks of the largest case do not fit in one commit.
+  @Test(arguments: [1, 900, 6_000, 20_000])
   func `by a snapshot and by replay a node comes to the same state`(operations: Int) throws {
     var template = Array("/tmp/swarmoracle-test-XXXXXX".utf8CString)
     try #require(mkdtemp(&template) != nil)

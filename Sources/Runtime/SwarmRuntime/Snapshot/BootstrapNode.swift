@@ -74,8 +74,15 @@ final class BootstrapNode {
   /// Executes blocks whose bundles are stored.
   func execute(_ blocks: [FinalBlock]) throws {
     try storage.flush()
-    let final = blocks.map { FinalizedBlock(block: $0.block, certificate: $0.certificate) }
-    _ = try state.execute(final[...])
+    var rest = blocks.map { FinalizedBlock(block: $0.block, certificate: $0.certificate) }[...]
+    // One call executes only as many blocks as fit in one commit.
+    while let next = rest.first {
+      let count = try state.execute(rest).count
+      guard count > 0 else {
+        throw SnapshotError("block \(next.block.header.height) does not match its bundles")
+      }
+      rest.removeFirst(count)
+    }
   }
 
   /// Waits for the disk.
