@@ -464,7 +464,7 @@ let testTargets: [Target] = [
       "Platform", "Primitives", "Crypto", "Records", "MemoryStorage",
       "Database",
     ]),
-  tests("AdminSocketTests", ["Reactor", "AdminSocket"]),
+  tests("AdminSocketTests", ["Reactor", "AdminSocket", "Polling"]),
   tests("ServiceNoticesTests", ["Telemetry", "Reactor", "ServiceNotices", "ServerTestKit"]),
   tests("HistoriesTests", ["Primitives", "JSONText", "Histories"]),
   tests("ReactorTests", ["Reactor"]),
@@ -502,6 +502,7 @@ let testTargets: [Target] = [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText",
       "Configuration", "ProofFiles", "ExecutionCore",
     ], exclude: ["Golden"]),
+  tests("AssetsTests", ["Assets", "Platform"]),
   tests("CertificatesTests", ["Certificates"]),
   tests("CompressionTests", ["Compression"]),
   tests(

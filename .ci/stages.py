@@ -46,17 +46,18 @@ PHASES = [
     # These often wait for downloads and timeouts. Each has its own clusters, on free ports.
     Phase(3, [
         Stage("long-partition", '"$PROGRAM" drill long-partition'),
-        Stage("deb", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SMOKE),
-        Stage("apis", 'Tests/Interop/doors.sh "$PROGRAM"', SMOKE),
-        Stage("clients", 'Tests/Clients/live.sh "$PROGRAM"', SMOKE),
-        Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SMOKE),
         Stage("web-ui", 'Tests/WebUI/web-ui.sh "$PROGRAM"', SMOKE),
+        Stage("apis", 'Tests/Interop/doors.sh "$PROGRAM"', SMOKE),
         Stage("manual", 'Tests/Docs/examples.sh "$PROGRAM"', SAME),
-        Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         Stage("network", f"{SUITE} network", "{} Plain.test_streams_pass_default_proxies"
               " Plain.test_a_2xx_is_a_delivery_and_retry_after_is_honoured"),
-        Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
+        Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
+        # It blocks apt while it runs, so it follows the stages that install servers.
+        Stage("deb", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SMOKE),
         Stage("models", 'Tests/Interop/models.sh "$PROGRAM"', SMOKE),
+        Stage("clients", 'Tests/Clients/live.sh "$PROGRAM"', SMOKE),
+        Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SMOKE),
+        Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
         Stage("panels", f"{SUITE} panels Mocks"),
         Stage("embeddings", f"{SUITE} embeddings Mocks"),
         Stage("quic", 'Tests/Interop/interop.sh "$PROGRAM"', SAME),

@@ -15,7 +15,8 @@ import time
 from pathlib import Path
 
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
-INTERRUPTS = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM}
+# A hangup ends the runner, except under nohup, and its end arrives as SIGTERM.
+INTERRUPTS = {signal.SIGINT, signal.SIGTERM}
 # Time to exit for a process that has just been signalled, by the command or by Ctrl-C.
 GRACE_SECONDS = 5
 CLEANUP_SECONDS = 30
@@ -56,7 +57,7 @@ def reap(seconds: float, until: int | None = None) -> int | None:
 
 
 def main(timeout_seconds: str, command: str) -> int:
-    signal.pthread_sigmask(signal.SIG_BLOCK, INTERRUPTS | {signal.SIGCHLD})
+    signal.pthread_sigmask(signal.SIG_BLOCK, INTERRUPTS | {signal.SIGCHLD, signal.SIGHUP})
     libc = ctypes.CDLL(None, use_errno=True)
     for option, value in (PR_SET_CHILD_SUBREAPER, 1), (PR_SET_PDEATHSIG, signal.SIGTERM):
         if libc.prctl(option, ctypes.c_ulong(value), 0, 0, 0) != 0:
@@ -78,6 +79,7 @@ def main(timeout_seconds: str, command: str) -> int:
     if status is None:
         # Scripts remove their directories and packages when they are terminated.
         signal_descendants(signal.SIGTERM)
+        signal_descendants(signal.SIGCONT)
         reap(CLEANUP_SECONDS)
     for _ in range(CLEANUP_SECONDS):
         signal_descendants(signal.SIGKILL)

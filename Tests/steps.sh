@@ -11,9 +11,14 @@ program="$(realpath "${1:-.build/release/swarmoracle}")"
 work="$(mktemp -d)"
 cluster="$work/cluster"
 passed_steps=0
+running_step=
 
 clean_up() {
   trap '' INT TERM
+  if [ -n "$running_step" ]; then
+    printf 'interrupted: %s\n' "$running_step" >&2
+    cat "$work/output" >&2
+  fi
   if [ -f "$cluster/cluster.json" ]; then
     timeout 60 "$program" cluster down --dir "$cluster" >"$work/down.log" 2>&1 ||
       cat "$work/down.log" >&2
@@ -27,7 +32,9 @@ trap clean_up EXIT
 step() {
   local name="$1" start="$SECONDS" status=0
   shift
+  running_step="$name"
   timeout 600 "$@" >"$work/output" 2>&1 || status=$?
+  running_step=
   if [ "$status" -ne 0 ] && [ -n "${skip_reason:-}" ] && grep -q "$skip_reason" "$work/output"; then
     printf 'skipped: %s: %s\n' "$name" "$(grep -o "$skip_reason.*" "$work/output")"
     return

@@ -1,5 +1,7 @@
 import AdminSocket
+import Dispatch
 import Glibc
+import Polling
 import Reactor
 import Synchronization
 import Testing
@@ -198,6 +200,7 @@ final class RawClient {
     var answer: [String] = []
     // The server may hear of the new client before it hears of the end of the old one.
     while answer.isEmpty {
+      pause_between_attempts()
       let next = try RawClient(place.path)
       next.send("in\n")
       answer = next.lines(1)
@@ -234,6 +237,7 @@ final class RawClient {
   }
 
   @Test func `an answer to a client that left goes nowhere`() throws {
+    let replied = DispatchSemaphore(value: 0)
     let place = try Place()
     let results = Mutex<[Bool]>([])
     let thread = try serve(place.path) { line, reply, loop in
@@ -241,16 +245,16 @@ final class RawClient {
       loop.schedule(at: loop.now() + 30_000_000) {
         let result = reply.send(line)
         results.withLock { $0.append(result) }
+        replied.signal()
       }
     }
     var leaver: RawClient? = try RawClient(place.path)
     leaver?.send("leave\n")
     leaver = nil
     let stayer = try RawClient(place.path)
-    while results.withLock({ $0.isEmpty }) {
-      stayer.send("tick\n")
-      #expect(stayer.lines(1) == ["tick"])
-    }
+    try #require(replied.wait(timeout: .now() + 40) == .success)
+    stayer.send("tick\n")
+    #expect(stayer.lines(1) == ["tick"])
     #expect(results.withLock { $0 } == [false])
     try thread.stopAndJoin()
   }

@@ -74,7 +74,8 @@ struct RepairTests {
       on: "\(directory.path)/log.db")
     try note(.log, in: directory)
     let report = try #require(try repair(directory))
-    #expect(report.salvage?.kept == 16 + 12)
+    // A bare sum is compared as `AnyHashable`, for which Swift 6.3 emits an out-of-bounds read.
+    #expect(report.salvage?.kept == UInt64(16 + 12))
     #expect(report.salvage?.rescued == 23)
     #expect(report.salvage?.rejected == 1)
     #expect(report.setAside.count == 2)
@@ -111,7 +112,7 @@ struct RepairTests {
     // Told again, it stays.
     #expect(try books.note(withdrawalAfter: place) == damage)
     let report = try #require(try repair(directory))
-    #expect(report.salvage?.kept == 30 + 12)
+    #expect(report.salvage?.kept == UInt64(30 + 12))
     #expect(report.salvage?.withdrawn == 10)
     #expect(report.salvage?.rescued == 0)
     let (storage, recovery) = try Reports().open(directory.path)

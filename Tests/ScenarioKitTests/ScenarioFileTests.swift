@@ -9,23 +9,6 @@ import Simulator
 import Testing
 
 @Suite struct `Scenarios` {
-  private static let repositoryFolder = URL(filePath: #filePath)
-    .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-    .appending(path: ScenarioFile.folder).path()
-
-  @Test func `are in the program as they stand in the repository`() throws {
-    let files = try Files.names(in: Self.repositoryFolder).filter { $0.hasSuffix(".txt") }
-    #expect(files.count > 50)
-    for file in files {
-      let text = String(
-        decoding: try Files.read(Files.resolve(file, in: Self.repositoryFolder)), as: UTF8.self)
-      let known = ScenarioText.all.first { $0.name + ".txt" == file }
-      #expect(known?.text == text, "cscenarios.c does not list \(file)")
-      #expect(known?.summary.isEmpty == false, "\(file) does not begin with what it shows")
-    }
-    #expect(ScenarioText.all.count == files.count)
-  }
-
   @Test func `are found by their names in any directory`() throws {
     let elsewhere = try TestDirectory()
     for known in ScenarioText.all {

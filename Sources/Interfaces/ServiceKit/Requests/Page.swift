@@ -73,6 +73,7 @@ package struct Page<Element: Listed>: Response {
 
   package static var shape: Shape { shape(next: .hexadecimal(100)) }
 
+  /// Returns the schema of a page with the given cursor type and further fields.
   package static func shape(next: Shape, and more: [Shape.Member] = []) -> Shape {
     let object = Shape.object(
       [
