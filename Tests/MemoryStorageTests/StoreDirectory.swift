@@ -111,7 +111,8 @@ final class StoreDirectory {
   }
 
   private func data(_ name: String) throws -> Data {
-    try Data(contentsOf: URL(fileURLWithPath: "\(path)/\(name)"))
+    // Data(contentsOf:) leaks its buffer if the file is empty.
+    Data(try Directory(path).read(name))
   }
 
   private func write(_ bytes: Data, at offset: Int, _ file: MemoryFile) throws {
