@@ -68,7 +68,7 @@ package final class HTTPServer {
       idleMilliseconds: configuration.idleTimeoutMilliseconds)
     daemon = startDaemon(on: socket)
     guard let daemon else {
-      Glibc.close(socket.descriptor)
+      // libmicrohttpd has closed the socket, and another thread may already own its number.
       throw HTTPServerError(
         endpoint: "\(configuration.address):\(socket.port)", reason: .cannotStart)
     }
