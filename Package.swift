@@ -388,7 +388,7 @@ let programs: [Target] = [
       "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
       "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
       "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
-      "Journal", "ServiceKit", "PanelCore", "Encryption", "Export",
+      "Journal", "ServiceKit", "PanelCore", "Encryption", "Export", "Histories",
     ]),
   .executableTarget(
     name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
@@ -522,7 +522,7 @@ let testTargets: [Target] = [
     "SimulatorTests",
     [
       "Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
-      "MembershipCore", "NodeCore", "Simulator", "TestTier",
+      "MembershipCore", "NodeCore", "Simulator", "TestTier", "Histories",
     ]),
   tests(
     "NodeCoreTests",

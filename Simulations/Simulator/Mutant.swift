@@ -50,4 +50,9 @@ package enum Mutant: String, CaseIterable, Sendable {
   case confirmAtOnce = "confirm-at-once"
   /// Local writes are reported when their batch is handed to the disk.
   case acknowledgeBeforeDurable = "acknowledge-before-durable"
+
+  /// Deadlines go by the time of blocks alone: nodes run the last version without a watermark.
+  case ignoreWatermark = "ignore-watermark"
+  /// Nothing is relayed around a broken link.
+  case ignoreBrokenLinks = "ignore-broken-links"
 }

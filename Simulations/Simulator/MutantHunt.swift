@@ -64,6 +64,8 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
     .init(
       .confirmAtOnce, in: "moving-swarm", seeds: 1...20,
       by: [.acknowledgedIsDurable, .convergence, .writesAreReportedOnce]),
+    .init(.ignoreWatermark, in: "questions-partition", seeds: 1...20, by: [.deadlinesHold]),
+    .init(.ignoreBrokenLinks, in: "broken-link", by: [.expectationsHold]),
     .init(.readyAtOnce, in: OperationsPlan.name, seeds: 1...20, by: [.writesSucceed]),
     .init(.refuseJoiners, in: OperationsPlan.name, seeds: 1...20, by: [.proceduresComplete]),
   ]

@@ -1,7 +1,7 @@
 internal import Histories
 internal import Primitives
 
-/// What of a run is drawn: when nodes were down, stood still or led, who was cut off, and what was
+/// What of a run is drawn: when nodes were down, stood still or led, and what was
 /// done to them.
 struct RunPicture {
   private struct Span {
@@ -17,7 +17,6 @@ struct RunPicture {
   /// Per node the place of its open spans: of being down, and of leading.
   private var down: [Int?]
   private var leading: [Int?]
-  private var partitions: [(groups: [[Int]], start: UInt64, end: UInt64)] = []
   private var faults: [(label: String, at: UInt64)] = []
 
   init(_ name: String, nodeCount: Int) {
@@ -47,28 +46,17 @@ struct RunPicture {
     let at = now.nanoseconds
     faults.append((fault.label, at))
     switch fault {
-    case .partition(let groups): partitions.append((groups, at, .max))
-    case .isolate(let node):
-      let others = (0..<nodeCount).filter { $0 != node }
-      if !others.isEmpty { partitions.append(([[node], others], at, .max)) }
-    case .heal: endPartitions(at: now)
     case .pause(let node, let span):
       spans.append(Span(node: node, state: .paused, start: at, end: (now + span).nanoseconds))
     case .slowDisk(let node, _, let span):
       spans.append(Span(node: node, state: .slow, start: at, end: (now + span).nanoseconds))
-    case .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader, .wipeLeader, .cutLeader,
+    case .partition, .isolate, .heal, .slowNetwork, .isolateLeader, .isolateFollower, .crashLeader,
+      .pauseLeader, .wipeLeader, .cutLeader,
       .clogLeader, .wipe, .damage, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
       .upgrade,
       .changeValidators, .rejoin,
       .crashFor, .start, .clockJump, .equivocate, .forge:
       break
-    }
-  }
-
-  /// Everything is well again.
-  mutating func endPartitions(at now: Instant) {
-    for place in partitions.indices where partitions[place].end == .max {
-      partitions[place].end = now.nanoseconds
     }
   }
 
@@ -82,18 +70,20 @@ struct RunPicture {
   }
 
   /// The run as one page.
-  func html(_ verdict: Verdict, _ history: History) -> String {
+  func html(of world: World, _ verdict: Verdict) -> String {
     var timeline = Timeline(
       title: name, start: 0, end: max(1, verdict.simulated.nanoseconds))
     let outcome = verdict.violation.map { "violated \($0.checker.rawValue)" } ?? "no violations"
     timeline.subtitle = "seed \(verdict.seed), virtual time; \(outcome)"
     for node in 0..<nodeCount { _ = timeline.addNode("node \(node + 1)") }
     for span in spans { timeline.add(span.state, node: span.node, from: span.start, to: span.end) }
-    for partition in partitions {
+    for partition in world.ledger.partitions {
       timeline.addPartition(partition.groups, from: partition.start, to: partition.end)
     }
     for fault in faults { timeline.addFault(fault.label, at: fault.at) }
-    timeline.addWrites(history.records.compactMap { WriteAttempt($0) })
+    timeline.addWrites(world.attempts)
+    timeline.questions = world.questionRecords
+    timeline.verdict = world.summary(of: verdict, faults: faults.map(\.at))
     // A run ends when all nodes hold the same.
     if verdict.convergedAfter != nil { timeline.setConvergence(at: verdict.simulated.nanoseconds) }
     return timeline.html

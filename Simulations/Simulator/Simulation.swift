@@ -1,3 +1,5 @@
+package import Histories
+internal import Operations
 package import Primitives
 
 /// A deterministic simulation of one scenario: a whole cluster in one process, in virtual time,
@@ -21,6 +23,8 @@ package enum Simulation {
     package var keepsHistory = false
     /// Whether the verdict is to hold a picture of the run.
     package var isDrawn = false
+    /// The scenario's file, for the command in the picture.
+    package var path: String?
     /// Whether the verdict is to say how soon writes are everywhere, and what travels for it.
     package var measuresReach = false
 
@@ -41,6 +45,12 @@ package enum Simulation {
   package static func run(_ scenario: Scenario, seed: UInt64, options: Options = Options())
     -> Verdict
   {
+    var scenario = scenario
+    if options.mutant == .ignoreWatermark {
+      (scenario.rules, scenario.outdated) = (
+        min(scenario.rules, Tick.rules - 1), Array(0..<scenario.nodeCount)
+      )
+    }
     let world = World(scenario, seed: seed, options: options)
     world.run()
     return world.verdict
@@ -123,6 +133,7 @@ package struct Verdict: Sendable {
   package let history: [UInt8]
   /// How long each write took that became final, ascending.
   package let finalDelays: [TimeSpan]
+  package internal(set) var workload = WorkloadReport()
   /// The run as a page to look at, when asked for.
   package internal(set) var picture: String?
   /// How soon writes were everywhere, when asked for.

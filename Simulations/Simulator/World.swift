@@ -57,15 +57,15 @@ enum Action {
   case write
   /// A client makes a write of any `WriteKind`.
   case writeAnyKind
-  /// A client asks a question with a short deadline.
-  case askPunctually
+  /// A step in the course of the scenario's question with this number.
+  case question(Int, QuestionBook.Step)
+  /// A look at whether finality has a reason to be slow.
+  case stallCheck
   case tendRetention(UInt64)
-  /// Such a question must have ended.
-  case questionDue(QuestionID, latest: UInt64)
+
   /// A client takes what comes next of the events that it follows.
   case follow(Int)
-  /// An agent answers such a question.
-  case answerPunctually(QuestionID, by: Int, near: Int)
+
   /// The hosts of a moving swarm and its operator act.
   case placement
   /// A planned fault.
@@ -227,6 +227,7 @@ final class World {
       if world.violation == nil { world.checkReported() }
       world.finish()
     }
+    if worlds.allSatisfy({ $0.violation == nil }) { checkExpectations() }
   }
 
   /// Runs a world without guests up to an instant, or until a rule is broken.
@@ -259,7 +260,7 @@ final class World {
     if scenario.clients.count > 0 { queue.add(.write, at: now + .milliseconds(50)) }
     if scenario.memoriesPerSecond > 0 { queue.add(.writeAnyKind, at: now) }
     if scenario.retentionSeconds != nil { queue.add(.tendRetention(0), at: now + .seconds(1)) }
-    if scenario.questions != nil { queue.add(.askPunctually, at: now + .seconds(1)) }
+    if scenario.questions != nil { beginQuestions() }
     planCommands()
     if placement != nil { queue.add(.placement, at: now) }
     for client in followers.clients.indices {
@@ -323,12 +324,10 @@ final class World {
     case .memories(let node, let life, let action): perform(action, node, life)
     case .write: writeSomething()
     case .writeAnyKind: writeAnyKind()
-    case .askPunctually: askPunctually()
+    case .question(let number, let step): perform(step, ofQuestion: number)
+    case .stallCheck: lookForStall()
     case .tendRetention(let round): tendRetention(round)
-    case .answerPunctually(let question, let number, let index):
-      answerPunctually(question, by: number, near: index)
     case .follow(let client): follow(client)
-    case .questionDue(let question, let latest): checkPunctuality(question, latest: latest)
     case .fault(let fault): inflict(fault)
     case .healAll: healAll()
     case .placement: placement?.tick()
@@ -367,7 +366,8 @@ final class World {
       writes: ledger.writes, convergedAfter: convergedAt.map { $0.since(healedAt) },
       spread: ledger.spread, commands: control.figures, probes: probes, trace: trace,
       history: historyText, finalDelays: ledger.finalDelays.sorted())
-    verdict.picture = picture?.html(verdict, commands.history)
+    verdict.workload = workloadReport
+    verdict.picture = picture?.html(of: self, verdict)
     verdict.reach = reach
     verdict.others = guests.map(\.verdict)
     return verdict

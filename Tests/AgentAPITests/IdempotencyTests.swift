@@ -12,6 +12,8 @@ struct IdempotencyTests {
   /// Routes other than GET that store nothing, with a request for each.
   private static let readOnly = [
     "recall": ("/v1/memories/recall", #"{"query":"tea"}"#), "createSession": ("/v1/sessions", "{}"),
+
+    "injectFaults": ("/v1/control/faults", #"{"holder":"drill","seconds":1}"#),
   ]
   /// Routes whose effect is at one node, so that the retry goes to the same service.
   private static let nodeLocal = ["transferLeadership"]
@@ -75,7 +77,9 @@ struct IdempotencyTests {
     let scene = try MemoryScene()
     let (path, body) = try #require(Self.readOnly[name])
     let before = state(scene)
-    scene.must(.post, path, body)
+    let isOperators = name == "injectFaults"
+    scene.must(
+      isOperators ? .put : .post, path, body, token: isOperators ? TestNode.operatorToken : nil)
     #expect(state(scene) == before)
   }
 

@@ -1,5 +1,6 @@
 import Configuration
 import ControlCore
+import ControlService
 import HTTPServer
 import JSONText
 import NodeCore
@@ -127,6 +128,22 @@ struct MemberRouteTests {
     #expect(http.node.control.transfers.count == 2)
   }
 
+  @Test func `remote faults need an opt-in, a bounded lease and distinct peers`() {
+    let fault = #"{"peer":"\#(other.key.hexadecimal)","blockIn":true}"#
+    func inject(_ faults: String, seconds: Int = 5) -> Int {
+      send(
+        .put, "/v1/control/faults", #"{"holder":"a","seconds":\#(seconds),"faults":[\#(faults)]}"#
+      ).status
+    }
+    #expect(inject(fault, seconds: 61) == 422 && inject("\(fault),\(fault)") == 422)
+    http.node.control.faultRefusal = .disabled
+    #expect(inject(fault) == 403)
+    http.node.control.faultRefusal = .held(by: "b")
+    #expect(inject(fault) == 409)
+    http.node.control.faultRefusal = nil
+    #expect(inject(fault) == 200 && http.node.control.faultLease?.faults.map(\.peer) == [other])
+  }
+
   @Test func `all of this is the operator's`() {
     let ada = http.register("Ada")
     let path = "/v1/members/\(other.key.hexadecimal)"
@@ -134,6 +151,7 @@ struct MemberRouteTests {
       (.put, path + "/role", #"{"role":"voter"}"#), (.delete, path, nil),
       (.post, path + "/restore", #"{"role":"voter"}"#), (.get, "/v1/settings", nil),
       (.put, "/v1/settings/votersMax", #"{"value":3}"#), (.post, "/v1/control/transfer", "{}"),
+      (.put, "/v1/control/faults", #"{"holder":"a","seconds":1}"#),
     ]
     for (method, target, body) in requests {
       let bytes = body.map { Array($0.utf8) }

@@ -50,8 +50,11 @@ struct OpenAITests {
       attempt(0), panel.start(Self.path, Self.chat.merging(["stream": .bool(true)]))
     )
     panel.replyAll(panel.open[0], "4", ["pass": "failed", "reasoning": "no such model"])
-    panel.scene.http.node.wallMilliseconds += 121_000
-    panel.scene.http.node.pass(milliseconds: 2_000)
+    // Without a block in its first second, the step would be postponed.
+    for time in [1_000, 121_000] as [UInt64] {
+      panel.scene.http.node.wallMilliseconds += time
+      panel.scene.http.node.pass(milliseconds: 1_000)
+    }
     #expect(plain.reply?.status == 504 && plain.reply?.header("X-Should-Retry") == "false")
     #expect(plain.reply?.text.contains("two (failed: no such model); three (timed out)") == true)
     #expect(streamed.sink?.takeEvents().last?.data["error"]?["code"] == "too_few_answers")

@@ -121,7 +121,7 @@ struct ClientCodeTests {
   @Test func `operations without an idempotency key write nothing`() throws {
     let lines = ClientLanguage.javascript.code(for: try Self.description()).split(separator: "\n")
     let paths = lines.filter { $0.contains("read: true") }.map { $0.split(separator: "\"")[3] }
-    #expect(paths == ["/v1/sessions", "/v1/memories/recall"])
+    #expect(paths == ["/v1/sessions", "/v1/memories/recall", "/v1/control/faults"])
   }
 
   @Test func `every event of the reference has a type`() throws {

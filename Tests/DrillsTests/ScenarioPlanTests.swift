@@ -25,6 +25,14 @@ import Testing
     #expect(ScenarioPlan.refusals(of: scenario) == refused)
   }
 
+  @Test func `lists what it skips, and harms no process of a deployed cluster`() throws {
+    let scenario = try Scenario(
+      name: "x", parsing: "disk latency 5ms\nat 1s kill 2\nat 2s partition 1/2\nat 3s wipe 3 for 1s"
+    )
+    #expect(ScenarioPlan.skipped(of: scenario) == ["disk latency: only in the simulator"])
+    #expect(ScenarioPlan.refusals(of: scenario, isDeployed: true) == ["crash", "wipe"])
+  }
+
   @Test func `has a page and a picture of one name`() {
     for name in ["/a/b", "/a/b.html", "/a/b.svg"] {
       let files = DrillVerbs.pictureFiles(name)

@@ -10,8 +10,8 @@ import Testing
   private static let form = AnswerFormat(.short)
 
   /// Begins with agents, each at one of the four nodes, and a judge that asks.
-  private func begun(owners: [Int]) throws -> History {
-    var history = try History(rules: AnswerFormat.rules)
+  private func begun(owners: [Int], rules: UInt16 = AnswerFormat.rules) throws -> History {
+    var history = try History(rules: rules)
     for node in 0..<4 where owners.contains(node) {
       let agents = owners.indices.filter { owners[$0] == node }
       _ = try history.run(
@@ -129,6 +129,17 @@ import Testing
         at: history.ledger.timestamp + 1,
         [ask(105), ask(106, first), ask(107, second), ask(108, third)])
         == [.wrongDelegates, .wrongDelegates, .accepted, .accepted])
+  }
+
+  @Test func `a term outlasts a backlog that may name its delegates`() throws {
+    var history = try begun(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], rules: Tick.rules)
+    try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
+    let first = delegates(of: history)
+    for _ in 0..<3 { try wait(&history) }
+    #expect(try history.run(at: history.ledger.timestamp + 1, [ask(101, first)]) == [.accepted])
+    #expect(first.count == 7 && delegates(of: history) == first)
+    try history.tick(at: history.ledger.timestamp + 1)
+    #expect(delegates(of: history) != first)
   }
 
   @Test func `a restored ledger draws the same delegates`() throws {

@@ -25,7 +25,8 @@ import Wire
 
   /// Executes operations as a block, one after the other at each node in turn.
   private func run(
-    _ history: inout History, at time: UInt64, _ operations: [SwarmOperation] = []
+    _ history: inout History, at time: UInt64,
+    _ operations: [SwarmOperation] = Array(repeating: .tick(Tick()), count: 3)
   ) throws -> ExecutedBlock {
     let bundles = operations.enumerated().map { place, operation in
       history.bundle(lane: place % 4, at: time - 50 + UInt64(place), [operation])
@@ -120,7 +121,8 @@ import Wire
           return .speak(DebateMessage(revising: posting, round: 1))
         })
     }
-    let ended = try run(&history, at: try #require(history.ledger.nextDue))
+    _ = try run(&history, at: 11_501)
+    let ended = try run(&history, at: try #require(history.ledger.awaitedWatermark) + 251)
     #expect(ended.events.count == 3)
     #expect(try words(ended, history) == (isNew ? "Perhaps" : "yes"))
   }

@@ -114,6 +114,12 @@ struct History {
     return try run(block(at: timestamp, [bundle])).results.map(\.code)
   }
 
+  /// Executes a block with a tick of each of some validators.
+  mutating func tick(at timestamp: UInt64, lanes: Range<Int> = 0..<3) throws {
+    let bundles = lanes.map { bundle(lane: $0, at: timestamp, [.tick(Tick())]) }
+    _ = try run(block(at: timestamp, bundles))
+  }
+
   private mutating func keep() {
     for row in changes.rows {
       guard let schema = Ledger.schemas.first(where: { $0.number == row.table }) else { continue }

@@ -18,8 +18,11 @@ struct RetentionTests {
   private static let form = AnswerFormat(.integer)
 
   /// A ledger whose questions have three answers and a refused one each, and end at 3,600.
-  private func settled(_ count: UInt64 = 1, voters: Int = 3, reward: UInt64 = 0) throws -> History {
-    var history = try History(rules: RetentionOperation.rules)
+  private func settled(
+    _ count: UInt64 = 1, voters: Int = 3, reward: UInt64 = 0,
+    rules: UInt16 = RetentionOperation.rules
+  ) throws -> History {
+    var history = try History(rules: rules)
     for lane in 0..<voters {
       _ = try history.run(at: 1_100 + UInt64(lane), lane: lane, [.retention(.vote(seconds: 10))])
     }
@@ -41,6 +44,7 @@ struct RetentionTests {
       }
     }
     #expect(Set(try history.run(at: 2_000, operations)) == [.accepted, .insufficientStake])
+    if rules >= Tick.rules { try history.tick(at: 3_400) }
     _ = try history.run(history.block(at: 3_600))
     return history
   }
@@ -77,6 +81,14 @@ struct RetentionTests {
         $0.value.encoded.firstRange(of: Make.question(1).bytes) != nil
       } == 1)
     #expect(history.ledger.account(Make.agent(3)) == account)
+  }
+
+  @Test func `expiry waits for the watermark`() throws {
+    var history = try settled(rules: Tick.rules)
+    #expect(try expire(&history, at: 99_000) == 0)
+    #expect(history.ledger.awaitedWatermark == 99_000)
+    try history.tick(at: 99_001)
+    #expect(try expire(&history, at: 99_002) == 1)
   }
 
   @Test func `fewer validators than a quorum remove nothing`() throws {

@@ -22,7 +22,7 @@ import Testing
       [Make.register(1, [.ask, .answer, .resolve]), Make.register(2), Make.register(3)]
         + [.ask(question)] + (1...3).map { Make.answer(1, by: $0, "yes") })
     #expect(codes.allSatisfy { $0 == .accepted }, "\(codes)")
-    _ = try history.run(history.block(at: time))
+    try history.tick(at: time)
     #expect(history.ledger.question(Make.question(1))?.isOver == true)
     history.ledger.rest()
     return history

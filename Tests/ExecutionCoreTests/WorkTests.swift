@@ -79,7 +79,7 @@ import Testing
       Make.answer(1, by: 2, "Paris"), Make.answer(2, by: 2, "Paris"),
       .close(QuestionClosing(question: Make.question(1), closer: nil)),
     ])
-    _ = try history.run(history.block(at: try #require(history.ledger.nextDue)))
+    try history.tick(at: time + 501)
     var effort = Int.max
     tables.noteSettled(history.ledger.summary.questions, at: time)
     _ = tables.rest(endedBefore: time + 1, stored: .max, within: &effort)

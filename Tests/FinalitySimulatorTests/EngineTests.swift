@@ -16,7 +16,7 @@ typealias Kill = (
     (.skipJustification, "skipper", 4, 1, .justification),
     (.forgetJournal, "turncoat-leader", 4, 1, .voteExclusivity),
     (.ownVoteNotCounted, "all-crash-after-nullify", 4, 2, .growth),
-    (.ignoreNotarizationAfterNullify, "lossy-links", 4, 5, .growth),
+    (.ignoreNotarizationAfterNullify, "lossy-links", 4, 1, .growth),
     (.smallQuorum, "half-partition", 7, 1, .certificateValidity),
     (.skipEvidence, "conflicter", 4, 1, .evidenceIsFound),
     (.skipLeaderCheck, "usurper", 4, 1, .leadership),

@@ -18,13 +18,17 @@ struct MemoryRecoveryTests {
   }
 
   /// Starts all voters and waits until they are ready under the newest protocol version.
-  private func start(_ swarm: TestSwarm) throws -> [NodeChild] {
+  private func start(_ swarm: TestSwarm, rules: UInt16 = ProtocolVersion.known) throws
+    -> [NodeChild]
+  {
     let numbers = 1...swarm.places.count
-    let nodes = try numbers.map { try swarm.start($0) }
+    let nodes = try numbers.map {
+      try swarm.start($0, variables: ["SWARMORACLE_RULES": "\(rules)"])
+    }
     try swarm.eventually("all nodes are ready") {
       try numbers.allSatisfy { number in
         try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(ProtocolVersion.known) && troubles(swarm, number).isEmpty
+          == Int64(rules) && troubles(swarm, number).allSatisfy { $0 == "old-members" }
       }
     }
     return nodes
@@ -95,7 +99,8 @@ struct MemoryRecoveryTests {
   @Test func `a member that only one node cannot reach is not removed without its memories`() throws
   {
     let swarm = try TestSwarm(voters: 3)
-    let nodes = try start(swarm)
+    // Later versions relay the link.
+    let nodes = try start(swarm, rules: 7)
     defer { for node in nodes { node.crash() } }
     let token = try swarm.register("notes", level: "quorum")
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)

@@ -87,11 +87,11 @@ struct RestartTests {
     try swarm.eventually("the rules rise as far as both know") { try rules(1) == 2 }
     nodes[1].crash()
     nodes[1] = try swarm.start(2)
-    for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 7 } }
+    for number in 1...2 { try swarm.eventually("the rules rise") { try rules(number) == 8 } }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
-    #expect(nodes[0].line(containing: "a peer's version is too old", "0.8.0") != nil)
-    #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.8.0 or later") != nil)
+    #expect(nodes[0].line(containing: "a peer's version is too old", "0.9.0") != nil)
+    #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.9.0 or later") != nil)
   }
 
   @Test func `SIGTERM ends a node cleanly, and requests under way get their answer`() throws {

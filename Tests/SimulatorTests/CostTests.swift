@@ -37,7 +37,8 @@ import Testing
   }
 
   @Test func `is one block for a lone final write from rules 7 on`() throws {
-    let (verdict, reach) = try run("clients 1 rate 2/s final 100% patient\nrules 7", seconds: 20)
+    let (verdict, reach) = try run(
+      "clients 1 rate 2/s final 100% patient\nrules 7\noutdated 1", seconds: 20)
     #expect(verdict.writes.final > 20)
     // Deadlines of questions and the last root take a few more.
     #expect(reach.blocks / 4 <= UInt64(verdict.writes.final) + 10)

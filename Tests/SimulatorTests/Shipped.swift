@@ -29,10 +29,12 @@ enum Shipped {
 
   /// The scenarios of a default run, which together cover every protocol.
   static let sample: [String] = [
-    "chaos", "control-chaos", "crash-detection", "damaged-log", "edges", "equivocator",
+    "broken-link", "chaos", "control-chaos", "crash-detection", "damaged-log", "edges",
+    "equivocator",
     "event-feed",
     "finality-amnesia", "finality-partition", "finality-upgrade", "finality-validators", "leases",
-    "member-replace", "memories", "outcomes", "partition-heals", "question-life", "retention",
+    "member-replace", "memories", "outcomes", "partition-heals", "question-life",
+    "questions-partition", "retention",
     "two-swarms", OperationsPlan.name,
   ]
 

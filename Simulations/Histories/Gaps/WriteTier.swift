@@ -4,6 +4,8 @@ package enum WriteTier: String, CaseIterable, Sendable {
   case local
   /// Synced on a majority of the voters.
   case quorum
+  /// Finalized by the validators, and executed on the node that took it.
+  case final
   /// In the one order of the control log.
   case ordered
 }
@@ -28,19 +30,23 @@ package struct WriteAttempt: Equatable, Sendable {
   package let answered: UInt64?
   /// What the client was told.
   package let outcome: Outcome
+  /// The node that was asked, from 0; `nil` if the attempt says nothing of its availability.
+  package var node: Int?
 
   /// Makes an attempt; what was never answered is unknown.
-  package init(tier: WriteTier, call: UInt64, answered: UInt64?, outcome: Outcome) {
+  package init(tier: WriteTier, call: UInt64, answered: UInt64?, outcome: Outcome, node: Int? = nil)
+  {
     precondition(answered != nil || outcome == .unknown, "\(outcome) without an instant")
     precondition(answered ?? call >= call, "answered at \(answered ?? 0), called at \(call)")
     self.tier = tier
     self.call = call
     self.answered = answered
     self.outcome = outcome
+    self.node = node
   }
 
   /// The attempt that a record of the control state was; `nil` when it was no write.
-  package init?(_ record: HistoryRecord) {
+  package init?(_ record: HistoryRecord, node: Int? = nil) {
     switch record.operation {
     case .put, .compareAndSet, .delete: break
     case .get, .lock, .unlock, .watch: return nil
@@ -54,6 +60,7 @@ package struct WriteAttempt: Equatable, Sendable {
       .observed:
       outcome = .acknowledged
     }
-    self.init(tier: .ordered, call: record.call, answered: record.answered, outcome: outcome)
+    self.init(
+      tier: .ordered, call: record.call, answered: record.answered, outcome: outcome, node: node)
   }
 }

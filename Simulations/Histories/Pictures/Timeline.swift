@@ -60,6 +60,7 @@ package struct Timeline: Sendable {
   package let end: UInt64
   /// The judgement on the run.
   package var verdict: ControlVerdict?
+  package var questions: [QuestionRecord] = []
   /// When all nodes held the same again.
   package private(set) var convergence: UInt64?
 

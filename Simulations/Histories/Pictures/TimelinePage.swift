@@ -98,6 +98,7 @@ enum TimelinePage {
       page.element("h2", "Why it is not linearizable")
       page.element("pre", lines.joined(separator: "\n"))
     }
+    list("Skipped statements", verdict.skipped, of: verdict.skipped.count, &page)
     list("Lost writes", verdict.lost, of: verdict.lostCount, &page)
     list("Faults found", verdict.faults.kept.map(\.line), of: verdict.faults.count, &page)
     if !verdict.conflicts.isEmpty {

@@ -93,6 +93,12 @@ extension TimelinePicture {
       entries.append((.box("failed"), "unknown or rejected"))
     }
     if timeline.verdict?.tiers.isEmpty == false { entries.append((.box("gap"), "no success")) }
+    if !timeline.questions.isEmpty {
+      entries += [
+        (.box("pass"), "deadline to settlement"),
+        (.box("undecided"), "outcome changed or answers refused"),
+      ]
+    }
     if timeline.omittedCount > 0 {
       entries.append((.box("page"), "\(timeline.omittedCount) more not drawn"))
     }

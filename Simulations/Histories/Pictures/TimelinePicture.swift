@@ -8,6 +8,7 @@ struct TimelinePicture {
   static let laneHeight = 38
   static let stripHeight = 58
   static let stripGap = 14
+  static let reportLineHeight = 20
 
   let timeline: Timeline
   var markup = Markup()
@@ -21,8 +22,10 @@ struct TimelinePicture {
     let hasFigures = timeline.verdict != nil
     lanesTop = (hasFigures ? 138 : 76) + 50
     stripsTop = lanesTop + timeline.nodes.count * Self.laneHeight + 20
-    plotBottom = stripsTop + timeline.strips.count * (Self.stripHeight + Self.stripGap)
-    height = plotBottom + 74
+    let stripCount = timeline.strips.count + (timeline.questions.isEmpty ? 0 : 1)
+    plotBottom = stripsTop + stripCount * (Self.stripHeight + Self.stripGap)
+    let reportLines = timeline.verdict?.workload?.lines.count ?? 0
+    height = plotBottom + 74 + (reportLines > 0 ? (reportLines + 1) * Self.reportLineHeight : 0)
   }
 
   /// The whole picture.
@@ -52,9 +55,11 @@ struct TimelinePicture {
     drawFaultLines()
     drawLanes()
     drawStrips()
+    drawQuestions()
     drawFaults()
     drawConvergence()
     drawLegend()
+    drawReport()
     markup.raw("</svg>\n")
   }
 

@@ -19,6 +19,7 @@ enum TimelineStyle {
     .gap { fill: #d6455d; fill-opacity: .16 } .gaptext { fill: #b3273f; font-weight: 600 }
     .failed { fill: #d6455d } .heal { stroke: #15803d; stroke-width: 2 } .healtext { fill: #15803d }
     .local { fill: #0d8a7f } .quorum { fill: #2878d0 } .ordered { fill: #8b54c7 }
+    .final { fill: #b45309 }
     .pass { fill: #15803d } .fail { fill: #c22f48 } .undecided { fill: #9a6700 }
     .onbadge { fill: #ffffff; font-size: 15px; font-weight: 700 }
     .bad { fill: #b3273f }
@@ -35,6 +36,7 @@ enum TimelineStyle {
       .gap { fill: #ff7088; fill-opacity: .22 } .gaptext, .bad { fill: #ff8fa2 }
       .failed { fill: #ff7088 } .heal { stroke: #3ecf8e } .healtext { fill: #3ecf8e }
       .local { fill: #2dd4bf } .quorum { fill: #60a5fa } .ordered { fill: #c084fc }
+      .final { fill: #fbbf24 }
       .pass { fill: #1f9d57 } .fail { fill: #d6455d } .undecided { fill: #b7841a }
       .g0 { fill: #1a3357 } .g1 { fill: #4d3018 } .g2 { fill: #183d25 } .g3 { fill: #3a2350 }
       .g4 { fill: #463b12 } .g5 { fill: #153e44 }

@@ -26,6 +26,9 @@ package struct History: Equatable, Sendable {
   /// Whether no operation can be added.
   package var isFull: Bool { records.count >= capacity }
 
+  /// The record of a call.
+  package subscript(ticket: Ticket) -> HistoryRecord { records[ticket.index] }
+
   /// Notes a call; `nil` when full: then the operation must not be sent.
   package mutating func begin(
     client: UInt64, key: String, operation: HistoryOperation, at call: UInt64

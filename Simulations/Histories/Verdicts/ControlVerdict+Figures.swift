@@ -28,7 +28,11 @@ extension ControlVerdict {
   package var figures: [Figure] { all.filter { !$0.name.isEmpty } }
 
   /// The verdict as one JSON object; times are in nanoseconds.
-  package var json: [UInt8] { Self.object(all).compact }
+  package var json: [UInt8] {
+    let more =
+      workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skipped))] } ?? []
+    return Self.object(all + more.map { Figure($0.key, $0.value) }).compact
+  }
 
   /// The tiers as cells: the head and one row each.
   package var tierRows: [[String]] {

@@ -10,6 +10,7 @@ extension ControlVerdict {
       let mark = expectation.isMet ? "✓" : "✗"
       lines.append("  \(mark) \(expectation.text): \(expectation.found)")
     }
+    lines += Self.section("skipped", skipped)
     lines += Self.section("lost writes", lost, of: lostCount)
     lines += Self.section("faults", faults.kept.map(\.line), of: faults.count)
     lines += Self.section("why", linearizability?.explanation?.lines ?? [])
@@ -20,17 +21,8 @@ extension ControlVerdict {
   }
 
   private var tierLines: [String] {
-    let rows = tierRows
-    guard let head = rows.first else { return [] }
-    let widths = head.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-    let lines = rows.map { row in
-      let cells = row.indices.map { column in
-        column == 0
-          ? Self.pad(row[column], widths[column]) : Self.padLeft(row[column], widths[column])
-      }
-      return "  " + cells.joined(separator: "  ")
-    }
-    return [""] + lines + [""]
+    let blocks = [TextTable.lines(tierRows), workload?.lines ?? []].filter { !$0.isEmpty }
+    return blocks.isEmpty ? [] : [""] + blocks.flatMap { $0.map { "  " + $0 } + [""] }
   }
 
   private static func section(_ title: String, _ entries: [String], of count: Int? = nil)
@@ -46,7 +38,4 @@ extension ControlVerdict {
     text + String(repeating: " ", count: max(0, width - text.count))
   }
 
-  private static func padLeft(_ text: String, _ width: Int) -> String {
-    String(repeating: " ", count: max(0, width - text.count)) + text
-  }
 }

@@ -67,6 +67,9 @@ package struct ControlVerdict: Sendable {
   package var faults = HistoryFaults()
   /// Promises of the scenario.
   package var expectations: [Expectation] = []
+  package var workload: WorkloadReport?
+  /// The statements of the scenario that had no effect.
+  package var skipped: [String] = []
   /// Acknowledged writes that are not there in the end.
   package private(set) var lostCount = 0
   /// The first of them, in words.

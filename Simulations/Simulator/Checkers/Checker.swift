@@ -65,8 +65,11 @@ package enum Checker: String, CaseIterable, Sendable {
   case rulesAreKnown = "rules-are-known"
   /// No node halts, or finds itself at odds with what others vouch for.
   case agreementGoesOn = "agreement-goes-on"
-  /// Answers to a question that was just asked count, and it ends in time, whatever clocks do.
+  /// Answers acknowledged at `quorum` before the deadline count, however long finality stalls, and
+  /// without a stall questions end on time.
   case deadlinesHold = "deadlines-hold"
+  /// The scenario's expectations of its workload were exercised and met.
+  case expectationsHold = "expectations-hold"
   /// What a hidden answer says is in no lane before its question takes no more answers. It counts
   /// if its node shows it in time, and costs nothing if not.
   case answersStayHidden = "answers-stay-hidden"

@@ -60,6 +60,8 @@ package enum Probe: String, CaseIterable, Sendable {
   case ledgerRowsLost = "ledger-rows-lost"
   /// Live tables were given tombstones.
   case questionsExpired = "questions-expired"
+  /// The packets of a broken link went through a third node.
+  case linkRelayed = "link-relayed"
   /// A question that had left memory was read from its rows.
   case questionReloaded = "question-reloaded"
   /// A node let go of final bundles.

@@ -217,6 +217,7 @@ extension World {
   /// A crash must be known everywhere within the scenario's bound.
   func checkDetection(of index: Int, _ life: UInt64) {
     guard !nodes[index].isAlive, nodes[index].life == life else { return }
+    ledger.detections += 1
     for node in nodes where node.isAlive && node.pausedUntil <= now {
       let subject = nodes[index].id
       let member = node.withMachine { $0.control.membership.member(subject) } ?? nil

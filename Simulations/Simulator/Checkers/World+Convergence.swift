@@ -53,11 +53,12 @@ extension World {
         return (node.index, "the node has no proof against node \(liar + 1)")
       }
     }
-    let count = ledger.open.count
+    let count = ledger.open.values.count { liars[$0.node] == nil }
     if count > 0 { return (nil, "\(count) writes have no response") }
     return findFinalityDifference()
       ?? (place == .main ? findControlDifference() : nil) ?? findRulesBehind()
-      ?? findLivesApart() ?? findOutcomesApart() ?? findHiddenAnswersLost()
+      ?? findUnsettledQuestion() ?? findLivesApart() ?? findOutcomesApart()
+      ?? findHiddenAnswersLost()
       ?? findMemoryDifference() ?? findRetentionDifference()
   }
 

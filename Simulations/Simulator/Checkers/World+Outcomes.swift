@@ -18,7 +18,7 @@ extension World {
         guard case .bytes(let name) = row.values[0], let question = QuestionID(name),
           let final = try? Ledger.life(row), final.isOver
         else { continue }
-        let read = readByDefault(question, at: node, chain)
+        let read = readByDefault(question, at: node, chain, isResolved: final.phase == .verified)
         guard
           read?.phase != final.phase || final.phase == .consensus && read?.winner != final.winner
         else { continue }
@@ -34,7 +34,7 @@ extension World {
 
   /// Reads a settled question as the HTTP interface does without `consistency=final`.
   private func readByDefault(
-    _ question: QuestionID, at node: SimulatedNode, _ chain: SimulatedChain
+    _ question: QuestionID, at node: SimulatedNode, _ chain: SimulatedChain, isResolved: Bool
   ) -> (phase: QuestionPhase, winner: AnswerKey?)? {
     let summary = chain.ledger.summary
     guard let live = node.withSwarm({ $0.tables.question(question) }) ?? nil else { return nil }
@@ -44,7 +44,11 @@ extension World {
         .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
         .integer(Int64(stamp.index)),
       ]
-      if chain.row(of: Ledger.refusedSchema, key: key) != nil { corrected.resolution = nil }
+      // The branch of a forked lane that is not final is never executed.
+      let isForked = ledger.authors[stamp.lane].map { liars[$0] != nil } ?? false
+      if chain.row(of: Ledger.refusedSchema, key: key) != nil || isForked && !isResolved {
+        corrected.resolution = nil
+      }
     }
     guard let life = summary.questions.life(of: corrected, at: node.wallMilliseconds(at: now))
     else {
@@ -64,8 +68,8 @@ extension World {
   func findLivesApart() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
-      for number in 0..<questions.count {
-        let question = QuestionID(high: 0xdead, low: number + 1)
+      for (number, _) in questions.courses.entries {
+        let question = QuestionBook.id(number)
         var read: [CountedAnswers] = []
         // Answers that cannot be read break a rule of their own when an operation needs them.
         guard let final = ledger.question(question), final.round == 0,

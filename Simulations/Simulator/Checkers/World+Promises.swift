@@ -94,7 +94,7 @@ extension World {
 
   /// Checks in the end that nobody waits for an answer.
   func checkReported() {
-    let forgotten = ledger.open.sorted { $0.key < $1.key }
+    let forgotten = ledger.open.filter { liars[$0.value.node] == nil }.sorted { $0.key < $1.key }
     if let (write, record) = forgotten.first {
       report(
         .writesAreReportedOnce, record.node,

@@ -51,6 +51,7 @@ extension World {
         client: UInt64(client), key: name, operation: operation, at: now.nanoseconds)
       // What no record explains must not be done.
       guard ticket != nil else { return }
+      ledger.commandNodes.append(step.patience < RunLedger.hastyTimeout ? nil : node)
     }
     guard let key = ControlName(name) else { preconditionFailure("'\(name)' is no name") }
     var event = step.action.event(request, key, deadline: deadline)

@@ -101,6 +101,7 @@ extension World {
   private func hear(_ notice: ControlPlaneNotice, at index: Int) {
     switch notice {
     case .raft(let notice): hear(notice, at: index)
+    case .linkBroken(let link): relay(link, at: index)
     case .member(let change):
       note { "node \(index + 1) takes node \(change.node.key.short) for \(change.new)" }
       noteBelief(change, at: index)

@@ -361,7 +361,10 @@ extension SimulatedDisk: RowSource {
     // By index: most rows do not match, and are then not copied.
     func scan(_ rows: [Row]) {
       for index in rows.indices where rows[index].table == table.number {
-        if let condition, rows[index][condition.column] != condition.value { continue }
+        // A removal has key columns only.
+        if let condition, !rows[index].isRemoval, rows[index][condition.column] != condition.value {
+          continue
+        }
         take(rows[index])
       }
     }

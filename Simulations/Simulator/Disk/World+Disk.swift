@@ -31,7 +31,8 @@ extension World {
     case .acceptUnsigned, .dropGaps, .loseControlSync, .forgetVote, .forgetTail, .preVoteBinds,
       .leaseReads, .commitUncounted, .commitOldTerms, .skipConfigurations, .doubleVote,
       .voteBeforePersist, .pruneAbsent, .overstateRules, .tellBeforeDurable, .confirmUnsyncedTexts,
-      .skipForgetting, .denyTexts, .readyAtOnce, .refuseJoiners, .confirmAtOnce, nil:
+      .skipForgetting, .denyTexts, .readyAtOnce, .ignoreWatermark, .ignoreBrokenLinks,
+      .refuseJoiners, .confirmAtOnce, nil:
       break
     }
   }

@@ -32,7 +32,8 @@ extension World {
     crashNode(node)
     probes[.nodeWiped] += 1
     loseControlDisk(of: node)
-    nodes[node].chain?.lose()
+    // Pruned lanes cannot be replayed, so the final state stays with them.
+    if scenario.pruning == nil { nodes[node].chain?.lose() }
     queue.add(.fault(.start(node)), at: now + span)
   }
 

@@ -1,3 +1,4 @@
+internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import Records
@@ -17,7 +18,7 @@ extension World {
     case .crashLeader(let span): if let leader { crash(leader, for: span) }
     case .pauseLeader(let span):
       if let leader {
-        nodes[leader].pausedUntil = max(nodes[leader].pausedUntil, now + span)
+        pause(leader, for: span)
         picture?.note(.pause(leader, span), at: now)
       }
     case .wipe(let node, let span): wipe(node, for: span)
@@ -39,13 +40,13 @@ extension World {
       change { $0.cut(from, to) }
       noticeCuts()
     case .clog(let from, let to, let span): clog(from, to, for: span)
-    case .heal: change { $0.heal() }
+    case .heal: heal()
     case .crash(let node): crashNode(node)
     case .crashFor(let node, let span): crash(node, for: span)
     case .upgrade(let node, let span): upgrade(node, for: span)
     case .start(let node): startNode(node)
-    case .pause(let node, let span):
-      nodes[node].pausedUntil = max(nodes[node].pausedUntil, now + span)
+    case .pause(let node, let span): pause(node, for: span)
+    case .slowNetwork(let delay, let span): change { $0.slowdown = (delay, now + span) }
     case .slowDisk(let node, let latency, let span):
       nodes[node].slowLatency = latency
       nodes[node].slowUntil = now + span
@@ -66,13 +67,18 @@ extension World {
     crash(node, for: span)
   }
 
-  private func isolate(_ node: Int) {
-    for other in nodes.indices where other != node {
-      change { $0.cut(node, other) }
-      change { $0.cut(other, node) }
-    }
-    noticeCuts()
+  private func pause(_ node: Int, for span: TimeSpan) {
+    let end = scenario.isOperated ? now + span : min(now + span, .origin + scenario.duration)
+    nodes[node].pausedUntil = max(nodes[node].pausedUntil, end)
+    dropRoutes(of: node)
   }
+
+  private func heal() {
+    change { $0.heal() }
+    ledger.partitions.heal(at: now.nanoseconds)
+  }
+
+  private func isolate(_ node: Int) { partition([[node], nodes.indices.filter { $0 != node }]) }
 
   private func forLeaderWays(_ isFromIt: Bool, _ body: (_ from: Int, _ to: Int) -> Void) {
     guard let leader else { return }
@@ -82,6 +88,7 @@ extension World {
   }
 
   private func partition(_ groups: [[Int]]) {
+    ledger.partitions.append(PartitionSpan(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
     for (left, group) in groups.enumerated() {
       for (right, other) in groups.enumerated() where left != right {
         for from in group {
@@ -97,11 +104,11 @@ extension World {
     note { "everything is healed" }
     checkCommandGap()
     isHealing = true
-    picture?.endPartitions(at: now)
+    ledger.partitions.heal(at: now.nanoseconds)
     network.heal()
     for index in nodes.indices {
       nodes[index].slowUntil = .origin
-      nodes[index].pausedUntil = .origin
+      nodes[index].pausedUntil = min(nodes[index].pausedUntil, now)
       startNode(index)
     }
     queue.add(.check, at: now + .milliseconds(10))

@@ -128,6 +128,7 @@ struct SimulatedChain {
   private mutating func storeLedger() {
     stored.cut = ledger.laneHeads.map { LanePosition(lane: $0.lane, number: $0.number) }
     stored.nextDue = ledger.nextDue
+    stored.awaitedWatermark = ledger.awaitedWatermark
     stored.change = ledger.change.map { ($0.epoch, $0.height) }
     stored.forkedLanes = ledger.forkedLanes
     stored.jailed = ledger.jailed
@@ -251,6 +252,7 @@ struct SimulatedChain {
     }
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
+      awaitedWatermark: outcome.awaitedWatermark,
       nextValidators: outcome.nextValidators, rules: ledger.rules)
   }
 

@@ -32,7 +32,7 @@ extension World {
 
   /// The validators of the first epoch.
   var foundingValidators: ValidatorSet {
-    guard let set = ValidatorSet(founders.map(\.id)) else {
+    guard let set = ValidatorSet(founders.prefix(scenario.validatorsMax).map(\.id)) else {
       preconditionFailure("\(founders.count) nodes are no set of validators")
     }
     return set
@@ -204,6 +204,7 @@ extension World {
         try nodes[index].chain?.execute(World.blocksPerCommit) { disk.held($0) } ?? []
       reach?.countCommit(blocks: executed.count)
       for (final, report) in executed { check(final, report, at: index) }
+      recordSettlements(at: index)
       tellSnapshots(index)
       give(.finality(.executed(executed.map(\.report))), to: index)
       tellCourses(index)

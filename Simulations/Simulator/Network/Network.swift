@@ -78,6 +78,10 @@ struct Network {
   private let distances: [TimeSpan?]
   private var cuts: [Bool]
   private var clogs: [Instant]
+  /// The third node that carries the packets of each pair whose link is broken.
+  private var relays: [PairIndex: Int] = [:]
+  /// A delay that every message has in addition, and its end.
+  var slowdown = (delay: TimeSpan.zero, until: Instant.origin)
   /// Per pair: whether a dial is planned, and how often it failed in a row.
   private var dials: [(isPlanned: Bool, failures: UInt64)]
   private var nextConnection: UInt64 = 1
@@ -108,7 +112,35 @@ struct Network {
 
   // MARK: Reachability
 
-  func isOpen(_ from: Int, _ to: Int) -> Bool { !cuts[from * nodeCount + to] }
+  func isOpen(_ from: Int, _ to: Int) -> Bool { isDirect(from, to) || relay(from, to) != nil }
+
+  func isDirect(_ from: Int, _ to: Int) -> Bool { !cuts[from * nodeCount + to] }
+
+  /// Whether any link is cut, clogged or slow.
+  func isDisturbed(at now: Instant) -> Bool {
+    cuts.contains(true) || clogs.contains { $0 > now } || slowdown.until > now
+  }
+
+  /// Whether a node has sound links to both ends of a pair, as a relay needs.
+  func canRelay(_ relay: Int, _ pair: PairIndex) -> Bool {
+    [pair.low, pair.high].allSatisfy { isDirect($0, relay) && isDirect(relay, $0) }
+  }
+
+  mutating func route(_ pair: PairIndex, through relay: Int) { relays[pair] = relay }
+
+  /// Whether a node is the relay or an end of any route.
+  func hasRoutes(of node: Int) -> Bool {
+    relays.contains { $0.key.contains(node) || $0.value == node }
+  }
+
+  mutating func dropRoutes(of node: Int) {
+    relays = relays.filter { !$0.key.contains(node) && $0.value != node }
+  }
+
+  private func relay(_ from: Int, _ to: Int) -> Int? {
+    guard !isDirect(from, to), let relay = relays[PairIndex(from, to)] else { return nil }
+    return canRelay(relay, PairIndex(from, to)) ? relay : nil
+  }
 
   func isOpen(_ pair: PairIndex) -> Bool {
     isOpen(pair.low, pair.high) && isOpen(pair.high, pair.low)
@@ -117,6 +149,8 @@ struct Network {
   mutating func cut(_ from: Int, _ to: Int) { cuts[from * nodeCount + to] = true }
 
   mutating func heal() {
+    relays = [:]
+    slowdown.until = .origin
     for index in cuts.indices { cuts[index] = false }
     for index in clogs.indices { clogs[index] = .origin }
   }
@@ -241,12 +275,14 @@ struct Network {
 
   /// When a message sent now arrives.
   mutating func arrival(_ from: Int, _ to: Int, at now: Instant) -> Instant {
+    if let relay = relay(from, to) { return arrival(relay, to, at: arrival(from, relay, at: now)) }
     let delay =
       distances[from * nodeCount + to].map { distance in
         TimeSpan(
           nanoseconds: distance.nanoseconds + random.next(in: 0...distance.nanoseconds / 10))
       } ?? conditions.delay.pick(&random)
     return max(now, clogs[from * nodeCount + to]) + delay
+      + (now < slowdown.until ? slowdown.delay : .zero)
   }
 
   mutating func isLost() -> Bool { chance(conditions.lossMillionths) }

@@ -1,6 +1,8 @@
 internal import CoreKit
 internal import GossipCore
+internal import MembershipCore
 internal import NodeCore
+internal import Records
 internal import Primitives
 
 /// How connections come and go.
@@ -9,6 +11,27 @@ extension World {
   func change(_ change: (inout Network) -> Void) {
     change(&network)
     for guest in guests { change(&guest.network) }
+  }
+
+  /// Routes a broken link through a third node, as the transport does when the core asks it to.
+  func relay(_ link: MembershipEffects.BrokenLink, at index: Int) {
+    guard options.mutant != .ignoreBrokenLinks,
+      let peer = nodes.firstIndex(where: { $0.id == link.node }),
+      nodes[peer].isAlive, case let pair = PairIndex(index, peer), !network.isOpen(pair),
+      let relay = nodes.first(where: {
+        link.relays.contains($0.id) && $0.isAlive && network.canRelay($0.index, pair)
+      })
+    else { return }
+    note { "node \(index + 1) reaches node \(peer + 1) through node \(relay.index + 1)" }
+    probes[.linkRelayed] += 1
+    change { $0.route(pair, through: relay.index) }
+  }
+
+  /// Ends the routes that need a process which has stopped.
+  func dropRoutes(of node: Int) {
+    guard place == .main, network.hasRoutes(of: node) else { return }
+    change { $0.dropRoutes(of: node) }
+    noticeCuts()
   }
 
   func planDial(_ pair: PairIndex, within longest: TimeSpan) {
@@ -106,6 +129,7 @@ extension World {
 
   /// The ends at a crashed node are gone at once; the others notice in time.
   func dropLinks(of node: Int) {
+    dropRoutes(of: node)
     for other in nodes.indices where other != node {
       network.setDown(node, other)
       planLinkDown(other, node)

@@ -122,7 +122,7 @@ extension World {
   /// A greeting is sent until it arrives: without it a connection is none. So is a pull, as on a
   /// QUIC stream, while a time bound is checked: none can hold for any number of timeouts.
   private func retransmit(_ message: Message) {
-    let checksDeadlines = scenario.questions.map { $0.answers != .hidden } ?? false
+    let checksDeadlines = scenario.questions != nil || !scenario.gapBounds.isEmpty
     let isReliable =
       switch message.content {
       case .greeting: true

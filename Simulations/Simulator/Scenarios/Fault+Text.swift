@@ -2,7 +2,7 @@ internal import Primitives
 
 extension Fault {
   /// What happens, in the words of scenario files.
-  var label: String {
+  package var label: String {
     switch self {
     case .partition(let groups): "partition " + groups.map(Fault.list).joined(separator: " | ")
     case .isolate(let node): "isolate \(node + 1)"
@@ -35,6 +35,8 @@ extension Fault {
     case .pause(let node, let span): "pause \(node + 1) for \(Fault.text(span))"
     case .slowDisk(let node, let latency, let span):
       "slow disk \(node + 1) \(Fault.text(latency)) for \(Fault.text(span))"
+    case .slowNetwork(let delay, let span):
+      "slow network \(Fault.text(delay)) for \(Fault.text(span))"
     case .clockJump(let node, let milliseconds): "clock \(node + 1) jump \(milliseconds)ms"
     case .equivocate(let node, let only):
       "equivocate \(node + 1)" + (only.map { " to \($0 + 1)" } ?? "")

@@ -41,11 +41,11 @@ package struct Scenario: Sendable {
 
   /// How questions are answered that end soon.
   package enum AnswerManner: Sendable {
-    /// At once and alike.
+    /// All alike.
     case alike
     /// Some differently, some in the last moment.
     case disputed
-    /// At once, and nobody sees how before the question ends.
+    /// All alike, and nobody sees how before the question ends.
     case hidden
   }
 
@@ -134,6 +134,10 @@ package struct Scenario: Sendable {
   package var clockDriftMillionths: UInt64 = 0
   /// The heights of an epoch of blocks; `nil` for a swarm without finality.
   package var epochLength: UInt64?
+  /// The number of founders that validate, counting from the first.
+  var validatorsMax = Int.max
+  /// The statements that the file has of those whose defaults look the same.
+  package var stated: [String] = []
   /// The rules with which the cluster begins.
   package var rules = ProtocolVersion.released
   /// Nodes whose program knows no rules beyond those, until it is upgraded.
@@ -160,6 +164,10 @@ package struct Scenario: Sendable {
   package var commands = Commands()
   /// How long no command may be confirmed; `nil` when that is left open.
   package var orderedGap: TimeSpan?
+  /// Other bounds on the time between acknowledged writes.
+  var gapBounds: [GapBound] = []
+  /// The longest time from a deadline to its settlement; `nil` when that is left open.
+  var settleBound: TimeSpan?
   /// How many terms may have a leader in the first phase; `nil` when that is left open.
   package var leadersMax: Int?
   /// Within what time all nodes must know of a crash; `nil` when that is left open.
@@ -192,6 +200,7 @@ package struct Scenario: Sendable {
     part.swarmCount = 1
     if number > 1 { part.movingHosts = nil }
     part.founderCount = part.movingHosts
+    if part.movingHosts != nil { part.questions = nil }
     part.commands = Commands()
     part.memoriesPerSecond = 0
     part.chaos = Chaos()
@@ -278,6 +287,8 @@ package enum Fault: Hashable, Sendable {
   case pause(Int, TimeSpan)
   /// Every group commit takes that much longer, until the second time is over.
   case slowDisk(Int, latency: TimeSpan, TimeSpan)
+  /// Every message takes that much longer, until the second time is over.
+  case slowNetwork(delay: TimeSpan, TimeSpan)
   /// The wall clock jumps.
   case clockJump(Int, milliseconds: Int64)
   /// The node's key signs two different bundles for one place and shows them to different peers.

@@ -37,7 +37,8 @@ extension Scenario {
     case .equivocate, .forge, .wipe, .crash, .start, .slowDisk: break
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .damage, .failSync, .setRole, .remove, .transfer,
-      .changeValidators, .rejoin, .cut, .clog, .heal, .crashFor, .upgrade, .pause, .clockJump:
+      .changeValidators, .rejoin, .cut, .clog, .heal, .crashFor, .upgrade, .pause, .clockJump,
+      .slowNetwork:
       throw reader.error("'\(fault.label)' applies to whole nodes, not to one swarm")
     }
     let number = try reader.number("the swarm number", 1...UInt64(swarmCount))
@@ -61,10 +62,7 @@ extension Scenario {
     case "cut": fault = try readCut(&reader)
     case "clog": fault = try readClog(&reader)
     case "heal": fault = .heal
-    case "crash":
-      fault =
-        reader.take("leader")
-        ? .crashLeader(try readFor(&reader)) : .crash(try reader.node(of: nodeCount))
+    case "crash", "kill": fault = try readCrash(&reader)
     case "start": fault = .start(try reader.node(of: nodeCount))
     case "pause":
       if reader.take("leader") {
@@ -80,12 +78,7 @@ extension Scenario {
         let node = try reader.node(of: nodeCount)
         fault = .wipe(node, try readFor(&reader))
       }
-    case "slow":
-      try reader.expect("disk")
-      let node = try reader.node(of: nodeCount)
-      let latency = try reader.span("the added latency")
-      try reader.expect("for")
-      fault = .slowDisk(node, latency: latency, try reader.span("the duration"))
+    case "slow": fault = try readSlow(&reader)
     case "clock": fault = try readJump(&reader)
     case "equivocate":
       let node = try reader.node(of: nodeCount)
@@ -129,10 +122,27 @@ extension Scenario {
       return .rejoin(node, try readFor(&reader))
     default:
       throw reader.error(
-        "unknown fault '\(word)'; use partition, isolate, cut, clog, heal, crash, start, "
-          + "pause, wipe, damage, fail sync, slow disk, clock, role, remove, transfer, "
-          + "validators, rejoin, upgrade, equivocate or forge")
+        "unknown fault '\(word)'; use partition, isolate, cut, clog, heal, kill, start, "
+          + "pause, wipe, damage, fail sync, slow disk, slow network, clock, role, remove, "
+          + "transfer, validators, rejoin, upgrade, equivocate or forge")
     }
+  }
+
+  private func readCrash(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
+    if reader.take("leader") {
+      return .crashLeader(reader.isAtEnd ? Scenario.durationMax : try readFor(&reader))
+    }
+    let node = try reader.node(of: nodeCount)
+    return reader.take("for") ? .crashFor(node, try reader.span("the duration")) : .crash(node)
+  }
+
+  private func readSlow(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
+    if reader.take("network") {
+      return try .slowNetwork(delay: reader.span("the added delay"), readFor(&reader))
+    }
+    guard reader.take("disk") else { throw reader.error("'slow' requires 'disk' or 'network'") }
+    return try .slowDisk(
+      reader.node(of: nodeCount), latency: reader.span("the added latency"), readFor(&reader))
   }
 
   private func readCut(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
@@ -159,11 +169,12 @@ extension Scenario {
   }
 
   private func readFor(_ reader: inout WordReader) throws(ScenarioError) -> TimeSpan {
-    try reader.expect("for")
+    if !reader.take("--for") { try reader.expect("for") }
     return try reader.span("the duration")
   }
 
   private func readPartition(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
+    reader.splitGroups()
     var groups = [try reader.nodes(of: nodeCount)]
     while reader.take("|") { groups.append(try reader.nodes(of: nodeCount)) }
     guard groups.count > 1 else { throw reader.error("a partition requires at least two groups") }

@@ -1,5 +1,4 @@
-internal import AnswerCore
-internal import Operations
+internal import Histories
 internal import Primitives
 internal import Records
 
@@ -23,11 +22,13 @@ extension Scenario {
     if isEmpty {
       throw ScenarioError(0, "the scenario is empty; add a statement such as 'nodes 5'")
     }
+    try resolveVersion()
     try checkSteps()
   }
 
   private mutating func readStatement(_ reader: inout WordReader) throws(ScenarioError) {
     let word = try reader.next("a statement")
+    stated.append(String(word))
     switch word {
     case "nodes", "swarms":
       guard steps.isEmpty else {
@@ -56,12 +57,11 @@ extension Scenario {
     case "disk": try readDisk(&reader)
     case "relays": usesRelays = true
     case "late": hasLateOperations = true
-    case "finality":
-      try reader.expect("epochs")
-      epochLength = try reader.number("the epoch length", 10...1_000_000)
+    case "protocol": try reader.expect("current")
+    case "finality": try readFinality(&reader)
     case "rules":
-      let known = UInt64(ProtocolVersion.known)
-      rules = UInt16(try reader.number("the initial protocol version", 1...known))
+      rules = UInt16(
+        try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.known)))
     case "outdated": outdated = try reader.nodes(of: nodeCount)
     case "retention": try readRetention(&reader)
     case "history": try readHistory(&reader)
@@ -73,8 +73,17 @@ extension Scenario {
       throw reader.error(
         "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
           + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
-          + "history, retention, moving, at, from, chaos or expect")
+          + "protocol, memories, history, retention, moving, from, chaos, expect, or 'at "
+          + "TIME FAULT'"
+      )
     }
+  }
+
+  private mutating func readFinality(_ reader: inout WordReader) throws(ScenarioError) {
+    guard !reader.isAtEnd else { return }
+    try reader.expect("epochs")
+    stated.append("finality epochs")
+    epochLength = try reader.number("the epoch length", 10...1_000_000)
   }
 
   private mutating func readHistory(_ reader: inout WordReader) throws(ScenarioError) {
@@ -85,9 +94,7 @@ extension Scenario {
 
   private mutating func readRetention(_ reader: inout WordReader) throws(ScenarioError) {
     retentionSeconds = max(1, try reader.span("the retention period").nanoseconds / 1_000_000_000)
-    guard epochLength != nil, rules >= RetentionOperation.rules else {
-      throw reader.error("'retention' requires 'finality' and 'rules 7' or later before it")
-    }
+
   }
 
   private mutating func readDisk(_ reader: inout WordReader) throws(ScenarioError) {
@@ -95,6 +102,7 @@ extension Scenario {
       crashPointMillionths = try reader.share("the share of commits with a crash")
     } else {
       try reader.expect("latency")
+      stated.append("disk latency")
       diskLatency = try reader.range("the latency")
     }
   }
@@ -104,13 +112,10 @@ extension Scenario {
     let period = try reader.span("the time between two questions")
     try reader.expect("deadline")
     let deadline = try reader.span("the time for answers")
-    guard period > .zero, epochLength != nil else {
-      throw reader.error("'questions' requires a positive interval and 'finality' before it")
+    guard period >= .milliseconds(1), deadline >= .milliseconds(1) else {
+      throw reader.error("the interval and the deadline of 'questions' must be at least 1ms")
     }
     let isHidden = reader.take("hidden")
-    guard !isHidden || rules >= AnswerFormat.rules else {
-      throw reader.error("'hidden' requires 'rules \(AnswerFormat.rules)' or later before it")
-    }
     questions = (
       period, deadline, isHidden ? .hidden : reader.take("disputed") ? .disputed : .alike
     )
@@ -148,9 +153,20 @@ extension Scenario {
     case "converged":
       try reader.expect("within")
       convergence = try reader.span("the time to converge")
-    case "commands":
+    case "commands", "ordered", "local", "quorum", "final":
       try reader.expect("within")
-      orderedGap = try reader.span("the longest time without an acknowledged command")
+      let bound = try reader.span("the longest time without an acknowledged write")
+      let (tier, isPerNode) = (
+        WriteTier(rawValue: String(word)) ?? .ordered, reader.take("everywhere")
+      )
+      if tier == .ordered, !isPerNode {
+        orderedGap = bound
+      } else {
+        gapBounds.append(GapBound(tier: tier, longest: bound, isPerNode: isPerNode))
+      }
+    case "settled":
+      try reader.expect("within")
+      settleBound = try reader.span("the time from a deadline to its settlement")
     case "detection":
       try reader.expect("within")
       detection = try reader.span("the time to detect a crash")
@@ -165,14 +181,13 @@ extension Scenario {
     default:
       throw reader.error(
         "expected are 'converged within', 'commands within', 'detection within', "
+          + "'local within', 'quorum within', 'final within', 'settled within', "
           + "'at most N leaders' and 'no false downs', not '\(word)'")
     }
   }
 
   private mutating func readMemories(_ reader: inout WordReader) throws(ScenarioError) {
-    guard rules >= MemoryOperation.rules else {
-      throw reader.error("memories need 'rules \(MemoryOperation.rules)' or later before them")
-    }
+
     try reader.expect("rate")
     memoriesPerSecond = try reader.rate()
   }
@@ -249,8 +264,9 @@ extension Scenario {
 
   /// Faults must lie within the duration: after it everything is well again.
   private mutating func checkSteps() throws(ScenarioError) {
-    guard pruning == nil || epochLength != nil else {
-      throw ScenarioError(0, "'history' requires 'finality': only final history is pruned")
+    let named = outdated + network.distances.map(\.high)
+    if let node = named.max(), node >= nodeCount {
+      throw ScenarioError(0, "node \(node + 1) is named, but there are only \(nodeCount)")
     }
     if let late = steps.first(where: { $0.at.since(.origin) > duration }) {
       throw ScenarioError(

@@ -61,41 +61,63 @@ struct WordReader {
 
   /// A node, counting from 1 in the text and from 0 here.
   mutating func node(of count: Int) throws(ScenarioError) -> Int {
-    Int(try number("a node", 1...UInt64(count))) - 1
+    try node(try next("a node"), of: count)
+  }
+
+  private func node(_ word: Substring, of count: Int) throws(ScenarioError) -> Int {
+    Int(try number(word.trimmingPrefix("node-"), "a node", 1...UInt64(count))) - 1
+  }
+
+  /// Makes a word of each separator between groups of nodes, however it is spelled and spaced.
+  mutating func splitGroups() {
+    let text = words.joined(separator: " ").replacing("/", with: "|").replacing("|", with: " | ")
+    words = text.split(separator: " ")[...]
   }
 
   mutating func nodes(of count: Int) throws(ScenarioError) -> [Int] {
     var nodes: [Int] = []
-    for word in try next("a list of nodes").split(separator: ",", omittingEmptySubsequences: false)
-    {
-      nodes.append(Int(try number(word, "a node", 1...UInt64(count))) - 1)
+    var list = try next("a list of nodes")
+    while list.hasSuffix(","), let more = words.popFirst() { list += more }
+    for word in list.split(separator: ",", omittingEmptySubsequences: false) {
+      nodes.append(try node(word, of: count))
     }
     return nodes
   }
 
-  /// A length of time such as `200ms`, `5s` or `50us`.
+  /// A length of time such as `50us`, `200ms`, `1.5s` or `1m`.
   mutating func span(_ what: String) throws(ScenarioError) -> TimeSpan {
     try span(of: try next(what), what)
   }
 
   private func span(of word: Substring, _ what: String) throws(ScenarioError) -> TimeSpan {
-    let digits = word.prefix { $0.isASCII && $0.isNumber }
-    guard let count = UInt64(digits), count <= 1_000_000_000 else {
-      throw error("\(what) must be a time such as 200ms or 5s, not '\(word)'")
+    let digits = word.prefix { $0.isASCII && $0.isNumber || $0 == "." }
+    let parts = digits.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+    let decimals = parts.count == 2 ? parts[1] : "0"
+    guard let whole = UInt64(parts[0]), whole <= 1_000_000_000, (1...6).contains(decimals.count),
+      let millionths = UInt64((decimals + "00000").prefix(6))
+    else { throw error("\(what) must be a time such as 200ms or 1.5s, not '\(word)'") }
+    let unit: TimeSpan =
+      switch word[digits.endIndex...] {
+      case "us": .microseconds(1)
+      case "ms": .milliseconds(1)
+      case "s": .seconds(1)
+      case "m": .seconds(60)
+      case "h": .seconds(3_600)
+      default: throw error("the time '\(word)' must end in us, ms, s, m or h")
+      }
+    guard whole <= TimeSpan.seconds(1_000_000_000).nanoseconds / unit.nanoseconds else {
+      throw error("the time '\(word)' is too long")
     }
-    switch word[digits.endIndex...] {
-    case "us": return .microseconds(count)
-    case "ms": return .milliseconds(count)
-    case "s": return .seconds(count)
-    default: throw error("the time '\(word)' must end in us, ms or s")
-    }
+    return TimeSpan(
+      nanoseconds: (unit * whole).nanoseconds + (unit * millionths).nanoseconds / 1_000_000)
   }
 
-  /// A range of time such as `1ms..10ms`.
+  /// A range of time such as `1ms..10ms`, or one time.
   mutating func range(_ what: String) throws(ScenarioError) -> TimeRange {
     let word = try next(what)
     guard let dots = word.firstRange(of: "..") else {
-      throw error("\(what) must be a range such as 1ms..10ms, not '\(word)'")
+      let fixed = try span(of: word, what)
+      return TimeRange(fixed, fixed)
     }
     let shortest = try span(of: word[..<dots.lowerBound], what)
     let longest = try span(of: word[dots.upperBound...], what)

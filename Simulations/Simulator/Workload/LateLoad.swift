@@ -27,7 +27,7 @@ struct LateLoad {
   }
 
   private mutating func operation(at milliseconds: UInt64) -> SwarmOperation {
-    let agent = AgentID(high: 0x1a7e, low: random.next(in: 1...LateLoad.agents))
+    let agent = AgentID(high: 0x1a7f, low: random.next(in: 1...LateLoad.agents))
     let word = LateLoad.words[random.next(below: LateLoad.words.count)]
     let kind = random.next(below: 12)
     guard kind > 1, let last = questions.last else { return ask(agent, at: milliseconds) }

@@ -1,3 +1,4 @@
+internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import Records
@@ -45,6 +46,13 @@ struct RunLedger {
   /// The last write that somebody waits for; no other clients use such numbers.
   var lastAwaited: UInt64 = 1 << 50
   var writes = Verdict.Writes()
+  /// The writes to lanes that have ended.
+  var attempts: [WriteAttempt] = []
+  /// The node of each record in the history of commands; `nil` if its client was hasty.
+  var commandNodes: [Int?] = []
+  var partitions: [PartitionSpan] = []
+  /// The number of crashes whose detection was checked.
+  var detections = 0
   /// How long each write took that became final.
   var finalDelays: [TimeSpan] = []
   var spread = Verdict.Spread()
@@ -57,5 +65,29 @@ struct RunLedger {
 
   mutating func count(_ position: LanePosition) {
     numbers[position.lane] = max(numbers[position.lane] ?? 0, position.number)
+  }
+
+  /// The timeout below which a client gives up on purpose, so that its failure is no outage.
+  static let hastyTimeout = TimeSpan.milliseconds(100)
+
+  mutating func record(_ write: Write, _ outcome: WriteAttempt.Outcome, at now: Instant) {
+
+    let isHasty = write.deadline.since(write.submittedAt) < Self.hastyTimeout
+    guard !isHasty || outcome == .acknowledged else { return }
+    attempts.append(
+      WriteAttempt(
+        tier: write.level.tier, call: write.submittedAt.nanoseconds,
+        answered: outcome == .unknown ? nil : now.nanoseconds, outcome: outcome,
+        node: isHasty ? nil : write.node))
+  }
+}
+
+extension WriteLevel {
+  var tier: WriteTier {
+    switch self {
+    case .local: .local
+    case .quorum: .quorum
+    case .final: .final
+    }
   }
 }

@@ -89,7 +89,7 @@ struct Workload {
     // Some clients give up so early that a quorum is often not reached in time.
     let isHasty = random.chance(Ratio(1, in: 20)) && !clients.isPatient
     let patience: TimeSpan =
-      isHasty ? .milliseconds(15) : clients.isPatient ? .seconds(10) : .seconds(2)
+      isHasty ? .milliseconds(15) : clients.timeout
     return Request(
       write: write, operations: operations, level: isFinal ? .final : isQuorum ? .quorum : .local,
       patience: patience, choice: random.next())

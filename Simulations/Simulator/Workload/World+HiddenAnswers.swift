@@ -7,17 +7,10 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// What was promised to agents whose answers are hidden until a question ends.
-struct HiddenAnswers {
+/// The forms of answers that are hidden until their question ends.
+enum HiddenAnswers {
   /// What each of them has at stake.
   static let stakeMillionths: UInt64 = 1_000_000
-
-  /// Per question the nodes that took an answer for good, each with its life at that time.
-  private(set) var promises = SortedMap<QuestionID, [(node: Int, life: UInt64)]>()
-
-  mutating func promise(_ question: QuestionID, by node: SimulatedNode) {
-    promises[question, default: []].append((node.index, node.life))
-  }
 
   /// What a node writes into its lane of an operation that it is given.
   static func seal(_ bytes: [UInt8]) -> [UInt8] {
@@ -35,7 +28,7 @@ struct HiddenAnswers {
 
 /// Hidden answers: what lanes show of them, and what becomes of them in the end.
 extension World {
-  private var hidesAnswers: Bool { scenario.questions?.answers == .hidden }
+  var hidesAnswers: Bool { scenario.questions?.answers == .hidden }
 
   private func hasEscrows(_ index: Int) -> Bool {
     nodes[index].withSwarm { $0.escrowsHeld } ?? 0 > 0
@@ -68,26 +61,14 @@ extension World {
     }
   }
 
-  /// Looks in the end whether every answer counts that had an escrow or whose node lived to show
-  /// it, and whether anybody has lost a stake.
+  /// Looks in the end whether any answer is still withheld, or anybody has lost a stake.
   func findHiddenAnswersLost() -> (node: Int?, text: String)? {
     guard hidesAnswers else { return nil }
-    let isEscrowed = scenario.rules >= QuestionPolicy.rules
     for node in nodes {
       guard let ledger = node.chain?.ledger else { continue }
       let kept = node.withSwarm { $0.answersKept + $0.escrowsHeld } ?? 0
       if kept > 0 { return (node.index, "it has not revealed \(kept) answers") }
-      for (question, promises) in questions.hidden.promises.entries {
-        let shown = promises.count { isEscrowed || nodes[$0.node].life == $0.life }
-        let counted = Int(ledger.tables.question(question)?.answersCounted ?? 0)
-        if counted < shown || counted > QuestionBook.answers {
-          return (
-            node.index,
-            "\(counted) answers to question \(question.low) count, but \(shown) were durable"
-          )
-        }
-      }
-      for number in 0..<QuestionBook.answers {
+      for number in 0..<PlannedQuestion.answerCount {
         guard let account = ledger.account(QuestionBook.agent(number)) else { continue }
         if account.available != ExecutionLimits.grantMillionths {
           return (

@@ -1,5 +1,6 @@
 internal import ControlCore
 internal import AnswerCore
+internal import Histories
 internal import NodeCore
 internal import Operations
 internal import Primitives
@@ -16,7 +17,12 @@ extension World {
     guard !isIdle else { return }
     let alive = writableNodes()
     let request = workload.next()
-    guard !alive.isEmpty else { return }
+    guard !alive.isEmpty else {
+      let (node, time) = (Int(request.choice % UInt64(nodes.count)), now.nanoseconds)
+      return ledger.attempts.append(
+        WriteAttempt(
+          tier: request.level.tier, call: time, answered: time, outcome: .refused, node: node))
+    }
     let index = alive[Int(request.choice % UInt64(alive.count))]
     let operations =
       request.operations + records.operations(at: nodes[index].withSwarm { $0.tables })
@@ -96,6 +102,7 @@ extension World {
     }
     switch outcome {
     case .reached(let level, let operations):
+      ledger.record(record, .acknowledged, at: now)
       switch level {
       case .local: ledger.writes.local += 1
       case .quorum: ledger.writes.quorum += 1
@@ -107,13 +114,14 @@ extension World {
         checkPromise(record, level, operations, at: index)
       }
     case .undecided:
+      ledger.record(record, .unknown, at: now)
       ledger.writes.undecided += 1
       probes[.writeUndecided] += 1
     case .overloaded:
+      ledger.record(record, .refused, at: now)
       ledger.writes.overloaded += 1
       probes[.writeOverloaded] += 1
     }
-    follow(outcome, of: write, at: index)
     record.done?(outcome)
   }
 
@@ -122,11 +130,10 @@ extension World {
     let lost = ledger.open.filter { $0.value.node == index }.map(\.key).sorted()
     if !lost.isEmpty { probes[.writeLostInCrash] += 1 }
     for write in lost {
-      ledger.open[write] = nil
-      ledger.writes.cutOff += 1
-      if let step = questions.steps.removeValue(forKey: write) {
-        questions.cutOff.insert(step.question)
+      if let record = ledger.open.removeValue(forKey: write) {
+        ledger.record(record, .unknown, at: now)
       }
+      ledger.writes.cutOff += 1
     }
   }
 

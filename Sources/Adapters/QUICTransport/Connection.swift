@@ -57,6 +57,8 @@ final class Connection {
   var isOnlyLife = false
   /// What disturbs this connection's packets.
   var fault: PeerFault?
+  /// The time until which relayed packets are stragglers of an ended route, and begin no new one.
+  var staysDirectUntil: UInt64 = 0
   /// When the handshake began.
   let startedAt: UInt64
   var announcedAt: UInt64 = 0

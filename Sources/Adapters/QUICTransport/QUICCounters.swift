@@ -66,6 +66,8 @@ package struct QUICCounters: Sendable, Equatable {
   package var datagramsOut: UInt64 = 0
   /// Datagrams dropped here because their queue was full.
   package var datagramsDropped: UInt64 = 0
+  package var relayFramesForwarded: UInt64 = 0
+  package var relayFramesDropped: UInt64 = 0
   /// Connections now, handshakes included.
   package var connections = 0
 
@@ -105,6 +107,9 @@ extension QUICCounters: Measured {
       "Malformed frames received.", \.malformedFrames),
     "swarmoracle_quic_sends_held_back_total": Metric(
       "Sends deferred by a full flow control window.", \.sendsHeldBack),
+    "swarmoracle_quic_relay_frames_total": Metric(
+      "Packet bursts forwarded around a broken link, or dropped for lack of a path or of room.",
+      by: "result", ("forwarded", \.relayFramesForwarded), ("dropped", \.relayFramesDropped)),
     "swarmoracle_quic_retries_total": Metric("Retry packets sent.", \.retriesSent),
     "swarmoracle_quic_stateless_resets_total": Metric(
       "Stateless resets sent.", \.statelessResetsSent),

@@ -27,6 +27,7 @@ extension QUICTransport {
   package func forget(_ key: PeerKey) {
     cancelRedial(key)
     let target = targets.removeValue(forKey: key)
+    relays[key] = nil
     if let dialling = target?.dialling, let connection = connections[dialling] {
       close(connection, .closed, .closedHere)
     }
@@ -128,6 +129,12 @@ extension QUICTransport {
       targets[key]?.dialling == connection.id, targets[key]?.timer == nil
     else { return }
     scheduleRedial(key)
+  }
+
+  /// Dials a peer now, unless it is connected or has responded to the present attempt.
+  func restartDial(_ key: PeerKey) {
+    cancelRedial(key)
+    redial(key)
   }
 
   /// The delay before the next attempt is over.

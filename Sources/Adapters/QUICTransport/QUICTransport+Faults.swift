@@ -45,6 +45,7 @@ extension QUICTransport {
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, for connection: Connection,
     to remote: UnsafeRawBufferPointer
   ) -> Bool {
+    relay(bytes, segmentBytes: segmentBytes, of: connection)
     guard let fault = connection.fault else {
       switch send(
         bytes, segmentBytes: segmentBytes, on: connection.socket, from: connection.source,

@@ -44,7 +44,7 @@ extension QUICTransport {
         _ = send(bytes, segmentBytes: bytes.count, on: path)
       }
     case nil:
-      if injector.blocks(path.remote) {
+      if !path.isRelayed, injector.blocks(path.remote) {
         counters.faultsBlocked += 1
       } else if kind == CQUIC_ROUTE_LONG {
         accept(packet, header, path, at: now)
@@ -205,7 +205,10 @@ extension QUICTransport {
     at now: UInt64
   ) {
     guard !connection.hasEnded else { return }
-    if let fault = connection.fault, loses(packetUnder: fault) { return }
+    if !path.isRelayed {
+      if let fault = connection.fault, loses(packetUnder: fault) { return }
+      heardDirectly(on: connection, at: now)
+    }
     connection.unansweredBytes += packet.count
     let inFlight = connection.contender == nil ? 0 : bytesInFlight(on: connection)
     let result = cquic_connection_read(
@@ -240,7 +243,9 @@ extension QUICTransport {
       case .dialler: connection.handshakeConfirmed
       case .acceptor: connection.handshakeCompleted
       }
-    if isConfirmedByBoth, !connection.isConfirmed, connection.fault?.blocks != true {
+    if isConfirmedByBoth, !connection.isConfirmed,
+      connection.fault?.blocks != true || relayedPeer(of: connection) != nil
+    {
       confirm(connection)
     }
     if !connection.hasEnded { markHeard(connection) }

@@ -72,6 +72,8 @@ extension QUICTransport {
   }
 
   private func hint(about connection: Connection) {
+    // A firewall that rejects packets sends the same error as a host without the process.
+    guard relayedPeer(of: connection) == nil else { return }
     guard connection.isAnnounced, let key = connection.key else {
       dialWasRefused(connection)
       return

@@ -158,7 +158,8 @@ extension QUICTransport {
   func send(
     _ bytes: UnsafeRawBufferPointer, segmentBytes: Int, on path: ReturnPath
   ) -> SendOutcome {
-    send(
+    if path.isRelayed { return .done }
+    return send(
       bytes, segmentBytes: segmentBytes, on: path.socket, from: path.source, to: path.remote)
   }
 

@@ -49,6 +49,8 @@ package final class QUICTransport {
   var byAddress: [SocketAddress: [Connection]] = [:]
   var lingerersCount = 0
   var targets: [PeerKey: DialTarget] = [:]
+  /// The routes around broken links, at most one per target.
+  var relays: [PeerKey: RelayRoute] = [:]
   /// Where a knock has led to this very node.
   var ownAddresses: Set<SocketAddress> = []
   var jitter: Xoshiro256

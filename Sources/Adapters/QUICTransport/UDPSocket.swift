@@ -55,6 +55,13 @@ struct ReturnPath {
   /// The address of this host that the datagram was sent to; `nil` when the socket has no other.
   let source: cplatform_address?
 
+  /// Whether the datagram came through a relay, so that `remote` may be unreachable.
+  private(set) var isRelayed = false
+
+  init(relayedTo socket: UDPSocket, from remote: UnsafeRawBufferPointer) {
+    (self.socket, self.remote, source, isRelayed) = (socket, remote, nil, true)
+  }
+
   init(_ socket: UDPSocket, _ datagrams: cplatform_datagrams) {
     self.socket = socket
     remote = UnsafeRawBufferPointer(

@@ -2162,6 +2162,13 @@ export interface SettingSet {
   position: string;
 }
 
+export interface InjectedFaults {
+  /** The number of peers affected. */
+  faults: number;
+  /** The time until the faults expire. */
+  seconds: number;
+}
+
 export interface WebhookCreated {
   id: string;
   /** The owner; null for the operator. */
@@ -3133,6 +3140,21 @@ export interface ImportedObservation {
   outcome: number;
 }
 
+export interface LinkFault {
+  /** The ID of the other node. */
+  peer: string;
+  /** Whether packets from the peer are dropped. */
+  blockIn?: boolean;
+  /** Whether packets to the peer are dropped. */
+  blockOut?: boolean;
+  /** The delay of packets to the peer. */
+  delayMicroseconds?: number;
+  /** The maximum random addition to the delay. */
+  jitterMicroseconds?: number;
+  /** The share of packets lost in each direction. */
+  lossMillionths?: number;
+}
+
 export interface AgentsResource {
   /** Registers an agent and returns its API key, which is shown only once. */
   register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
@@ -3371,20 +3393,9 @@ export interface SettingsResource {
   put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
 }
 
-export interface WebhooksResource {
-  /** Creates a webhook that posts events to a URL. */
-  create(url: string, rooms: Array<string>, options?: CallOptions & { types?: Array<"question:new" | "question:resolved" | "answer:submitted" | "answer:sealed" | "critique:submitted" | "answer:revised" | "vote:submitted" | "debate:opened" | "consensus:reached" | "question:closed" | "reputation:updated" | "block:final" | "member:changed" | "memory:stored" | "memory:forgotten" | "memory:used" | "memory:linked" | "memory:unlinked" | "space:erased">; idempotencyKey?: string }): Promise<WebhookCreated>;
-  /** Lists the caller's webhooks, or all webhooks for the operator. */
-  list(options?: CallOptions & { consistency?: "linearizable" | "local" }): AsyncGenerator<WebhookEntry, void, void>;
-  /** Returns a webhook with its delivery state and undelivered events. */
-  get(webhookId: string, options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Webhook>;
-  /** Deletes a webhook. */
-  delete(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookDeleted>;
-  /** Redelivers a webhook's undelivered events. */
-  resend(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookResent>;
-}
-
 export interface NodeResource {
+  /** Replaces this node's injected network faults, for a limited time. Requires remoteFaults. */
+  injectFaults(holder: string, seconds: number, options?: CallOptions & { seed?: number; faults?: Array<LinkFault> }): Promise<InjectedFaults>;
   /** Returns the control plane's status: Raft leader, log indexes and node liveness. */
   control(options?: CallOptions): Promise<Control>;
   /** Reports liveness. Returns 503 if a threshold in the query is exceeded. */
@@ -3405,6 +3416,19 @@ export interface NodeResource {
   backups(options?: CallOptions): Promise<BackupList>;
   /** Lists the lanes (the nodes' signed, append-only logs) and their Merkle roots. */
   lanes(options?: CallOptions): Promise<LaneList>;
+}
+
+export interface WebhooksResource {
+  /** Creates a webhook that posts events to a URL. */
+  create(url: string, rooms: Array<string>, options?: CallOptions & { types?: Array<"question:new" | "question:resolved" | "answer:submitted" | "answer:sealed" | "critique:submitted" | "answer:revised" | "vote:submitted" | "debate:opened" | "consensus:reached" | "question:closed" | "reputation:updated" | "block:final" | "member:changed" | "memory:stored" | "memory:forgotten" | "memory:used" | "memory:linked" | "memory:unlinked" | "space:erased">; idempotencyKey?: string }): Promise<WebhookCreated>;
+  /** Lists the caller's webhooks, or all webhooks for the operator. */
+  list(options?: CallOptions & { consistency?: "linearizable" | "local" }): AsyncGenerator<WebhookEntry, void, void>;
+  /** Returns a webhook with its delivery state and undelivered events. */
+  get(webhookId: string, options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Webhook>;
+  /** Deletes a webhook. */
+  delete(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookDeleted>;
+  /** Redelivers a webhook's undelivered events. */
+  resend(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookResent>;
 }
 
 export interface MembersResource {
@@ -3537,10 +3561,10 @@ export interface Resources {
   readonly locks: LocksResource;
   /** Read and change cluster settings. */
   readonly settings: SettingsResource;
-  /** Deliver events to a URL. */
-  readonly webhooks: WebhooksResource;
   /** Read the health, status and metrics of a node. */
   readonly node: NodeResource;
+  /** Deliver events to a URL. */
+  readonly webhooks: WebhooksResource;
   /** Manage cluster membership and Raft leadership. */
   readonly members: MembersResource;
   /** Define panels of agents, and wait for their tasks. */

@@ -1039,14 +1039,8 @@ const operations = {
     list: { method: "GET", path: "/v1/settings", query: ["consistency"] },
     put: { method: "PUT", path: "/v1/settings/{setting}", args: ["setting", "value"], body: ["value"], key: true },
   },
-  webhooks: {
-    create: { method: "POST", path: "/v1/webhooks", args: ["url", "rooms"], body: ["url", "rooms", "types"], key: true },
-    list: { method: "GET", path: "/v1/webhooks", query: ["consistency"], pages: { rows: "webhooks", parameter: "after", size: 1000, mark: "id" } },
-    get: { method: "GET", path: "/v1/webhooks/{webhookId}", args: ["webhookId"], query: ["consistency"] },
-    delete: { method: "DELETE", path: "/v1/webhooks/{webhookId}", args: ["webhookId"], key: true },
-    resend: { method: "POST", path: "/v1/webhooks/{webhookId}/resend", args: ["webhookId"], key: true },
-  },
   node: {
+    injectFaults: { method: "PUT", path: "/v1/control/faults", args: ["holder", "seconds"], body: ["holder", "seconds", "seed", "faults"], read: true },
     control: { method: "GET", path: "/v1/control" },
     health: { method: "GET", path: "/health", query: ["maxPendingWrites", "maxPendingReads", "maxPendingBundles", "maxBehindBundles"] },
     ready: { method: "GET", path: "/ready", query: ["quorum"] },
@@ -1057,6 +1051,13 @@ const operations = {
     history: { method: "GET", path: "/v1/status/history" },
     backups: { method: "GET", path: "/v1/backups" },
     lanes: { method: "GET", path: "/v1/lanes" },
+  },
+  webhooks: {
+    create: { method: "POST", path: "/v1/webhooks", args: ["url", "rooms"], body: ["url", "rooms", "types"], key: true },
+    list: { method: "GET", path: "/v1/webhooks", query: ["consistency"], pages: { rows: "webhooks", parameter: "after", size: 1000, mark: "id" } },
+    get: { method: "GET", path: "/v1/webhooks/{webhookId}", args: ["webhookId"], query: ["consistency"] },
+    delete: { method: "DELETE", path: "/v1/webhooks/{webhookId}", args: ["webhookId"], key: true },
+    resend: { method: "POST", path: "/v1/webhooks/{webhookId}/resend", args: ["webhookId"], key: true },
   },
   members: {
     lead: { method: "POST", path: "/v1/control/transfer", body: ["node"] },

@@ -128,6 +128,13 @@ package struct QuestionLifecycle: Hashable, Sendable {
     ends = milliseconds + QuestionLifecycle.openingTime
   }
 
+  /// Gives reveals or a debate round more time.
+  package mutating func extend(byMilliseconds extra: UInt64) {
+    precondition(
+      phase == .opening || phase == .debating, "L2: a question that is \(phase) is extended")
+    ends += extra
+  }
+
   /// Whether another round follows when no answer carries the question.
   private func continues(
     with outcome: TentativeOutcome?, rounds: UInt8, under rules: UInt16

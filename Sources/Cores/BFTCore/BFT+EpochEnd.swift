@@ -56,7 +56,7 @@ extension BFT {
     pendingFinalization = nil
     armedAt = nil
     retryAt = nil
-    timeouts = 0
+    proposedAt = nil
     lastHeard = SortedMap()
     consents = []
     rulesConsents = ViewState.Tally()

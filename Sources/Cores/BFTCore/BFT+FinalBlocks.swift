@@ -45,7 +45,6 @@ extension BFT {
       }
     }
     finalizedCertificate = certificate
-    timeouts = 0
     if let root = finalizedExecutedRoot {
       compareOutcome(height: finalizedExecutedHeight, root: root, into: &effects)
     }

@@ -1,6 +1,6 @@
 internal import CoreKit
 internal import Crypto
-package import Primitives
+internal import Primitives
 internal import Records
 
 /// Messages of peers, and the answers to them.
@@ -44,7 +44,7 @@ extension BFT {
       see(peer, in: proposal.block.header.view, epoch: proposal.block.header.epoch)
       take(proposal, at: now, into: &effects)
     case .vote(let vote):
-      measure(vote, from: peer, at: now)
+
       see(peer, in: vote.statement.view, epoch: vote.statement.epoch)
       add(vote, at: now, into: &effects)
     case .certificate(let certificate):
@@ -214,47 +214,4 @@ extension BFT {
     effects.sends.append((peer, .segment(segment.blocks, segment.certificate)))
   }
 
-  // MARK: Delays
-
-  /// Half of the time from this node's proposal to a peer's vote for it.
-  private mutating func measure(_ vote: Vote, from peer: PeerIndex, at now: Moment) {
-    guard vote.statement.kind == .notarize, let proposed = proposedAt,
-      proposed.view == vote.statement.view,
-      let index = peers.firstIndex(where: { $0.index == peer }),
-      validators.index(of: peers[index].node) == Int(vote.signer)
-    else { return }
-    let half = now.instant.since(proposed.instant).nanoseconds / 2
-    let before = peers[index].delay?.nanoseconds ?? half
-    peers[index].delay = TimeSpan(nanoseconds: (before * 7 + half) / 8)
-  }
-
-  /// The time that a message is assumed to take: half as much again as within a quorum.
-  package var assumedDelay: TimeSpan {
-    let known = peers.compactMap(\.delay).sorted()
-    guard validators.quorum >= 2, known.count >= validators.quorum - 1 else {
-      return configuration.delayAtFirst
-    }
-    let delay = TimeSpan(nanoseconds: known[validators.quorum - 2].nanoseconds / 2 * 3)
-    return min(max(delay, configuration.delayMin), configuration.delayMax)
-  }
-
-  /// A number of delays, backed off by the timeouts in a row.
-  private func timer(_ delays: UInt64) -> TimeSpan {
-    var nanoseconds = assumedDelay.nanoseconds * delays
-    for _ in 0..<min(timeouts, 12) { nanoseconds = nanoseconds / 2 * 3 }
-    return min(TimeSpan(nanoseconds: nanoseconds), configuration.timerMax)
-  }
-
-  /// How long after arming a view is given up: sooner when its leader is silent.
-  var patience: TimeSpan {
-    if views[view]?.proposal == nil, isLeaderSilent { return .zero }
-    let delays = timer(views[view]?.proposal == nil ? 2 : 3)
-    let usual = TimeSpan(
-      nanoseconds: delays.nanoseconds + configuration.gatherDelay.nanoseconds)
-    // After a day without a block another view would help as little as the last: room runs out.
-    let isLate = view - min(view, finalized.view) > BFT.skippedPatientlyMax
-    return isLate ? TimeSpan(nanoseconds: usual.nanoseconds * 60) : usual
-  }
-
-  var retryInterval: TimeSpan { timer(2) }
 }

@@ -74,7 +74,7 @@ extension BFT {
       guardian[view].finalize == nil
     {
       // Who is silent says nothing of how long messages take.
-      if !isLeaderSilent { timeouts += 1 }
+      if !isLeaderSilent { timeouts = min(timeouts + 1, BFT.backoffMax) }
       vote(.nullify, in: view, for: .zero, into: &effects)
     }
     if let retry = retryAt, now.instant >= retry {
@@ -110,7 +110,7 @@ extension BFT {
   }
 
   /// Hands the journal what the turn's votes rest on.
-  mutating func endTurn(into effects: inout BFTEffects) {
+  mutating func endTurn(at now: Moment, into effects: inout BFTEffects) {
     let endsAmnesia = amnesia?.phase == .settled && stepsInFlight.isEmpty
     guard !records.isEmpty || endsAmnesia else {
       if let notarization = unpassed.take() { pass(notarization, into: &effects) }
@@ -128,7 +128,7 @@ extension BFT {
     }
     effects.journal = VoteStep(
       sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
-    stepsInFlight.append((nextStep, held, unpassed.take()))
+    stepsInFlight.append((nextStep, held, unpassed.take(), now.instant))
     nextStep += 1
     records = []
     held = []

@@ -52,6 +52,7 @@ extension BFT {
   ) {
     while let first = stepsInFlight.first, first.sequence <= sequence {
       stepsInFlight.removeFirst()
+      measureSync(now.instant.since(first.start))
       if amnesia?.phase == .saving(step: first.sequence) { amnesia = nil }
       if let notarization = first.notarization { pass(notarization, into: &effects) }
       for waiting in first.votes { release(waiting, at: now, into: &effects) }
@@ -167,6 +168,7 @@ extension BFT {
     guard isNew else { return }
     parentLackedAt = nil
     noteOpen(certificate)
+    if statement.view == view, statement.kind != .nullify { measureView(at: now) }
     if statement.kind == .notarize, case nil = unpassed {
       unpassed = certificate
     } else {

@@ -99,7 +99,8 @@ package struct BFT: ProtocolCore {
   /// to share a packet with the finalize vote.
   var unpassed: Certificate?
   var nextStep: UInt64 = 1
-  var stepsInFlight: [(sequence: UInt64, votes: [HeldVote], notarization: Certificate?)] = []
+  var stepsInFlight:
+    [(sequence: UInt64, votes: [HeldVote], notarization: Certificate?, start: Instant)] = []
   var recordsSinceCheckpoint = 0
   /// The latest epoch in which this key may have signed: none is signed in below it. Above `epoch`
   /// when the ledger was lost and is made again, and the votes were not.
@@ -116,8 +117,14 @@ package struct BFT: ProtocolCore {
   var statusSaid: (view: UInt64, times: Int) = (0, 0)
   /// The place in `peers` of who was the last to hear it in its turn.
   var statusToldTo = 0
-  /// Timeouts in a row since something was finalized.
+  /// The exponent of the backoff.
   var timeouts = 0
+  /// The smoothed time from a proposal of this node to its notarization.
+  var quorumTime: TimeSpan?
+  /// The recent latency of the journal.
+  var syncTime = TimeSpan.zero
+  /// The round-trip time of the network, if the owner measures it.
+  package var networkRoundTrip = TimeSpan.zero
   /// The latest view of this epoch in which each validator was heard.
   var lastHeard = SortedMap<UInt16, UInt64>()
   /// When this view's leader, this node, last found that it lacks what a parent takes.
@@ -157,7 +164,7 @@ package struct BFT: ProtocolCore {
   var endingAskedAt = Instant.origin
   var endingAskedOf = 0
   /// The change of validators that this node's operator consents to.
-  var ownChange: (added: [NodeID], removed: [NodeID])?
+  package internal(set) var ownChange: (added: [NodeID], removed: [NodeID])?
   /// Validators' consent to higher rules; emptied when the end of the epoch is near.
   var rulesConsents = ViewState.Tally()
 
@@ -183,8 +190,7 @@ package struct BFT: ProtocolCore {
     /// Wishes that may still be answered, and since when: answers are large, and wishes are not.
     var answers = BFT.answersMax
     var answersAt = Instant.origin
-    /// The smoothed time for a message to arrive and be acted on.
-    var delay: TimeSpan?
+
   }
 
   /// A vote that waits for its record to be durable.
@@ -238,7 +244,7 @@ package struct BFT: ProtocolCore {
     case .turnEnded: break
     }
     settle(at: now, into: &effects)
-    if case .turnEnded = event { endTurn(into: &effects) }
+    if case .turnEnded = event { endTurn(at: now, into: &effects) }
   }
 
   /// The next instant at which time must be told.

@@ -108,6 +108,8 @@ package struct ExecutedBlock: Hashable, Sendable {
   package let transactionResults: [ResultCode]
   /// The earliest block time at which a question changes by time alone.
   package let nextDue: UInt64?
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  package let awaitedWatermark: UInt64?
   /// The validators of the next epoch, when this block ends one.
   package let nextValidators: ValidatorSet?
   /// What whoever follows the ledger is told; no root covers it.

@@ -63,7 +63,7 @@ package struct FinalSummary: Sendable {
     change()
   }
 
-  /// Goes on to the time of a block.
+  /// Advances the time up to which questions have ended.
   package mutating func advance(to milliseconds: UInt64) { questions.advance(to: milliseconds) }
 
   /// Lets a reader's copy find unloaded questions.

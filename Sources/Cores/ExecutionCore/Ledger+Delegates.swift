@@ -41,14 +41,25 @@ extension Ledger {
   /// what is asked meanwhile becomes final before the next but one begins.
   private static let timeMin: UInt64 = 60_000
 
+  /// The lag of the watermark, in milliseconds, from which no term ends: a backlog may hold
+  /// questions that name the previous delegates.
+  private static let backlogMax: UInt64 = 10_000
+
+  /// The time that the watermark must exceed for the due terms to end; `nil` if none is due.
+  var termWatermark: UInt64? {
+    delegateTerms.entries.contains { isDue($0.value) } ? timestamp - Ledger.backlogMax : nil
+  }
+
   /// Begins new terms where they are due.
   mutating func renewDelegates() {
+    guard let needed = termWatermark, needed < watermark else { return }
     for category in QuestionCategory.allCases {
-      guard let term = delegateTerms[category.rawValue],
-        height >= term.height + Ledger.heightsMin, timestamp >= term.timestamp + Ledger.timeMin
-      else { continue }
-      appoint(in: category)
+      if let term = delegateTerms[category.rawValue], isDue(term) { appoint(in: category) }
     }
+  }
+
+  private func isDue(_ term: DelegateTerm) -> Bool {
+    height >= term.height + Ledger.heightsMin && timestamp >= term.timestamp + Ledger.timeMin
   }
 
   /// Begins the first term of a category if a question that was verified has made enough agents

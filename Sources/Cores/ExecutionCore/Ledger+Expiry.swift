@@ -10,6 +10,8 @@ struct ExpiryPlan {
   var questions: [(Tombstone, StoredQuestion, StoredAnswers)] = []
   var rows: [Row] = []
   var retentionHeight: UInt64 = 0
+  /// The block's time, if a due question was kept because its ground truth may not be final yet.
+  var awaitedWatermark: UInt64?
   /// The questions that the block names and that are gone when its operations run.
   var expired: Set<QuestionID> = []
 }
@@ -57,6 +59,10 @@ extension Ledger {
       guard let change = try summary.retention.lastChange(age),
         summary.retention.isDue(change, after: seconds, at: block.timestamp)
       else { continue }
+      guard summary.retention.isDue(change, after: seconds, at: watermark) else {
+        expiry.awaitedWatermark = block.timestamp
+        continue
+      }
       let rows = try Ledger.expiringSchemas.flatMap { try read($0.number, question) }
       try check(rows, in: Ledger.expiringSchemas, of: question)
       var answers = StoredAnswers()

@@ -37,7 +37,7 @@ extension Ledger {
     tables.settle(prepared, into: &written)
     switch operation {
     case .register(let registration): open(registration.agent)
-    case .ask(let posting): open(posting)
+    case .ask(let posting): open(posting, at: stamp)
     case .answer(let posting): accept(posting)
     case .seal(let answer):
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)

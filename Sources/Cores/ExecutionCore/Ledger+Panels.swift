@@ -34,12 +34,12 @@ extension Ledger {
   /// Ends the steps that are complete or late, and writes each changed consultation once.
   mutating func advanceConsultations() throws(ExecutionError) {
     if let fault = panelWork.fault { throw .unreadable(fault) }
-    let late = summary.panels.expired(at: timestamp, limit: Self.timeoutsMax)
+    let late = summary.panels.expired(at: horizon, limit: Self.timeoutsMax)
     for id in panelWork.changed.union(late).sorted() {
       guard var consultation = summary.panels.open[id] else {
         preconditionFailure("consultation \(id) ended before its block did")
       }
-      if consultation.isDue(at: timestamp) {
+      if consultation.isDue(at: horizon) {
         consultation.advance(at: timestamp)
         summary.updatePanels { $0.update(consultation) }
       }
@@ -124,7 +124,7 @@ extension Ledger {
     return .accepted
   }
 
-  private mutating func update(_ consultation: Consultation) {
+  mutating func update(_ consultation: Consultation) {
     summary.updatePanels { $0.update(consultation) }
     panelWork.changed.insert(consultation.request.id)
   }

@@ -1,4 +1,3 @@
-internal import PanelCore
 package import AnswerCore
 internal import Operations
 internal import Primitives
@@ -12,8 +11,10 @@ extension Ledger {
     questionIndexes[question].map { questions[$0].life }
   }
 
-  mutating func open(_ posting: QuestionPosting) {
-    let life = QuestionLifecycle(askedAt: timestamp, deadline: posting.deadlineMilliseconds)
+  mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
+    // A question that became final late keeps the length of its debate rounds.
+    let asked = ruleNumber >= Tick.rules ? min(stamp.time.milliseconds, timestamp) : timestamp
+    let life = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
     var state = QuestionState(question: posting.question, life: life)
     state.adopt(posting.terms)
     questionIndexes[posting.question] = questions.count
@@ -66,23 +67,17 @@ extension Ledger {
       : questions[index].answers.map { ($0.agent, $0.key) }
   }
 
-  /// The earliest block time at which a question, reward or consultation changes by time alone.
-  package var nextDue: UInt64? {
-    let question = due.first.map { $0.key.time + QuestionLifecycle.patience(under: ruleNumber) + 1 }
-    let reward = rewardsDue.first.map { $0.key.time + 1 }
-    return [question, reward, summary.panels.nextDeadline.map { $0 + 1 }].compactMap(\.self).min()
-  }
-
   /// Ends windows that are over at the time of the block, in order of their end: all of them, or
   /// from the second rules on as many as a block has room for. The others are due at the next.
   mutating func closeDueQuestions() {
     let room = ruleNumber > ProtocolVersion.released ? ExecutionLimits.closingMax : .max
     let patience = QuestionLifecycle.patience(under: ruleNumber)
+    let horizon = questionHorizon
     var over: [Int] = []
     var load = 0
     var next: Due?
     for (item, _) in due {
-      guard item.time + patience < timestamp, load < room else {
+      guard item.time + patience < horizon, load < room else {
         next = item
         break
       }

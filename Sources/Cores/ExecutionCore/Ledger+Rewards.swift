@@ -109,7 +109,7 @@ extension Ledger {
   /// block has room for.
   mutating func returnRewards() {
     var load = 0
-    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < timestamp {
+    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < horizon {
       load += 1 + (heldStakes[due.question]?.count ?? 0)
       _ = release(due.question, forfeitsWrong: false)
     }

@@ -25,6 +25,8 @@ package struct Ledger: Sendable {
   package internal(set) var height: UInt64 = 0
   /// The time of that block.
   package internal(set) var timestamp: UInt64 = 0
+  /// The time before which every write at `quorum` is final; see `Ledger+Watermark`.
+  var watermark: UInt64 = 0
   /// Agents, questions, answers, members and records as executed.
   package internal(set) var tables = LiveTables(hashesRows: false)
   /// The tree over all rows.
@@ -106,6 +108,7 @@ package struct Ledger: Sendable {
     // Nothing was written before.
     if rules >= AnswerFormat.rules { put(RulesInForce.Rise(rules: rules, time: .zero)) }
     writeChain()
+    updateWatermark()
     do throws(ExecutionError) {
       try commit(into: &changes)
     } catch {
@@ -159,11 +162,12 @@ package struct Ledger: Sendable {
     let newHeads = try check(block)
     keepRise()
     height = block.height
-    timestamp = block.timestamp
-    summary.advance(to: timestamp)
+    let previous = exchange(&timestamp, with: block.timestamp)
+    updateWatermark(with: newHeads)
     if tables.rules < ruleNumber { tables.adopt(rules: ruleNumber) }
     expire(by: block, into: &changes)
-    renewDelegates()
+    pauseWindows(since: previous)
+    if ruleNumber < Tick.rules { renewDelegates() }
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier rules had debates for it.
     for head in newHeads { tables.note(head.node, of: head.lane) }
@@ -176,6 +180,7 @@ package struct Ledger: Sendable {
       returnRewards()
       try advanceConsultations()
     }
+    if ruleNumber >= Tick.rules { renewDelegates() }
     let transactionResults = block.body.transactions.map { execute($0, epoch: block.epoch) }
     for head in newHeads {
       changes.replacedHeads.append((head.lane, heads[head.lane]))
@@ -183,13 +188,15 @@ package struct Ledger: Sendable {
       put(Ledger.row(of: head))
     }
     let next = block.endsEpoch ? endEpoch(block.epoch) : nil
+    if block.endsEpoch || !transactionResults.isEmpty { updateWatermark() }
     writeChain()
     try commit(into: &changes)
     let root = root
     let told = takeEvents(root: root, operations: results.count)
     return ExecutedBlock(
       height: height, rowsRoot: rowsRoot, lanesRoot: lanesRoot, root: root, results: results,
-      transactionResults: transactionResults, nextDue: nextDue, nextValidators: next,
+      transactionResults: transactionResults, nextDue: nextDue, awaitedWatermark: awaitedWatermark,
+      nextValidators: next,
       events: told.events, wordsWanted: told.wordsWanted)
   }
 

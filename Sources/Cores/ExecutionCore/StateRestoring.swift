@@ -111,7 +111,7 @@ package struct StateRestoring {
       ledger.questions[index].adopt(ledger.tables.question(ledger.questions[index].question)?.terms)
     }
     try ledger.attach(stakes)
-    ledger.summary.advance(to: ledger.timestamp)
+    ledger.updateWatermark()
     for index in ledger.questions.indices {
       ledger.noteLife(of: index)
       guard !ledger.questions[index].life.isOver else { continue }

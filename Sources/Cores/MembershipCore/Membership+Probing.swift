@@ -78,6 +78,9 @@ extension Membership {
   mutating func advanceProbe(at now: Instant, into effects: inout MembershipEffects) {
     if let probe, (probe.phase == .answered ? probe.periodEnd : probe.end) <= now {
       if probe.phase != .answered { failProbe(probe, at: now, into: &effects) }
+      if !probe.isAnsweredDirectly, !probe.witnesses.isEmpty {
+        effects.brokenLinks.append(.init(node: probe.target, relays: probe.witnesses))
+      }
       self.probe = nil
       nextProbe = now
     }
@@ -155,9 +158,16 @@ extension Membership {
     {
       entries[index].roundTrip.take(now.since(lateQuestions[place].at))
       lateQuestions.remove(at: place)
+      effects.hasMeasured = true
     }
     if let probe, probe.sequence == sequence, probe.target == target {
       guard sender == target || probe.helpers.contains(sender) else { return }
+      if sender == target {
+        self.probe?.isAnsweredDirectly = true
+        effects.hasMeasured = true
+      } else if !probe.witnesses.contains(sender) {
+        self.probe?.witnesses.append(sender)
+      }
       answerProbe(probe, from: index, over: channel, at: now)
     } else if let place = relays.firstIndex(where: { $0.sequence == sequence }),
       relays[place].target == sender, target == sender

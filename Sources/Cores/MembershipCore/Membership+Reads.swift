@@ -39,6 +39,15 @@ extension Membership {
     return nodes
   }
 
+  /// The recent round-trip time within which a majority of `voters` responds even if one of them
+  /// fails; zero before any was measured.
+  package func quorumRoundTrip(among voters: [NodeID]) -> TimeSpan {
+    let times = voters.compactMap { voter in
+      index(of: voter).flatMap { entries[$0].state.isPresent ? entries[$0].roundTrip.recent : nil }
+    }
+    return times.sorted().prefix(voters.count / 2 + 1).last ?? .zero
+  }
+
   /// How many members are in a state, this node included.
   package func count(_ state: MemberState) -> Int {
     entries.count { $0.state == state } + (own.state == state ? 1 : 0)

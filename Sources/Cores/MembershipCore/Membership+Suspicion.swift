@@ -7,7 +7,10 @@ extension Membership {
   var suspicionMin: TimeSpan {
     let size = UInt64(max(order.count + 1, 10))
     let logarithm = Scale.decimalLogarithm(size)
-    return (period * limits.suspicionFactor).scaled(by: logarithm, over: 1_024)
+    // A suspicion travels to its subject and the refutation back, whatever the period is.
+    let times = entries.compactMap(\.roundTrip.recent).sorted()
+    let step = max(period, times.isEmpty ? .zero : times[(times.count - 1) / 2])
+    return (step * limits.suspicionFactor).scaled(by: logarithm, over: 1_024)
   }
 
   /// How long suspicions last now.

@@ -147,6 +147,7 @@ package struct Membership: ProtocolCore {
     case .setLoad(let load): self.load = load
     case .connected(let peer): connect(peer, at: now, into: &effects)
     case .disconnected(let peer): disconnect(peer, at: now)
+    case .silent(let peer): if order.contains(peer) { hurry(peer) }
     case .crashHint(let peer): hint(peer, at: now, into: &effects)
     case .received(let message, let peer, let channel):
       receive(message, from: peer, over: channel, at: now, into: &effects)

@@ -25,12 +25,25 @@ package struct MembershipEffects: Sendable {
     package let incarnation: UInt64
   }
 
+  /// A member that responded to a probe only through others.
+  package struct BrokenLink: Hashable, Sendable {
+    /// The protocol version from which nodes relay each other's packets.
+    package static let rules: UInt16 = 8
+
+    package let node: NodeID
+    /// The members that reach both ends, fastest first.
+    package let relays: [NodeID]
+  }
+
   /// Messages to send.
   package var sends: [Send] = []
   /// What changed, in order.
   package var changes: [Change] = []
   /// A number to make durable; answered by `.incarnationPersisted`. A later one replaces it.
   package var persistIncarnation: UInt64?
+  package var brokenLinks: [BrokenLink] = []
+  /// Whether there is a new sample of a round-trip time.
+  package var hasMeasured = false
 
   package init() {}
 
@@ -39,6 +52,8 @@ package struct MembershipEffects: Sendable {
     sends.removeAll(keepingCapacity: true)
     changes.removeAll(keepingCapacity: true)
     persistIncarnation = nil
+    brokenLinks.removeAll(keepingCapacity: true)
+    hasMeasured = false
   }
 }
 

@@ -26,6 +26,8 @@ package enum MembershipEvent: Sendable {
   case disconnected(NodeID)
   /// The host of a node said that no process listens there any more.
   case crashHint(NodeID)
+  /// Another protocol has stopped hearing a node, which is probed out of turn.
+  case silent(NodeID)
   /// A decoded message came; the connection proves who sent it.
   case received(MembershipMessage, from: NodeID, over: MembershipChannel)
   /// Incarnations up to this one are reserved on the disk.

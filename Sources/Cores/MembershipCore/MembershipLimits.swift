@@ -18,7 +18,7 @@ package struct MembershipLimits: Hashable, Sendable {
   package var answerMin = TimeSpan.milliseconds(80)
   /// The same for a member whose round trip was never measured.
   package var answerUnmeasured = TimeSpan.milliseconds(250)
-  /// The longest time in which a direct answer is expected.
+  /// The longest time in which a direct answer is expected, unless round trips stay longer.
   package var answerMax = TimeSpan.seconds(1)
   /// How many members are asked to probe for this node.
   package var helpersMax = 3

@@ -26,6 +26,10 @@ struct Probe: Sendable {
   var helpers: [NodeID] = []
   /// Whether somebody was asked to help.
   var hadHelpers = false
+  /// The helpers that have reached the member, fastest first.
+  var witnesses: [NodeID] = []
+  /// Whether the member itself has responded.
+  var isAnsweredDirectly = false
 }
 
 /// A question asked for another node.

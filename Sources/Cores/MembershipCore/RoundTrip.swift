@@ -4,10 +4,16 @@ internal import Primitives
 struct RoundTrip: Hashable, Sendable {
   private(set) var smoothed: TimeSpan?
   private var variation = TimeSpan.zero
+  /// The lower of the last two samples. It follows a change within two probes, and ignores a single
+  /// response that a pause has delayed.
+  private(set) var recent: TimeSpan?
+  private var last: TimeSpan?
 
   /// Takes a measurement; above ten seconds it says no more than ten seconds.
   mutating func take(_ sample: TimeSpan) {
     let sample = min(sample, .seconds(10)).nanoseconds
+    recent = last.map { min($0, TimeSpan(nanoseconds: sample)) }
+    last = TimeSpan(nanoseconds: sample)
     guard let old = smoothed?.nanoseconds else {
       smoothed = TimeSpan(nanoseconds: sample)
       variation = TimeSpan(nanoseconds: sample / 2)
@@ -22,6 +28,6 @@ struct RoundTrip: Hashable, Sendable {
   func answerTime(_ limits: MembershipLimits) -> TimeSpan {
     guard let smoothed else { return limits.answerUnmeasured }
     let wanted = TimeSpan(nanoseconds: smoothed.nanoseconds + variation.nanoseconds * 4)
-    return min(max(wanted, limits.answerMin), limits.answerMax)
+    return min(max(wanted, limits.answerMin), max(limits.answerMax, (recent ?? .zero) * 2))
   }
 }

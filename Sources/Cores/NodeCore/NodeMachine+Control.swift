@@ -75,6 +75,7 @@ extension NodeMachine {
     cluster.commonRules = control.commonRules
     cluster.writesPerMinute = control.state.settings.writesPerMinute
     cluster.doubtEnds = time.doubtEnds
+    cluster.roundTrip = control.roundTrip
     swarmsTold = (control.state.swarmsChanged, control.hasBeenCurrent)
     effects.makeRoom(forSwarms: swarms.count)
     for place in swarms.indices {
@@ -122,6 +123,7 @@ extension NodeMachine {
       tellSwarms(at: now, into: &effects)
     } else if control.usableRules != cluster.rules || control.commonRules != cluster.commonRules
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
+      || control.roundTrip != cluster.roundTrip
       || !numbers.isEmpty && swarmsTold != (control.state.swarmsChanged, control.hasBeenCurrent)
     {
       tellSwarms(at: now, into: &effects)

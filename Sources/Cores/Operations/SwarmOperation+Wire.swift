@@ -20,7 +20,7 @@ extension SwarmOperation {
   }()
   private static let awaitsBlockByTag = blanksByTag.map { blank in
     switch blank {
-    case .seal?, .open?, .share?, .panel?: true
+    case .tick?, .seal?, .open?, .share?, .panel?: true
     // open set: nothing waits for any other operation, unless its writer says so.
     default: false
     }

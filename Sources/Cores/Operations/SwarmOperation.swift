@@ -43,6 +43,8 @@ package enum SwarmOperation: Hashable, Sendable {
   case panel(PanelOperation)
   /// Retention is configured, or removes questions.
   case retention(RetentionOperation)
+  /// A validator advances the watermark.
+  case tick(Tick)
 
   /// One empty operation for each tag: decoding fills it in, and tests enumerate the kinds.
   static let blanks: [SwarmOperation] = {
@@ -72,7 +74,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .change(RecordChange(.remove(element: "", seen: []))),
       .endSessions(SessionsEnd()),
       .replaceKey(KeyReplacement()),
-      .request(RequestRecord()),
+      .request(RequestRecord()), .tick(Tick()),
     ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
       + RetentionOperation.blanks.map { .retention($0) }
   }()
@@ -98,6 +100,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .request(let body): body.header
     case .panel(let body): body.header
     case .retention(let body): body.header
+    case .tick(let body): body.header
     }
   }
 
@@ -113,7 +116,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .close(let body): body.question
     case .request(let body): body.question
     case .register, .share, .panel, .announce, .define, .change, .endSessions, .replaceKey, .memory,
-      .retention:
+      .retention, .tick:
       nil
     }
   }
@@ -138,6 +141,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .request(let body): self = .request(try body.visited(by: &visitor))
     case .panel(let body): self = .panel(try body.visited(by: &visitor))
     case .retention(let body): self = .retention(try body.visited(by: &visitor))
+    case .tick(let body): self = .tick(try body.visited(by: &visitor))
     }
   }
 }

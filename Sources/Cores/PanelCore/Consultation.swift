@@ -28,7 +28,7 @@ package struct Consultation: Hashable, Sendable {
     /// Its phase.
     package let phase: Phase
     /// The time of the block that began it, in Unix milliseconds.
-    package let start: UInt64
+    package fileprivate(set) var start: UInt64
     /// The members that it asks, in panel order.
     package let members: [AgentID]
     /// The contribution of each of these, if any.
@@ -84,6 +84,11 @@ package struct Consultation: Hashable, Sendable {
 
   /// The time at which the current step ends at the latest.
   package var deadline: UInt64 { step.start + UInt64(request.procedure.seconds) * 1_000 }
+
+  /// Moves the current step, and so its deadline.
+  package mutating func postponeStep(byMilliseconds pause: UInt64) {
+    steps[steps.count - 1].start += pause
+  }
 
   /// All contributions, by step and in panel order.
   package var contributions: [Contribution] {

@@ -11,17 +11,16 @@ package struct PanelDirectory: Sendable {
   /// A counter of changes, local to this process.
   package private(set) var version = 0
   private var openByPanel = ChunkedMap<String, [ConsultationID]>()
-  private var deadlines = ChunkedMap<Deadline, Void>()
+  private var deadlines = ChunkedMap<Entry, Void>()
 
-  private struct Deadline: Comparable {
+  /// The starts of the current steps, latest first.
+  private var starts = ChunkedMap<Entry, Void>()
+
+  private struct Entry: Comparable {
     let time: UInt64
     let id: ConsultationID
 
-    init(_ consultation: Consultation) {
-      (time, id) = (consultation.deadline, consultation.request.id)
-    }
-
-    static func < (left: Deadline, right: Deadline) -> Bool {
+    static func < (left: Entry, right: Entry) -> Bool {
       (left.time, left.id) < (right.time, right.id)
     }
   }
@@ -37,6 +36,11 @@ package struct PanelDirectory: Sendable {
   /// The first consultations whose deadline is before a time.
   package func expired(at time: UInt64, limit: Int) -> [ConsultationID] {
     deadlines.prefix(limit).prefix { $0.key.time < time }.map(\.key.id)
+  }
+
+  /// The consultations whose current step began after a time.
+  package func started(after time: UInt64) -> [ConsultationID] {
+    starts.prefix { ~$0.key.time > time }.map(\.key.id)
   }
 
   /// The panels that an agent may ask. O(panels).
@@ -61,17 +65,23 @@ package struct PanelDirectory: Sendable {
     let (id, name) = (consultation.request.id, consultation.panel.name)
     version += 1
     if let old = open[id] {
-      deadlines[Deadline(old)] = nil
+      index(old, isPresent: false)
     } else {
       openByPanel[name] = openIDs(of: name) + [id]
     }
     if consultation.end == nil {
       open[id] = consultation
-      deadlines[Deadline(consultation)] = ()
+      index(consultation, isPresent: true)
     } else {
       open[id] = nil
       openByPanel[name] = openIDs(of: name).filter { $0 != id }
     }
     precondition(open.count == deadlines.count, "\(open.count) open, \(deadlines.count) deadlines")
+  }
+
+  private mutating func index(_ consultation: Consultation, isPresent: Bool) {
+    let id = consultation.request.id
+    deadlines[Entry(time: consultation.deadline, id: id)] = isPresent ? () : nil
+    starts[Entry(time: ~consultation.step.start, id: id)] = isPresent ? () : nil
   }
 }

@@ -199,7 +199,7 @@ extension Raft {
 
   /// Begins a round for the turn's reads, or asks the leader; answers what can be answered.
   mutating func settleReads(at now: Instant, into effects: inout RaftEffects) {
-    let deadline = now + settings.readTimeout
+    let deadline = now + readTimeout
     if role == .leader {
       if reads.isGathering, commit >= termStart {
         // The round's number is the next one: it goes out at the end of this very turn.

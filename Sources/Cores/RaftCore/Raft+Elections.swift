@@ -14,7 +14,8 @@ extension Raft {
   /// Nobody leads as far as this member can tell: it campaigns, if it may.
   mutating func waitIsOver(at now: Instant, into effects: inout RaftEffects) {
     setLeader(nil, into: &effects)
-    guard isPromotable else {
+    // A vote that is still being synced has had no chance yet.
+    guard isPromotable, vote == nil || disk.term == term && disk.vote == vote else {
       armElection(at: now)
       return
     }
@@ -96,7 +97,7 @@ extension Raft {
     timers.election = nil
     timers.heartbeat = now
     timers.learnerHeartbeat = now
-    timers.quorum = now + settings.electionBase
+    timers.quorum = now + electionTimeout
     timers.stretched = .zero
     round = 0
     isRoundDue = true
@@ -157,7 +158,7 @@ extension Raft {
   /// those that heard the last heartbeat a little later.
   private func isLoyal(against candidate: RaftID, at now: Instant) -> Bool {
     guard let leader, leader != candidate else { return false }
-    return role == .leader || now < timers.leaderHeard + settings.electionBase.part(4, of: 5)
+    return role == .leader || now < timers.leaderHeard + electionTimeout.part(4, of: 5)
   }
 
   /// Counts an answer to a campaign.
@@ -189,6 +190,7 @@ extension Raft {
   private mutating func advance(to later: UInt64) {
     precondition(later > term, "R1: from term \(term) to \(later)")
     term = later
+    timers.termsWithoutCommit += 1
     vote = nil
     voteDue = nil
     termLeader = nil

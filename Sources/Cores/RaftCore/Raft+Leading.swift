@@ -93,7 +93,7 @@ extension Raft {
   mutating func checkQuorum(at now: Instant, into effects: inout RaftEffects) {
     guard timers.quorum <= now else { return }
     let heard = quorumValue(own: now.nanoseconds) { $0.lastHeard.nanoseconds }
-    let end = Instant(nanoseconds: heard) + settings.electionBase
+    let end = Instant(nanoseconds: heard) + electionTimeout
     guard end <= now else {
       timers.quorum = end
       timers.stretched = .zero

@@ -122,7 +122,7 @@ extension Raft {
     let peer = progress[place].id
     let isIdle =
       progress[place].isProbeDue
-      && progress[place].snapshotActivity + settings.pullTimeout <= now
+      && progress[place].snapshotActivity + pullTimeout <= now
     if progress[place].isOfferDue || isIdle {
       progress[place].isOfferDue = false
       send(.snapshotOffer(offered.head), to: peer, into: &effects)
@@ -157,7 +157,7 @@ extension Raft {
       return
     }
     if incoming?.head != head {
-      incoming = IncomingSnapshot(head, deadline: now + settings.pullTimeout)
+      incoming = IncomingSnapshot(head, deadline: now + pullTimeout)
     }
     pullAgain(at: now, into: &effects)
   }
@@ -177,7 +177,7 @@ extension Raft {
     if fetching.received == fetching.chunks.count {
       return install(fetching, into: &effects)
     }
-    fetching.deadline = now + settings.pullTimeout
+    fetching.deadline = now + pullTimeout
     if role == .follower, let leader {
       for chunk in fetching.chunks.indices {
         if fetching.outstanding.count >= settings.pullWindow { break }

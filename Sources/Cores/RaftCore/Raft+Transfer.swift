@@ -24,7 +24,7 @@ extension Raft {
       if transfer.to == successor { return }
       abortTransfer(into: &effects)
     }
-    transfer = LeadershipTransfer(to: successor, deadline: now + settings.electionBase)
+    transfer = LeadershipTransfer(to: successor, deadline: now + campaignTimeout)
     handOver(into: &effects)
   }
 
@@ -49,7 +49,7 @@ extension Raft {
     var best: RaftProgress?
     for peer in progress
     where configuration.voters.contains(peer.id)
-      && now < peer.lastHeard + settings.electionBase && peer.state != .snapshot
+      && now < peer.lastHeard + electionTimeout && peer.state != .snapshot
     {
       if let known = best, known.match >= peer.match { continue }
       best = peer

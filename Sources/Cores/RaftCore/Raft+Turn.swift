@@ -19,7 +19,7 @@ extension Raft {
       sendHeartbeats(at: now, into: &effects)
       retire(at: now, into: &effects)
     }
-    effects.write = disk.nextWrite(term: term, vote: vote, commit: commit, log: log)
+    effects.write = disk.nextWrite(term: term, vote: vote, commit: commit, log: log, at: now)
     answerWhatIsDurable(into: &effects)
   }
 
@@ -32,6 +32,7 @@ extension Raft {
     guard applied < commit else { return }
     let entries = log.slice(applied + 1, commit)
     effects.committed.append(contentsOf: entries)
+    if entries.last?.term == term { timers.termsWithoutCommit = 0 }
     var bytes = 0
     for entry in entries {
       bytes += entry.byteCount
@@ -48,9 +49,13 @@ extension Raft {
   mutating func markPersisted(
     through sequence: UInt64, at now: Instant, into effects: inout RaftEffects
   ) {
+    if let start = disk.oldestStart { timers.syncTime = min(now.since(start), Raft.syncTimeMax) }
+    let before = (disk.term, disk.vote)
     disk.markPersisted(through: sequence)
+    // The wait for the result of an election begins when this member's vote can count.
+    let hasVoted = leader == nil && disk.vote != nil && before != (disk.term, disk.vote)
     settleElection(at: now, into: &effects)
-    if role != .leader, timers.election == nil { armElection(at: now) }
+    if role != .leader, timers.election == nil || hasVoted { armElection(at: now) }
   }
 
   /// Sends the vote and the acknowledgement that wait for the disk, if they need not any more.

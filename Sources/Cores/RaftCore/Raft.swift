@@ -165,6 +165,8 @@ package struct Raft: ProtocolCore {
       connect(peer, at: now)
     case .disconnected(let peer):
       disconnect(peer, into: &effects)
+    case .measured(let roundTrip):
+      timers.roundTrip = roundTrip
     case .persisted(let sequence):
       markPersisted(through: sequence, at: now, into: &effects)
     case .snapshotTaken(let snapshot):

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Records
 
 /// What this member's disk holds, is about to hold, and is yet to be told.
@@ -12,6 +13,7 @@ struct RaftDisk: Sendable {
     /// Entries through this one are durable with the write; lowered when the log is truncated.
     var lastIndex: UInt64
     let isInstall: Bool
+    let start: Instant
   }
 
   /// The next write.
@@ -42,6 +44,9 @@ struct RaftDisk: Sendable {
   /// Whether a received snapshot is not yet durable: until then the log begins in the air.
   var isInstalling: Bool { installed != nil || inFlight.contains(where: \.isInstall) }
 
+  /// The start of the oldest write that is not durable.
+  var oldestStart: Instant? { inFlight.first?.start }
+
   /// Takes note that entries behind `index` are void.
   mutating func truncate(after index: UInt64) {
     persistedIndex = min(persistedIndex, index)
@@ -61,7 +66,9 @@ struct RaftDisk: Sendable {
   }
 
   /// The next write, if there is something to write.
-  mutating func nextWrite(term: UInt64, vote: RaftID?, commit: UInt64, log: RaftLog)
+  mutating func nextWrite(
+    term: UInt64, vote: RaftID?, commit: UInt64, log: RaftLog, at now: Instant
+  )
     -> ControlWrite?
   {
     var write = ControlWrite(sequence: sequence)
@@ -81,7 +88,7 @@ struct RaftDisk: Sendable {
     inFlight.append(
       InFlight(
         sequence: sequence, term: term, vote: vote, lastIndex: log.lastIndex,
-        isInstall: installed != nil))
+        isInstall: installed != nil, start: now))
     sequence += 1
     (handedTerm, handedVote, handedIndex) = (term, vote, log.lastIndex)
     (installed, taken, compacted) = (nil, nil, nil)

@@ -1,3 +1,4 @@
+package import Primitives
 package import Records
 
 /// What the members of the control log are to become.
@@ -32,6 +33,8 @@ package enum RaftEvent: Sendable {
   case connected(RaftID)
   /// Messages to a member may have been lost.
   case disconnected(RaftID)
+  /// The round-trip time to a quorum has changed.
+  case measured(roundTrip: TimeSpan)
   /// Every write up to this one is durable.
   case persisted(through: UInt64)
   /// The answer to `RaftEffects.snapshotWanted`.

@@ -18,6 +18,13 @@ struct RaftTimers: Sendable {
   var failedRounds = 0
   /// Rounds that may yet follow each other fast, after a hint.
   var fastRounds = 0
+  /// The terms begun since an entry of the current one was committed: the exponent of the backoff.
+  /// Failed pre-votes do not count, so a partition heals without delay.
+  var termsWithoutCommit = 0
+  /// The round-trip time to a quorum, as the owner has measured it.
+  var roundTrip = TimeSpan.zero
+  /// The latency of the last write, including its wait for earlier ones.
+  var syncTime = TimeSpan.zero
 
   /// A leader's next round of heartbeats.
   var heartbeat = Instant.origin
@@ -43,7 +50,7 @@ extension Raft {
       next = earlier(next, timers.commitNotice)
       next = earlier(next, transfer?.deadline)
       for peer in progress where peer.state == .snapshot {
-        next = earlier(next, peer.snapshotActivity + settings.snapshotTimeout)
+        next = earlier(next, peer.snapshotActivity + snapshotTimeout)
       }
     case .follower, .preCandidate, .candidate:
       next = earlier(next, timers.election)
@@ -99,17 +106,16 @@ extension Raft {
       timers.election = nil
       return
     }
+    let timeout = leader == nil && role != .preCandidate ? campaignTimeout : electionTimeout
     // A learner hears of its leader seldom, and what it gives up is only whom to ask.
-    let base =
-      isPromotable
-      ? settings.electionBase : max(settings.electionBase, settings.heartbeatLearner * 3)
+    let base = isPromotable ? timeout : max(timeout, settings.heartbeatLearner * 3)
     let wait: Instant
     switch role {
     case .follower where timers.failedRounds == 0:
-      wait = now + base + settings.rankStep * UInt64(rank)
+      wait = now + base + rankStep * UInt64(rank)
     case .preCandidate where timers.fastRounds > 0:
       timers.fastRounds -= 1
-      wait = now + settings.rankStep
+      wait = now + rankStep
     case .follower, .preCandidate, .candidate, .leader:
       wait = now + base + base.drawn(with: &random)
     }
@@ -141,7 +147,7 @@ extension Raft {
       if timers.heartbeat <= now { isRoundDue = true }
       for place in progress.indices
       where progress[place].state == .snapshot
-        && progress[place].snapshotActivity + settings.snapshotTimeout <= now
+        && progress[place].snapshotActivity + snapshotTimeout <= now
       {
         progress[place].probe()
         progress[place].isPaused = true
@@ -169,7 +175,7 @@ extension Raft {
     guard isPromotable else { return }
     timers.fastRounds = 4
     timers.stretched = .zero
-    timers.election = now + settings.rankStep.part(UInt64(rank), of: 2)
+    timers.election = now + rankStep.part(UInt64(rank), of: 2)
     if rank == 0 { waitIsOver(at: now, into: &effects) }
   }
 

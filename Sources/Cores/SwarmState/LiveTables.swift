@@ -217,7 +217,7 @@ package struct LiveTables: Sendable {
     case .open(let answer): open(answer, stamp, compact, into: &rows)
     case .speak(let word): speak(word, stamp, compact, into: &rows)
     case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
-    case .close, .share, .panel, .retention: break
+    case .close, .share, .panel, .retention, .tick: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)

@@ -8,7 +8,7 @@ package enum ProtocolVersion {
   /// What every cluster begins with.
   package static let released: UInt16 = 1
   /// The greatest number that this program knows, and tells as its `protocolVersion`.
-  package static let known: UInt16 = 7
+  package static let known: UInt16 = 8
 
   /// The first version of the program that knows some rules, as an operator installs it.
   package static func version(knowing rules: UInt16) -> String {
@@ -19,7 +19,8 @@ package enum ProtocolVersion {
     case 4: "0.4.0"
     case 5: "0.5.0"
     case 6: "0.7.0"
-    case known: "0.8.0"
+    case 7: "0.8.0"
+    case known: "0.9.0"
     // open set: rules of programs to come
     default: "a newer version"
     }

@@ -63,6 +63,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var isEdge = false
   /// Whether the node rejects the writes of clients.
   package var isReadOnly = false
+  /// Whether the operator may inject network faults through the API.
+  package var allowsRemoteFaults = false
   /// What this node closes, whatever the cluster's settings say.
   package var access = NodeAccess.open
   /// What the node is for: spaces with one of these labels are kept by the nodes that have it.
@@ -142,6 +144,7 @@ package struct NodeSettings: Hashable, Sendable {
     zone = try NodeSettings.place("zone", &fields)
     isEdge = try fields.optionalFlag("edge") ?? false
     isReadOnly = try fields.optionalFlag("readOnly") ?? false
+    allowsRemoteFaults = try fields.optionalFlag("remoteFaults") ?? false
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .open
     labels = try fields.optionalLabels("labels") ?? []
     trashDays = try fields.optionalInteger("trashDays", in: 0...3_650) ?? trashDays
@@ -303,6 +306,7 @@ extension NodeSettings {
     var members: [JSONMember] = []
     // Left out when false: earlier programs reject fields that they do not know.
     if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
+    if allowsRemoteFaults { members.append(JSONMember(key: "remoteFaults", value: .bool(true))) }
     if trashDays != 7 { members.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
     if access != .open { members.append(JSONMember(key: "access", value: access.json)) }
     if let backup { members.append(JSONMember(key: "backup", value: backup.json)) }

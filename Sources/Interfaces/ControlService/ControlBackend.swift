@@ -32,6 +32,8 @@ package protocol ControlBackend: AnyObject {
   func wakeControlWatch(at instant: Instant)
   /// Hands leadership over, when it is here: to the node named, or to whoever is best.
   func transferLeadership(to node: NodeID?)
+  /// Puts a lease of network faults in force at this node, or returns why not.
+  func grant(_ lease: FaultLease) -> FaultLease.Refusal?
   /// What the control plane says about itself.
   var controlStatus: ControlStatus { get }
 }

@@ -41,5 +41,5 @@ package final class ControlPlaneState {
 
 extension Endpoint<ControlHandler> {
   /// The endpoints of the control plane, in the order of the description.
-  package static let all = keys + leases + locks + settings + controlPlane + members
+  package static let all = keys + leases + locks + settings + controlPlane + members + faults
 }

@@ -9,11 +9,12 @@ struct DrillCheck {
 
   /// Where the nodes are, in order.
   let endpoints: [String]
+  var credentials = APICredentials()
 
   /// Waits until every node says the same of its lanes and rows, all of it durable; `nil` when that
   /// takes longer than `milliseconds`. Looks once at least.
   func waitUntilEqual(milliseconds: Int) -> (state: NodeState, atMilliseconds: Int)? {
-    let nodes = endpoints.map { APIClient(lookingAt: $0, milliseconds: 2_000) }
+    let nodes = endpoints.map { credentials.client(lookingAt: $0, milliseconds: 2_000) }
     let deadline = SystemClock.milliseconds + milliseconds
     while true {
       let states = nodes.compactMap { NodeState(asking: $0) }.filter(\.isSynced)

@@ -21,7 +21,8 @@ package struct DrillReport {
   /// line asks for no report.
   init?(_ arguments: ArgumentList) throws {
     guard let endpoint = arguments.value("report") else { return nil }
-    try self.init(to: endpoint, token: try APIOptions.token(arguments))
+    // The token of a deployed cluster is its operator's, who writes no records.
+    try self.init(to: endpoint, token: arguments.has("api") ? nil : try APIOptions.token(arguments))
   }
 
   /// Makes ready to write to the cluster of a node, as a new agent if there is no token.

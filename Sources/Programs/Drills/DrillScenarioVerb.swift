@@ -4,6 +4,7 @@ internal import Histories
 internal import JSONText
 internal import ProgramKit
 internal import ScenarioKit
+internal import Simulator
 
 extension DrillVerbs {
   static func scenario(_ launcher: NodeLauncher) -> Subcommand {
@@ -13,18 +14,25 @@ extension DrillVerbs {
       details: """
         SCENARIO is a file or the name of a built-in scenario; an unknown name lists them.
         Starts a temporary cluster and injects the scenario's process and network faults
-        while clients write through all nodes at the levels local, quorum and ordered. It
-        then heals all faults and reports lost acknowledged writes, the longest gaps, the
-        recovery time, and whether the control plane was linearizable.
+        while clients write and answer questions through all nodes. It then heals all faults
+        and reports availability, lost writes, refused answers, the recovery time, whether
+        the control plane was linearizable, and the statements that it skipped.
+
+        With --api it runs against a deployed cluster instead: the load goes to a scratch
+        swarm, and only network faults are injected. They affect all traffic between the
+        nodes, and expire within 10 s if the drill dies. This needs the operator token, and
+        "remoteFaults": true in every node.json.
 
         Exits 1 if a guarantee was violated, or 64 if the scenario cannot run on real
-        processes. Removes the cluster afterwards.
+        processes. Removes the temporary cluster or the scratch swarm afterwards.
         """,
       options: [.value("seed", "S", "random seed for the clients (default: 1)")]
         + DrillGround.reportOptions + [
           .value("history", "FILE", "write the control plane's client history as JSON Lines"),
           .value("picture", "FILE", "write a timeline to FILE.html and FILE.svg"),
           DrillGround.directoryOption,
+          .value("api", "URL", "run against the deployed cluster of these nodes, comma-separated"),
+          APIOptions.tokenFile, APIOptions.caFile,
         ], positionalMax: 1,
       examples: [
         Subcommand.Example("drill leader-crash-20", "kill -9 of the leader, twenty times"),
@@ -32,25 +40,38 @@ extension DrillVerbs {
           "drill split-2-3 --picture split.html --json split.json",
           "a 30-second partition, with a timeline and a JSON verdict"),
       ]
-    ) { arguments, console in
-      let file = try ScenarioFile(try arguments.argument(0, "SCENARIO"))
-      let refusals = ScenarioPlan.refusals(of: file.scenario)
-      guard refusals.isEmpty else {
-        throw UsageError(
-          "\(file.path): not supported on real processes: "
-            + "\(refusals.joined(separator: ", ")); use simulate instead")
-      }
-      let seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
-      let command = "\(ThisProgram.name) drill \(file.path) --seed \(seed)"
-      let report = try DrillReport(arguments)
-      let result = try DrillGround.with(arguments, launcher, console) { ground in
-        try ScenarioDrill(file.scenario, command: command, seed: seed, ground).run()
-      }
-      console.line(result.verdict.text)
-      try write(result, arguments)
-      try tell(result.verdict, report, console)
-      return result.verdict.outcome == .pass ? ExitStatus.success : ExitStatus.failure
+    ) { arguments, console in try runScenario(arguments, launcher, console) }
+  }
+
+  private static func runScenario(
+    _ arguments: ArgumentList, _ launcher: NodeLauncher, _ console: Console
+  ) throws -> Int32 {
+    let file = try ScenarioFile(try arguments.argument(0, "SCENARIO"))
+    // Never from the environment: nobody must partition a cluster by accident.
+    let api = arguments.value("api")
+    let refusals = ScenarioPlan.refusals(of: file.scenario, isDeployed: api != nil)
+    guard refusals.isEmpty else {
+      throw UsageError(
+        "\(file.path): not supported on \(api == nil ? "real processes" : "a deployed cluster"): "
+          + "\(refusals.joined(separator: ", ")); use simulate instead"
+          + (api == nil ? "" : ", or kill and pause nodes in a drill without --api"))
     }
+    let seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
+    let place = ["api", "token-file", "ca-file"].compactMap { name in
+      arguments.value(name).map { " --\(name) \($0)" }
+    }
+    let command = "\(ThisProgram.name) drill \(file.path) --seed \(seed)" + place.joined()
+    let report = try DrillReport(arguments)
+    let result = try DrillGround.with(arguments, launcher, console) { ground in
+      let drill = ScenarioDrill(file.scenario, command: command, seed: seed, ground)
+      guard api != nil else { return try drill.run() }
+      return try drill.run(
+        on: DeployedCluster(arguments, nodeCount: file.scenario.nodeCount, console))
+    }
+    console.line(result.verdict.text)
+    try write(result, arguments)
+    try tell(result.verdict, report, console)
+    return result.verdict.outcome == .pass ? ExitStatus.success : ExitStatus.failure
   }
 
   private static func tell(

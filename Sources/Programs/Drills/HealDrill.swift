@@ -90,7 +90,7 @@ struct HealDrill: Drill {
     let stage = try DrillStage(cluster, network: nil, seed: 1)
     var load = Scenario(name: "heal-storm")
     (load.clients.count, load.commands.count) = (clients, clients)
-    let others = try ScenarioClients(load, stage, seed: 1)
+    let others = try ScenarioClients(load, stage.target, seed: 1)
     let writers = try FinalWriters(clients * nodes, cluster.endpoints, arePinned: true)
     let threads = writers.threads
     defer { threads.stop() }
@@ -112,7 +112,7 @@ struct HealDrill: Drill {
       "longest event loop iteration, ms")
     writers.finish(&verdict)
     let books = others.books.value
-    let count = books.allAttempts.count { $0.outcome == .acknowledged }
+    let count = books.attempts.count { $0.outcome == .acknowledged }
     verdict.add("confirmedAtOtherLevels", .number(count), "acknowledged at other levels")
     verdict.require(noneUnexpected: Array(books.unexpected.prefix(10)))
     try writers.judge(&verdict, stage.cluster, ground, timeout: Self.timeoutMilliseconds)

@@ -58,8 +58,8 @@ package struct LinkFaults: Sendable {
     return links
   }
 
-  /// Whether some nodes cannot reach each other.
-  package var isDivided: Bool { !blocked.isEmpty }
+  /// Whether some nodes cannot reach each other, or only late.
+  package var isDivided: Bool { !blocked.isEmpty || !held.isEmpty }
 
   /// Sets groups apart from each other; nodes in no group are not affected.
   package mutating func partition(_ groups: [[Int]]) {

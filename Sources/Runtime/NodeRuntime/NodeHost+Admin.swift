@@ -100,13 +100,12 @@ extension NodeHost {
     case .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
-      let all = isAddition ? PeerFault.joined(links.faults, faults) : faults
+      let all = isAddition ? PeerFault.joined(links.injected.local, faults) : faults
       guard all.count <= AdminCommand.faultsMax else {
         throw AdminCommandError(
           "this would make \(all.count) faults; the maximum is \(AdminCommand.faultsMax)")
       }
       links.setFaults(all, seed: seed)
-      lookForTroubles(atOnce: true)
       return NodeHost.object { writer in
         writer.key("faults")
         writer.integer(links.faults.count)

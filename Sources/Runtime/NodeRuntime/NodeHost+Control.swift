@@ -45,6 +45,8 @@ extension NodeHost {
 
   func transferLeadership(to heir: NodeID?) { step(.control(.transferLeadership(heir))) }
 
+  func grant(_ lease: FaultLease) -> FaultLease.Refusal? { links.grant(lease) }
+
   // MARK: What the machine asks for
 
   func carryOut(_ effects: ControlPlaneEffects) {
@@ -125,6 +127,8 @@ extension NodeHost {
       logger.log(
         .info, "member state changed",
         ["node": change.node.key.short, "was": "\(change.old)", "is": "\(change.new)"])
+    case .linkBroken(let link):
+      links.transport.relay(link.node.key, through: link.relays.map(\.key))
     case .coordination(let notice):
       logger.log(.info, "coordination changed", ["news": "\(notice)"])
     case .unusable(let reason):

@@ -19,6 +19,9 @@ static const cscenarios_text scenarios[] = {
     {"bridge-partition", TEXT{
 #embed "scenarios/bridge-partition.txt" suffix(, 0)
     }},
+    {"broken-link", TEXT{
+#embed "scenarios/broken-link.txt" suffix(, 0)
+    }},
     {"chaos", TEXT{
 #embed "scenarios/chaos.txt" suffix(, 0)
     }},
@@ -54,6 +57,9 @@ static const cscenarios_text scenarios[] = {
     }},
     {"equivocator", TEXT{
 #embed "scenarios/equivocator.txt" suffix(, 0)
+    }},
+    {"escrowed-answers", TEXT{
+#embed "scenarios/escrowed-answers.txt" suffix(, 0)
     }},
     {"event-feed", TEXT{
 #embed "scenarios/event-feed.txt" suffix(, 0)
@@ -100,9 +106,6 @@ static const cscenarios_text scenarios[] = {
     {"fork-across-restarts", TEXT{
 #embed "scenarios/fork-across-restarts.txt" suffix(, 0)
     }},
-    {"escrowed-answers", TEXT{
-#embed "scenarios/escrowed-answers.txt" suffix(, 0)
-    }},
     {"former-voters", TEXT{
 #embed "scenarios/former-voters.txt" suffix(, 0)
     }},
@@ -111,6 +114,9 @@ static const cscenarios_text scenarios[] = {
     }},
     {"hidden-answers", TEXT{
 #embed "scenarios/hidden-answers.txt" suffix(, 0)
+    }},
+    {"hidden-partition", TEXT{
+#embed "scenarios/hidden-partition.txt" suffix(, 0)
     }},
     {"isolate-leader", TEXT{
 #embed "scenarios/isolate-leader.txt" suffix(, 0)
@@ -175,6 +181,9 @@ static const cscenarios_text scenarios[] = {
     {"question-types-life", TEXT{
 #embed "scenarios/question-types-life.txt" suffix(, 0)
     }},
+    {"questions-partition", TEXT{
+#embed "scenarios/questions-partition.txt" suffix(, 0)
+    }},
     {"reconfig-storm", TEXT{
 #embed "scenarios/reconfig-storm.txt" suffix(, 0)
     }},
@@ -198,6 +207,9 @@ static const cscenarios_text scenarios[] = {
     }},
     {"slow-disk", TEXT{
 #embed "scenarios/slow-disk.txt" suffix(, 0)
+    }},
+    {"slow-network", TEXT{
+#embed "scenarios/slow-network.txt" suffix(, 0)
     }},
     {"split-2-3", TEXT{
 #embed "scenarios/split-2-3.txt" suffix(, 0)

@@ -23,6 +23,9 @@ final class ControlLog {
   var fateOf: ((ControlOperation) -> Fate?)?
   var bounds = ControlBounds()
   var isLeader = true
+
+  var faultRefusal: FaultLease.Refusal?
+  fileprivate(set) var faultLease: FaultLease?
   var leader: NodeID? = NodeID(key: TestNode.key.publicKey)
   var staleMilliseconds: UInt64? = 12
   fileprivate(set) var state = ControlState(rules: 2)
@@ -43,6 +46,11 @@ final class ControlLog {
 
 extension TestNode: ControlBackend {
   var controlPlane: any ControlBackend { self }
+
+  func grant(_ lease: FaultLease) -> FaultLease.Refusal? {
+    if control.faultRefusal == nil { control.faultLease = lease }
+    return control.faultRefusal
+  }
 
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent,

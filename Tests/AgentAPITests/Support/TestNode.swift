@@ -291,6 +291,7 @@ final class TestNode {
     for result in executed.results { outcomes[result.operation] = (final.block, result.code) }
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
+      awaitedWatermark: executed.awaitedWatermark,
       nextValidators: executed.nextValidators, rules: ledger.rules)
   }
 }

@@ -96,6 +96,7 @@ struct PlaneRig {
       ExecutionReport(
         height: final.block.header.height,
         root: Digest(words: 5, 0, 0, final.block.header.height), nextDue: nil,
+        awaitedWatermark: nil,
         nextValidators: nil, rules: plane.rules)
     }
     handedOut = []

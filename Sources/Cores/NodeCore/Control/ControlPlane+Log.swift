@@ -138,7 +138,13 @@ extension ControlPlane {
     switch notice {
     case .role(let role, _):
       if role == .leader { beginTerm(at: now) } else { endTerm() }
-    case .leader: isViewStale = true
+    case .leader(let leader, _):
+      isViewStale = true
+      // Perhaps only the link to it has failed.
+      if leader == nil, let lastLeader {
+        membership.handle(.silent(lastLeader), at: now, into: &membershipEffects)
+      }
+      lastLeader = leaderNode
     case .configuration:
       isViewStale = true
       hasMembersChanged = true

@@ -112,7 +112,7 @@ extension ControlPlane {
   }
 
   private mutating func noteSent(_ sequence: UInt64, to peer: PeerIndex?, at now: Moment) {
-    let resendAt = now.instant + configuration.resendSpan
+    let resendAt = now.instant + max(configuration.resendSpan, raft.commitTime * 3)
     guard let sends = pending[sequence]?.noteSent(to: peer, resendAt: resendAt) else { return }
     if sends > 1 { counters.resent += 1 }
     noteCommand(due: resendAt)

@@ -80,7 +80,7 @@ extension ControlPlane {
   }
 
   /// Carries out what membership asked for.
-  mutating func takeMembership(into effects: inout ControlPlaneEffects) {
+  mutating func takeMembership(at now: Moment, into effects: inout ControlPlaneEffects) {
     for send in membershipEffects.sends {
       guard let peer = peers.place(of: send.node) else { continue }
       effects.sends.append(
@@ -92,7 +92,25 @@ extension ControlPlane {
       effects.notices.append(.member(change))
     }
     if let incarnation = membershipEffects.persistIncarnation { incarnationWanted = incarnation }
+    // Activating a version may need the very link that is broken, so knowing it is enough.
+    for link in membershipEffects.brokenLinks
+    where max(usableRules, commonRules) >= MembershipEffects.BrokenLink.rules {
+      effects.notices.append(.linkBroken(link))
+    }
+    let hasMeasured = membershipEffects.hasMeasured
     membershipEffects.removeAll()
+    if hasMeasured { updateRoundTrip(at: now) }
+  }
+
+  /// Follows the measured round-trip time, but not its noise: every change wakes every swarm.
+  private mutating func updateRoundTrip(at now: Moment) {
+    let current = raft.configuration
+    let measured = membership.quorumRoundTrip(
+      among: current.voters.compactMap { current.member($0)?.node })
+    let (low, high) = (min(measured, roundTrip), max(measured, roundTrip))
+    guard high > .milliseconds(10), high * 4 > low * 5 else { return }
+    roundTrip = measured
+    raft.handle(.measured(roundTrip: measured), at: now, into: &raftEffects)
   }
 
   /// Tells the coordinator what it decides by, when that moved.

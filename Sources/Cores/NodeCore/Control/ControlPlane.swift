@@ -47,6 +47,8 @@ package struct ControlPlane: Sendable {
   /// Who may be a member: founders and those that were announced, ascending.
   var known: [KnownMember] = []
   var peers: [ControlPeer] = []
+  /// The round-trip time to a majority of the voters, which timeouts follow.
+  package internal(set) var roundTrip = TimeSpan.zero
 
   // Commands.
   var session: ControlSession
@@ -69,6 +71,8 @@ package struct ControlPlane: Sendable {
   var freshAt: Instant?
   /// When the leader was last heard.
   var leaderHeardAt: Instant?
+  /// The leader that the last notice of the log named.
+  var lastLeader: NodeID?
 
   // The leader's duties.
   var leases = LeaseTimers()
@@ -172,7 +176,7 @@ extension ControlPlane {
   /// Takes what the cores asked for since the last step.
   mutating func settle(at now: Moment, into effects: inout ControlPlaneEffects) {
     takeRaft(at: now, into: &effects)
-    takeMembership(into: &effects)
+    takeMembership(at: now, into: &effects)
     updateCoordinator(at: now)
     takeCoordinator(into: &effects)
   }

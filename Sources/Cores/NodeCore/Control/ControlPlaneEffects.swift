@@ -89,6 +89,8 @@ package enum ControlPlaneNotice: Sendable {
   case membersSet([ControlMember], revision: UInt64)
   /// What membership says of a node changed.
   case member(MembershipEffects.Change)
+  /// Packets to a member are to go through a third node.
+  case linkBroken(MembershipEffects.BrokenLink)
   /// Who coordinates changed, or how bundles spread.
   case coordination(CoordinatorNotice)
   /// The stored state cannot be read, or commands cannot: the node must stop.

@@ -71,6 +71,8 @@ package struct FinalityPlane: Sendable {
   var lastChange: UInt64
   /// When the ledger next changes by time alone.
   var nextDue: UInt64?
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  private(set) var awaitedWatermark: UInt64?
   /// Blocks whose cut this node lacks: judged again when lanes move.
   var awaited: [AwaitedCut] = []
   var lanesMoved = false
@@ -116,6 +118,7 @@ package struct FinalityPlane: Sendable {
       executedCut[position.lane] = position.number
     }
     nextDue = recovery.nextDue
+    awaitedWatermark = recovery.awaitedWatermark
     forksSaid = (recovery.forkedLanes, recovery.jailed)
     lastChange = recovery.lastChange
     rules = recovery.rules
@@ -255,6 +258,7 @@ package struct FinalityPlane: Sendable {
     executedRoot = report.root
     certifiedHeight = first.block.header.executedHeight
     nextDue = report.nextDue
+    awaitedWatermark = report.awaitedWatermark
     rules = report.rules
     for advance in first.block.body.advances { executedCut[advance.lane] = advance.number }
     counters.blocksExecuted += 1

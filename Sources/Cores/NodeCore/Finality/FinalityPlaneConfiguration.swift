@@ -38,6 +38,8 @@ package struct FinalityRecovery: Sendable {
   package var cut: [LanePosition] = []
   /// When the ledger next changes by time alone, in milliseconds since 1970.
   package var nextDue: UInt64?
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  package var awaitedWatermark: UInt64?
   /// Lanes of which a block has the proof that they forked.
   package var forkedLanes: [LaneID] = []
   /// Validators that were convicted of a lie and are still there.
@@ -113,18 +115,22 @@ package struct ExecutionReport: Hashable, Sendable {
   package let root: Digest
   /// When the ledger next changes by time alone, in milliseconds since 1970.
   package let nextDue: UInt64?
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  package let awaitedWatermark: UInt64?
   /// The next validators, when the block ends its epoch.
   package let nextValidators: ValidatorSet?
   /// The rules of the next block.
   package let rules: RulesInForce
 
   package init(
-    height: UInt64, root: Digest, nextDue: UInt64?, nextValidators: ValidatorSet?,
+    height: UInt64, root: Digest, nextDue: UInt64?, awaitedWatermark: UInt64?,
+    nextValidators: ValidatorSet?,
     rules: RulesInForce
   ) {
     self.height = height
     self.root = root
     self.nextDue = nextDue
+    self.awaitedWatermark = awaitedWatermark
     self.nextValidators = nextValidators
     self.rules = rules
   }

@@ -29,6 +29,8 @@ package struct StoredChain: Sendable {
   package var jailed: [NodeID] = []
   /// When the ledger next changes by time alone, in milliseconds since 1970.
   package var nextDue: UInt64?
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  package var awaitedWatermark: UInt64?
   /// Where the latest epoch whose validators were to change says so first.
   package var change: (epoch: UInt64, height: UInt64)?
   /// The rules of the next block.
@@ -86,6 +88,7 @@ package struct StoredChain: Sendable {
     recovery.cut = cut
     // A restored chain starts even when idle, since a new node needs a certified snapshot.
     recovery.nextDue = height == 0 && startTimestamp > 0 ? startTimestamp : nextDue
+    recovery.awaitedWatermark = awaitedWatermark
     recovery.forkedLanes = forkedLanes
     recovery.jailed = jailed
     recovery.rules = rules

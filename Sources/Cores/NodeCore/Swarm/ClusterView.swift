@@ -21,6 +21,8 @@ package struct ClusterView: Hashable, Sendable {
   package var writesPerMinute: UInt64 = 0
   /// Until when nothing should be stamped: the host's clock may be wrong.
   package var doubtEnds: Instant?
+  /// The round-trip time to a majority of the voters.
+  package var roundTrip = TimeSpan.zero
 
   package init() {}
 }

@@ -59,7 +59,11 @@ package struct HostChangeWatch: Sendable {
     let canFinalize = engine.validators.members.count(where: isInReach) >= engine.validators.quorum
     if subject.state == .evicting, !canFinalize { return nil }
     let validates = engine.validators.index(of: subject.node) != nil
-    return engine.areValidatorsSettled && validates != subject.isLeaving ? nil : .validators
+    // Consent to a change that was then reversed stays valid until the epoch ends.
+    let isConsentOpen =
+      engine.ownChange.map { ($0.added + $0.removed).contains(subject.node) } ?? false
+    let isSettled = engine.areValidatorsSettled && !(isConsentOpen && subject.state == .promoting)
+    return isSettled && validates != subject.isLeaving ? nil : .validators
   }
 
   /// Returns the change of validators that this host has yet to consent to. A host is added only
@@ -73,8 +77,11 @@ package struct HostChangeWatch: Sendable {
     let (own, validators) = (machine.node, engine.validators.members)
     let removed = Array(
       validators.filter { swarm.host($0)?.isLeaving ?? true }.prefix(min(1, validators.count - 1)))
-    let added = swarm.hosts.filter { $0.state == .promoting && !validators.contains($0.node) }.map(
-      \.node)
+    // Adding a validator again ends the epoch, which voids consent to its reversed removal.
+    let proposed = engine.proposedChanges.flatMap { $0.added + $0.removed }
+    let added = swarm.hosts.filter { $0.state == .promoting }.map(\.node).filter {
+      !validators.contains($0) || proposed.contains($0)
+    }
     let isGiven = engine.proposedChanges.contains {
       $0.added == added && $0.removed == removed && $0.consenting.contains(own)
     }

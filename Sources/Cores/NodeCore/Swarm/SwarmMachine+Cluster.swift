@@ -15,6 +15,7 @@ extension SwarmMachine {
     if view.members != cluster.members { gossip.setMembers(view.members) }
     let haveVotersChanged = view.changes != cluster.changes
     cluster = view
+    finality?.engine.networkRoundTrip = view.roundTrip
     rules = min(view.rules, finalRules ?? .max)
     tables.recentWrites.limit(to: view.writesPerMinute)
     if haveVotersChanged { tellVoters(into: &effects) }

@@ -81,7 +81,8 @@ extension SwarmMachine {
     if escrows.count > 0 { batch.released += escrows.follow(courses, at: now.instant) }
     guard !kept.isEmpty else { return }
     for (question, life) in courses.underWay where life.phase == .opening {
-      kept.open(question, until: life.ends)
+      // After a stall, the next block extends the window.
+      kept.open(question, until: finalRules ?? 0 >= Tick.rules ? nil : life.ends)
     }
     let late = kept.popOver(courses)
     kept.drop(late)

@@ -96,13 +96,15 @@ extension SwarmMachine {
 
   /// Makes bundles of what is queued: one when the disk is idle, more only when they are full.
   mutating func writeOwn(at now: Moment) {
-    guard !queue.isEmpty || !kept.isEmpty else { return }
+    let needsTick = isTickDue(at: now)
+    guard !queue.isEmpty || !kept.isEmpty || needsTick else { return }
     // The host's clock may be wrong, and others will soon have told theirs.
     if let end = cluster.doubtEnds, end > now.instant { return }
     // Nobody takes what follows a fork: what is queued expires.
     guard stampAt == nil, !isApplying, gossip.fault(of: gossip.ownLane) == nil else { return }
     openAnswers(at: now)
     if commitDelay.resetIfIdle(at: now.instant) { announcePace(isAwaited: true) }
+    if needsTick, queue.isEmpty, kept.due.isEmpty, ownInFlight.isEmpty { writeTick(at: now) }
     while !queue.isEmpty || !kept.due.isEmpty,
       ownInFlight.count < configuration.ownBundlesInFlightMax
     {
@@ -166,15 +168,7 @@ extension SwarmMachine {
   private mutating func writeBundle(at now: Moment) -> Bool {
     let (shown, taken, count) = fitting()
     precondition(count > 0, "a queued write does not fit a bundle")
-    let first: HybridTime
-    switch stamp(count, at: now) {
-    case .from(let time):
-      first = time
-    case .notBefore(let wallMilliseconds):
-      let pause = wallMilliseconds - min(wallMilliseconds, now.wallMilliseconds)
-      stampAt = now.instant + .milliseconds(min(max(pause, 1), 1_000))
-      return false
-    }
+    guard let first = stampOrWait(count, at: now) else { return false }
     let writes = Array(queue[..<taken])
     queue.removeFirst(taken)
     let operations = writes.flatMap(\.operations)
@@ -204,6 +198,25 @@ extension SwarmMachine {
     gossip.appendOwn(bundle, at: now, into: &gossipEffects)
     ownInFlight.append(bundle)
     return true
+  }
+
+  private mutating func writeTick(at now: Moment) {
+    guard let time = stampOrWait(1, at: now) else { return }
+    let bundle = sign([SwarmOperation.tick(Tick()).encoded], time)
+    gossip.appendOwn(bundle, at: now, into: &gossipEffects)
+    ownInFlight.append(bundle)
+    commitDelay.beginCommit(at: now.instant)
+  }
+
+  /// Returns the first of `count` stamps, or plans the next attempt.
+  private mutating func stampOrWait(_ count: Int, at now: Moment) -> HybridTime? {
+    switch stamp(count, at: now) {
+    case .from(let time): return time
+    case .notBefore(let wallMilliseconds):
+      let pause = wallMilliseconds - min(wallMilliseconds, now.wallMilliseconds)
+      stampAt = now.instant + .milliseconds(min(max(pause, 1), 1_000))
+      return nil
+    }
   }
 
   /// Takes stamps for the next bundle.

@@ -293,6 +293,7 @@ package struct SwarmMachine: ProtocolCore {
     if let nextExpiry { next = min(next, nextExpiry) }
     if let due = openingDeadline(at: now) { next = min(next, due) }
     if let due = escrows.nextLook { next = min(next, due) }
+    if let due = tickDeadline(at: now) { next = min(next, due) }
     nextDeadline = next
   }
 

@@ -76,7 +76,7 @@ package struct FinalPhases: Sendable {
   private var decisions = ChunkedMap<QuestionID, UInt32>()
   /// Of questions that are not over.
   private var refused = ChunkedMap<QuestionID, RefusedAnswers>()
-  /// The time of the last block that changed any of this, in milliseconds since 1970.
+  /// The time before which every grace period has ended, in Unix milliseconds.
   private var timestamp: UInt64 = 0
   private var filter = BloomFilter()
   /// The source of unloaded questions. Only the copies of readers have one, never that of
@@ -107,7 +107,7 @@ package struct FinalPhases: Sendable {
     if !answers.isEmpty { refused[question] = answers }
   }
 
-  /// Goes on to the time of a block.
+  /// Advances the time up to which questions have ended.
   package mutating func advance(to milliseconds: UInt64) { timestamp = milliseconds }
 
   /// Forgets a settled question, whose rows are committed.

@@ -24,7 +24,7 @@ extension ServiceEndpoint {
   package static let ofCluster: Set<String> = [
     "getControl", "transferLeadership", "createTicket", "setMemberRole", "removeMember",
     "restoreMember", "createSwarm", "listSwarms", "scaleSwarm", "terminateSwarm", "addSwarmHost",
-    "removeSwarmHost",
+    "removeSwarmHost", "injectFaults",
   ]
 
   /// The names of the endpoints that manage swarms. Any node serves them for its operator.

@@ -49,7 +49,8 @@ extension PanelHandler {
     let (panel, member) = (try panel(named: context.names[0]), agent.agent)
     func tasks(_ directory: PanelDirectory) -> [Consultation] {
       directory.openIDs(of: panel.name).compactMap { directory.open[$0] }.filter {
-        $0.awaits(member)
+        // After a stall the next block postpones an overdue step, which is then listed.
+        $0.awaits(member) && $0.deadline >= backend.wallMilliseconds
       }
     }
     guard panel.members.contains(member) || !tasks(directory).isEmpty else {

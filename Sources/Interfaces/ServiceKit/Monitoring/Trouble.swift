@@ -13,6 +13,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case noQuorum = "no-quorum"
   case noLeader = "no-leader"
   case alone
+  case linkBroken = "link-broken"
   case networkDisturbed = "network-disturbed"
   case keyInUse = "key-in-use"
   case clockWrong = "clock-wrong"
@@ -114,6 +115,9 @@ package enum Trouble: String, CaseIterable, Sendable {
       transport.seeds in node.json, or start with --seeds HOST:PORT,HOST:PORT; if the node lost \
       both its data and its peers file, stop it and copy that file from another node
       """, patience: 10),
+    .linkBroken: Row(
+      "a peer is reachable only through a third node",
+      "allow UDP in both directions between the transport addresses of the two nodes", patience: 2),
     .networkDisturbed: Row(
       "the operator has injected network faults on this node",
       "clear them with 'swarmoracle cluster heal', or send heal to the admin socket"),

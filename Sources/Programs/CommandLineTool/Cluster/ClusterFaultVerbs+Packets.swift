@@ -93,8 +93,14 @@ extension ClusterFaultVerbs {
     ) { arguments, console in
       let cluster = try open(arguments, launcher)
       let running = cluster.running
-      for index in running { try NodeOrders.send(NodeOrders.heal, to: try cluster.node(index)) }
-      console.line("faults cleared on \(running.count) nodes")
+      var failures: [String] = []
+      for index in running {
+        do { try NodeOrders.send(NodeOrders.heal, to: try cluster.node(index)) } catch {
+          failures.append("\(error)")
+        }
+      }
+      console.line("faults cleared on \(running.count - failures.count) nodes")
+      guard failures.isEmpty else { throw WorkFailure(failures.joined(separator: "; ")) }
       guard arguments.has("wait") else { return ExitStatus.success }
       return try wait(for: cluster, console) { views in
         let all = views.map { (id: $0.id, view: Optional($0.view)) }

@@ -10,7 +10,8 @@ extension NightlyCampaign {
   static func all(
     _ files: [ScenarioFile], seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
-    let clusters = (files.map(SimulationSubject.scenario) + [.usualOperations]).map { subject in
+    let clusters = (files.map(SimulationSubject.scenario) + [.usualOperations, .generated]).map {
+      subject in
       NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
         SimulationRuns.run(
           subject, seeds: seeds, options: Simulation.Options(), threads: threads

@@ -8,12 +8,15 @@ enum SimulateVerb {
   static let verb = Subcommand(
     "simulate", group: .check,
     summary: "Simulate clusters in virtual time and check all invariants",
-    usage: "[SCENARIO | operations]",
+    usage: "[SCENARIO | generated | operations]",
     details: """
       SCENARIO is a file or the name of a built-in scenario; an unknown name lists them.
       Nodes run the production state machines; network, disks, clocks and clients are
       simulated. Runs are deterministic: a seed reproduces its run exactly. If an
       invariant is violated, the command prints how to reproduce the run and exits 1.
+
+      `generated` makes a scenario from each seed; 200 consecutive seeds pair every
+      workload with every fault. A failure prints its scenario.
 
       `operations` generates a sequence of documented procedures from each seed: rolling
       restarts, disk replacements, membership and validator changes, leader transfers,
@@ -37,8 +40,8 @@ enum SimulateVerb {
       .value(
         "plant", "BUG", choices: Mutant.allCases.map(\.rawValue),
         "plant a bug that the checkers must find"),
-      .value("history", "FILE", "write the client history to FILE; requires --seed"),
-      .value("picture", "FILE", "write an HTML timeline of the run to FILE; requires --seed"),
+      .value("history", "FILE", "write the client history to FILE; for one seed"),
+      .value("picture", "FILE", "write an HTML timeline of the run to FILE; for one seed"),
       .output,
     ], positionalMax: 1,
     examples: [
@@ -70,6 +73,9 @@ enum SimulateVerb {
     let threads = try arguments.integer("threads", in: 1...64, default: 2)
     var reports: [SimulationReport] = []
     for subject in subjects {
+      if case .scenario(let file) = subject, let notice = file.scenario.versionNotice {
+        console.error("note: \(notice)")
+      }
       let report = SimulationRuns.run(subject, seeds: seeds, options: options, threads: threads)
       if let verdict = report.verdicts.first { try keep(verdict, arguments) }
       if !arguments.wantsJSON { report.show(on: console) }
@@ -136,6 +142,7 @@ enum SimulateVerb {
       throw UsageError("--\(name) applies only to `simulate operations`")
     }
     guard all == nil else { return try ScenarioFile.all().map(SimulationSubject.scenario) }
+    if arguments.positional.first == ScenarioGenerator.name { return [.generated] }
     return [.scenario(try ScenarioFile(try arguments.argument(0, "SCENARIO")))]
   }
 

@@ -1,3 +1,4 @@
+internal import Histories
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
@@ -20,6 +21,10 @@ struct SimulationReport: Sendable {
 
   private var probes: ProbeCounts {
     verdicts.reduce(into: ProbeCounts()) { $0.add($1.probes) }
+  }
+
+  private var workload: WorkloadReport {
+    verdicts.reduce(into: WorkloadReport()) { $0.add($1.workload) }
   }
 
   private var simulatedNanoseconds: UInt64 {
@@ -103,11 +108,13 @@ struct SimulationReport: Sendable {
     if verdicts.contains(where: { $0.commands.isTried }) {
       console.write(SimulationReport.commands.prose(of: verdicts))
     }
+    for line in workload.lines { console.line("     " + line) }
     let times = verdicts.compactMap { $0.convergedAfter?.nanoseconds }.sorted()
     if let worst = times.last {
       let median = SimulationReport.seconds(times[times.count / 2])
       console.line(
-        "     converged after \(median) s (p50), \(SimulationReport.seconds(worst)) s (max)")
+        "     time to heal: converged after \(median) s (p50), "
+          + "\(SimulationReport.seconds(worst)) s (max)")
     }
     showProbes(on: console)
     if verdicts.count == 1, let only = verdicts.first { console.line("     audit \(only.audit)") }
@@ -169,6 +176,7 @@ struct SimulationReport: Sendable {
       JSONMember(key: "bundles", value: .number(verdict.bundles)),
     ]
     members += (SimulationReport.writes + SimulationReport.commands).members(of: [verdict])
+    members += verdict.workload.json
     if let converged = verdict.convergedAfter {
       members.append(
         JSONMember(

@@ -7,6 +7,8 @@ enum SimulationSubject: Sendable {
   case scenario(ScenarioFile)
   /// The seed's plan of operations, for a number of nodes that the seed may choose.
   case operations(nodes: Int?, episodes: Int)
+  /// The scenario that the seed generates.
+  case generated
 
   /// Plans of operations as they are unless options say otherwise.
   static let usualOperations = operations(nodes: nil, episodes: OperationsPlan.usualEpisodeCount)
@@ -15,26 +17,35 @@ enum SimulationSubject: Sendable {
     switch self {
     case .scenario(let file): file.scenario.name
     case .operations: OperationsPlan.name
+    case .generated: ScenarioGenerator.name
     }
   }
 
   func run(seed: UInt64, options: Simulation.Options) -> Verdict {
-    switch self {
+    var options = options
+    if case .scenario(let file) = self { options.path = file.path }
+    return switch self {
     case .scenario(let file): Simulation.run(file.scenario, seed: seed, options: options)
+    case .generated:
+      Simulation.run(ScenarioGenerator.scenario(seed: seed), seed: seed, options: options)
     case .operations(let nodes, let episodes):
       Simulation.run(OperationsPlan(seed: seed, nodes: nodes, episodes: episodes), options: options)
     }
   }
 
-  /// The episodes that a run has begun, a line for each.
+  /// The episodes that a run has begun, or the lines of its generated scenario.
   func sequence(of verdict: Verdict) -> [String] {
-    plan(of: verdict)?.lines(through: verdict.episodeCount) ?? []
+    if case .generated = self {
+      return ScenarioGenerator.text(seed: verdict.seed).split(separator: "\n").map(String.init)
+    }
+    return plan(of: verdict)?.lines(through: verdict.episodeCount) ?? []
   }
 
   /// What follows `simulate` in the command that repeats a run.
   func arguments(of verdict: Verdict) -> String {
     switch self {
     case .scenario(let file): "\(file.path) --seed \(verdict.seed)"
+    case .generated: "\(name) --seed \(verdict.seed)"
     case .operations:
       "\(name) \(plan(of: verdict)?.arguments(through: max(1, verdict.episodeCount)) ?? "")"
     }

@@ -11,9 +11,13 @@ struct DrillAgent: Sendable {
 extension DrillAgent {
   /// Registers agent `number` of a drill.
   init(_ number: Int, at endpoints: [String], level: String) throws {
-    let agent = AgentRegistration("drill \(number)", "writes during a drill")
     let client = APIClient(
       endpoints: endpoints, preferred: number % endpoints.count, persistence: .patient)
+    try self.init(number, by: client, level: level)
+  }
+
+  init(_ number: Int, by client: APIClient, level: String) throws {
+    let agent = AgentRegistration("drill \(number)", "writes during a drill")
     self.init(id: try client.register(agent, level: level), token: agent.token)
   }
 }

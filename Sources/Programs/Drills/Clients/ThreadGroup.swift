@@ -15,6 +15,14 @@ final class ThreadGroup: Sendable {
   /// Asks the threads to begin nothing more.
   func cancel() { cancelled.store(true, ordering: .relaxed) }
 
+  /// Waits until an instant of `SystemClock.nanoseconds`; false if the group is cancelled first.
+  func wait(until instant: UInt64) -> Bool {
+    while !isCancelled, case let now = SystemClock.nanoseconds, now < instant {
+      SystemClock.pause(milliseconds: Int(min((instant - now) / 1_000_000 + 1, 50)))
+    }
+    return !isCancelled
+  }
+
   /// Waits until all threads have ended.
   func join() { for thread in threads.withLock({ $0 }) { thread.join() } }
 

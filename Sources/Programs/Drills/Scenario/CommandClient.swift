@@ -9,7 +9,7 @@ internal import Simulator
 final class CommandClient {
   /// How long an operation may take, in milliseconds: sometimes too short, so that outcomes stay
   /// unknown.
-  static let patienceMilliseconds = (usual: 2_000, seldom: 40)
+  static let patienceMilliseconds = (usual: 3_000, seldom: 40)
 
   private let number: Int
   private let token: String
@@ -24,7 +24,7 @@ final class CommandClient {
 
   init(_ number: Int, of clients: ScenarioClients) {
     let commands = clients.scenario.commands
-    (self.number, token, books) = (number, clients.operatorToken, clients.books)
+    (self.number, token, books) = (number, clients.target.adminToken, clients.books)
     keys = (0..<commands.keys).map { "key-\($0)" }
     periodNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
     versions = Array(repeating: 0, count: commands.keys)
@@ -66,7 +66,12 @@ final class CommandClient {
       }
     remember(result, place)
     let now = SystemClock.nanoseconds
-    books.update { $0.history.answer(ticket, result, at: now) }
+    books.update {
+      $0.history.answer(ticket, result, at: now)
+      if let attempt = WriteAttempt($0.history[ticket], node: isHasty ? nil : choice.reached) {
+        $0.attempts.append(attempt)
+      }
+    }
   }
 
   private func nextOperation(on place: Int) -> HistoryOperation {
@@ -108,7 +113,7 @@ final class CommandClient {
   }
 
   private func result(
-    of response: ResponseReader.Response, _ operation: HistoryOperation
+    of response: NodeConnection.Response, _ operation: HistoryOperation
   ) -> HistoryResult {
     guard
       let result = KeyAnswer.result(status: response.status, body: response.body, to: operation),
@@ -140,7 +145,7 @@ package enum KeyAnswer {
     status: Int, body: [UInt8], to operation: HistoryOperation
   ) -> HistoryResult? {
     switch status {
-    case 503: return .refused
+    case 421, 503: return .refused
     case 504: return .unknown
     case 200, 404, 409: break
     // open set: statuses of HTTP

@@ -1,4 +1,3 @@
-internal import Configuration
 internal import Platform
 internal import ProgramKit
 
@@ -28,8 +27,8 @@ final class DrillMonitor {
   /// Starts asking.
   init(_ stage: DrillStage) {
     state = Monitor(State(serving: stage.serving))
-    threads.start { [cluster = stage.cluster, state, threads] in
-      let looks = Array(zip(cluster.file.nodes.map(\.id), cluster.probes(timeoutMilliseconds: 100)))
+    threads.start { [target = stage.target, state, threads] in
+      let looks = target.ids.enumerated().map { (id: $1, look: target.manager($0, target.polling)) }
       while !threads.isCancelled {
         DrillMonitor.look(at: looks, state)
         SystemClock.pause(milliseconds: DrillMonitor.periodMilliseconds)

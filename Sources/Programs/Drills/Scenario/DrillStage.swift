@@ -1,13 +1,14 @@
 internal import Configuration
 internal import Glibc
+internal import Histories
 internal import JSONText
-internal import LoadKit
+
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// The processes of a drill and what is done to them.
+/// The nodes of a drill and what is done to them.
 final class DrillStage {
   /// A thing that happened, for pictures and verdicts.
   struct Mark: Sendable {
@@ -18,12 +19,12 @@ final class DrillStage {
     let isHarm: Bool
   }
 
-  /// A time in which a node, or the way between nodes, was not as it should be.
+  /// A time in which a node was not running.
   struct Spell: Sendable {
     enum Kind: Equatable, Sendable {
       case down
       case paused
-      case divided([[Int]])
+
     }
     let kind: Kind
     let node: Int
@@ -31,7 +32,12 @@ final class DrillStage {
     var end: UInt64?
   }
 
-  private(set) var cluster: LocalCluster
+  let target: DrillTarget
+  /// The processes, unless the cluster is deployed.
+  private var processes: LocalCluster?
+  /// The way to the nodes of a deployed cluster.
+  private(set) var remote: RemoteFaults?
+  private(set) var partitions: [PartitionSpan] = []
   private(set) var links: LinkFaults
   private(set) var marks: [Mark] = []
   private(set) var spells: [Spell] = []
@@ -43,32 +49,34 @@ final class DrillStage {
   private(set) var healedAt: UInt64?
   /// Nodes that were not told yet what stands between them and others.
   private var untold: Set<Int> = []
-  /// Where the nodes serve, in order.
-  let addresses: [PlainAddress]
-  let operatorToken: String
   private let looks: [APIClient]
   private let seed: UInt64
 
-  init(_ cluster: LocalCluster, network: Scenario.Network?, seed: UInt64) throws {
-    self.cluster = cluster
-    self.seed = seed
-    addresses = try cluster.file.nodes.map { node in
-      guard let address = PlainAddress(node.api) else {
-        throw WorkFailure("\(node.api) is not an address of this host")
-      }
-      return address
-    }
-    operatorToken = try SecretFile.read(cluster.file.operatorTokenFile)
-    looks = cluster.probes(timeoutMilliseconds: 200)
-    links = LinkFaults(nodeCount: addresses.count, network: network)
-    untold = Set(addresses.indices)
+  init(_ target: DrillTarget, remote: RemoteFaults?, network: Scenario.Network?, seed: UInt64) {
+    (self.target, self.remote, self.seed) = (target, remote, seed)
+    looks = target.ids.indices.map { target.manager($0, target.polling) }
+    links = LinkFaults(nodeCount: target.ids.count, network: network)
+    untold = Set(target.ids.indices)
   }
 
-  var ids: [String] { cluster.file.nodes.map(\.id) }
+  convenience init(_ cluster: LocalCluster, network: Scenario.Network?, seed: UInt64) throws {
+    self.init(try DrillTarget(cluster), remote: nil, network: network, seed: seed)
+    processes = cluster
+  }
+
+  private(set) var cluster: LocalCluster {
+    get {
+      guard let processes else { preconditionFailure("a process fault was not refused") }
+      return processes
+    }
+    set { processes = newValue }
+  }
+
+  var ids: [String] { target.ids }
 
   /// Nodes that are expected to answer.
   var serving: [Int] {
-    addresses.indices.filter {
+    ids.indices.filter {
       !down.contains($0) && !paused.contains($0) && !removed.contains($0)
     }
   }
@@ -144,11 +152,12 @@ final class DrillStage {
   private func change(_ body: (inout LinkFaults) -> Void) {
     let before = links
     body(&links)
-    if before.groups != links.groups {
-      if !before.groups.isEmpty { end(.divided(before.groups), 0) }
-      if !links.groups.isEmpty { begin(.divided(links.groups), 0) }
+    if links.groups.isEmpty {
+      partitions.heal(at: SystemClock.nanoseconds)
+    } else if before.groups != links.groups {
+      partitions.append(PartitionSpan(links.groups, from: SystemClock.nanoseconds))
     }
-    for node in addresses.indices where before.links(of: node) != links.links(of: node) {
+    for node in ids.indices where before.links(of: node) != links.links(of: node) {
       untold.insert(node)
     }
     tellNodes()
@@ -160,6 +169,10 @@ final class DrillStage {
   /// ends of its links do what is asked.
   func tellNodes() {
     for node in untold.sorted() where !down.contains(node) && !paused.contains(node) {
+      if let remote {
+        if remote.set(links.links(of: node), at: node) { untold.remove(node) }
+        continue
+      }
       let line = NodeOrders.faults(links.links(of: node), ids: ids, seed: seed + UInt64(node))
       do {
         try NodeOrders.send(line, to: cluster.file.nodes[node])
@@ -214,7 +227,7 @@ final class DrillStage {
   private func operate(_ method: String, _ path: String, _ body: JSONValue? = nil) throws {
     let endpoints = serving.map { cluster.file.nodes[$0].api }
     guard !endpoints.isEmpty else { throw WorkFailure("no node is serving") }
-    let client = APIClient(endpoints: endpoints, token: operatorToken, persistence: .patient)
+    let client = APIClient(endpoints: endpoints, token: target.operatorToken, persistence: .patient)
     _ = try client.send(method, path, body, key: APIClient.freshKey())
   }
 
@@ -226,8 +239,8 @@ final class DrillStage {
     case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isHarm = false
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .wipe, .damage, .failSync, .cut, .clog, .crash,
-      .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin,
-      .upgrade:
+      .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
+      .slowNetwork:
       isHarm = true
     }
     if !isHarm { restored() }

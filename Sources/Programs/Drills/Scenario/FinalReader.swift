@@ -18,10 +18,10 @@ struct FinalReader {
   }
 
   /// The history with the reads behind it; what a node does not answer stays unknown.
-  func read(_ nodes: [(index: Int, address: PlainAddress)], token: String) -> History {
+  func read(_ nodes: [Int], of target: DrillTarget) -> History {
     var history = history
-    for (index, address) in nodes {
-      let connection = PlainConnection(address)
+    for index in nodes {
+      let connection = NodeConnection(to: index, of: target)
       for key in keys {
         let ticket = history.begin(
           client: FinalReader.clientsFrom + UInt64(index), key: key, operation: .get,
@@ -30,8 +30,8 @@ struct FinalReader {
         var result = HistoryResult.unknown
         // Without an answer nothing is learned.
         if let response = try? connection.send(
-          PlainRequest("GET", "/v1/kv/\(key)", token: token), timeoutMilliseconds: 6_000)
-        {
+          PlainRequest("GET", "/v1/kv/\(key)", token: target.adminToken), timeoutMilliseconds: 6_000
+        ) {
           result =
             KeyAnswer.result(status: response.status, body: response.body, to: .get) ?? .unknown
         }

@@ -6,7 +6,7 @@ internal import Primitives
 struct NodeChoice {
   /// The outcome of a request.
   enum Outcome {
-    case response(ResponseReader.Response)
+    case response(NodeConnection.Response)
     /// Nothing was sent.
     case refused
     /// The request may have had an effect.
@@ -18,12 +18,15 @@ struct NodeChoice {
   /// For how long a node is avoided that had no majority, or did not answer in time.
   private static let uselessNanoseconds: UInt64 = 1_000_000_000
 
-  private let nodes: [PlainConnection]
+  private let nodes: [NodeConnection]
   private let books: Monitor<ScenarioBooks>
   private var avoidedUntil: [UInt64]
+  /// The node of the last request, unless it was not running and the client could fail over.
+  private(set) var reached: Int?
 
   init(_ clients: ScenarioClients) {
-    (nodes, books) = (clients.addresses.map(PlainConnection.init), clients.books)
+    nodes = clients.target.ids.indices.map { NodeConnection(to: $0, of: clients.target) }
+    books = clients.books
     avoidedUntil = Array(repeating: 0, count: nodes.count)
   }
 
@@ -33,10 +36,12 @@ struct NodeChoice {
     isUseless: (_ status: Int) -> Bool
   ) -> Outcome {
     let node = pick(at: SystemClock.nanoseconds, &random)
+    reached = node
     do throws(PlainConnection.Failure) {
       // The node says when the time is over; only one that stands still says nothing.
       let response = try nodes[node].send(
         request, timeoutMilliseconds: nodeTimeoutMilliseconds + 500)
+      books.update { _ = $0.down.remove(node) }
       if isUseless(response.status) { avoid(node, for: Self.uselessNanoseconds) }
       return .response(response)
     } catch {
@@ -47,6 +52,13 @@ struct NodeChoice {
         books.update {
           $0.unexpected.append("node \(node + 1) sent an invalid response: \(reason)")
         }
+      }
+      if error == .unreachable {
+        let canFailOver = books.update {
+          $0.down.insert(node)
+          return $0.down.count < nodes.count
+        }
+        if canFailOver { reached = nil }
       }
       return error == .unreachable ? .refused : .unknown
     }

@@ -1,7 +1,11 @@
 internal import Histories
+internal import JSONText
+internal import Platform
 
 /// The outcomes that the clients of a scenario have seen.
 struct ScenarioBooks: Sendable {
+  /// The nodes that have refused their last connection.
+  var down: Set<Int> = []
   /// A write to a lane that was acknowledged.
   struct LaneWrite: Sendable {
     let tier: WriteTier
@@ -11,13 +15,50 @@ struct ScenarioBooks: Sendable {
 
   /// The operations on the control state.
   var history = History()
-  /// Writes to lanes, of every outcome.
+  /// Writes to lanes and to the control state, of every outcome.
   var attempts: [WriteAttempt] = []
-  /// Those that were acknowledged.
+  /// The acknowledged writes to lanes.
   var acknowledged: [LaneWrite] = []
   /// Responses that no fault explains; any of them fails the drill.
   var unexpected: [String] = []
 
-  /// Writes to lanes and to the control state.
-  var allAttempts: [WriteAttempt] { attempts + history.records.compactMap { WriteAttempt($0) } }
+  /// Records a write to a lane that has just ended; returns the response if it was acknowledged.
+  mutating func record(_ sent: NodeChoice.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
+    -> JSONValue?
+  {
+    let (outcome, reply): (WriteAttempt.Outcome, JSONValue?) =
+      switch sent {
+      case .response(let response): read(response, tier)
+      case .refused: (.refused, nil)
+      case .unknown: (.unknown, nil)
+      }
+    let answered = outcome == .unknown ? nil : SystemClock.nanoseconds
+    attempts.append(
+      WriteAttempt(tier: tier, call: call, answered: answered, outcome: outcome, node: node))
+    return reply
+  }
+
+  private mutating func read(_ response: NodeConnection.Response, _ tier: WriteTier) -> (
+    WriteAttempt.Outcome, JSONValue?
+  ) {
+    let text = String(decoding: response.body.prefix(300), as: UTF8.self)
+    switch response.status {
+    case 200, 201:
+      // A confirmation is JSON; whatever else came is reported below.
+      let json = try? JSONValue.parse(response.body)
+      let reached = json?["consistency"]?["reached"]?.string
+      let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
+      if reached == tier.rawValue || tier == .local && reached != nil, !operations.isEmpty {
+        acknowledged.append(LaneWrite(tier: tier, operations: operations))
+        return (.acknowledged, json)
+      }
+    case 421, 503: return (.refused, nil)
+    case 504: return (.unknown, nil)
+    case 409 where text.contains("record-full"): return (.refused, nil)
+    // open set: statuses of HTTP
+    default: break
+    }
+    unexpected.append("a write returned \(response.status): \(text)")
+    return (.unknown, nil)
+  }
 }

@@ -1,48 +1,65 @@
+internal import Histories
 internal import JSONText
 internal import LoadKit
 internal import Platform
+internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
 /// The clients of a scenario, with what they need to write.
 struct ScenarioClients: Sendable {
   let books = Monitor(ScenarioBooks())
-  let addresses: [PlainAddress]
-  let operatorToken: String
+  let target: DrillTarget
   let scenario: Scenario
   let seed: UInt64
   /// The token of each client that writes to lanes.
   let tokens: [String]
+  /// The agents that answer the scenario's questions, and the one that asks.
+  let answerers: [DrillAgent]
 
   /// Registers agents and defines collections while everything is well.
-  init(_ scenario: Scenario, _ stage: DrillStage, seed: UInt64) throws {
-    (self.scenario, self.seed) = (scenario, seed)
-    (addresses, operatorToken) = (stage.addresses, stage.operatorToken)
-    let endpoints = stage.cluster.endpoints
-    tokens = try (0..<scenario.clients.count).map {
-      try DrillAgent($0, at: [endpoints[0]], level: "quorum").token
-    }
-    guard !tokens.isEmpty else { return }
-    let setup = APIClient(endpoints: [endpoints[0]], token: tokens[0], persistence: .patient)
+  init(_ scenario: Scenario, _ target: DrillTarget, seed: UInt64) throws {
+    (self.scenario, self.target, self.seed) = (scenario, target, seed)
+    let count =
+      scenario.clients.count + (scenario.questions == nil ? 0 : PlannedQuestion.answerCount + 1)
+    let admin = target.client(0, .patient)
+    let agents = try (0..<count).map { try DrillAgent($0, by: admin, level: "quorum") }
+    tokens = agents.prefix(scenario.clients.count).map(\.token)
+    answerers = Array(agents.dropFirst(tokens.count))
+    guard let first = agents.first else { return }
     for (collection, policy) in LaneClient.collections {
-      _ = try setup.send(
+      _ = try target.client(0, .patient, token: first.token).send(
         "PUT", "/v1/collections/\(collection)?consistency=quorum", ["policy": .string(policy)],
         key: APIClient.freshKey())
-    }
-    // A node that knows the collections knows the agents too, which were written before.
-    for endpoint in endpoints {
-      let reader = APIClient(endpoints: [endpoint], persistence: .patient)
-      for (collection, _) in LaneClient.collections {
-        _ = try reader.get("/v1/collections/\(collection)")
+      // A node that knows the collections knows the agents too, which were written before.
+      for node in target.ids.indices {
+        _ = try target.client(node, .patient).get("/v1/collections/\(collection)")
       }
     }
   }
 
-  /// Starts a thread for each client, which works until the group is cancelled.
+  /// The time that a write to a lane may take.
+  var timeoutMilliseconds: Int { Int(scenario.clients.timeout.nanoseconds / 1_000_000) }
+
+  /// Makes a write to a lane.
+  func request(
+    _ method: String, _ path: String, _ body: JSONValue, _ tier: WriteTier, token: String
+  ) -> PlainRequest {
+    PlainRequest(
+      method, "\(path)?consistency=\(tier.rawValue)&timeout=\(timeoutMilliseconds)", token: token,
+      key: APIClient.freshKey(), body: body.compact)
+  }
+
+  /// Starts threads that work until the group is cancelled. Each level has its own, so that one
+  /// which is unavailable does not hold up the others.
   func start(in threads: ThreadGroup) {
     for number in 0..<scenario.commands.count {
       threads.start { CommandClient(number, of: self).run(threads) }
     }
-    for number in tokens.indices { threads.start { LaneClient(number, of: self).run(threads) } }
+    for tier in WriteTier.allCases where scenario.clients.millionths(of: tier) > 0 {
+      for number in 0..<LaneClient.count(for: tier, scenario.clients) {
+        threads.start { LaneClient(number, tier, of: self).run(threads) }
+      }
+    }
   }
 }

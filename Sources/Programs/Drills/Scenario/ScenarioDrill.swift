@@ -1,4 +1,5 @@
 internal import Histories
+internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -50,13 +51,39 @@ final class ScenarioDrill {
   /// Carries it out; whatever happens, no node is left running.
   func run() throws -> Result {
     try ground.withCluster(of: scenario.nodeCount) { cluster in
-      try run(
-        DrillStage(
-          cluster, network: scenario.network.isStated ? scenario.network : nil, seed: seed))
+      try run(DrillStage(cluster, network: network, seed: seed))
+    }
+  }
+
+  /// Carries it out on a deployed cluster; whatever happens, its faults end.
+  func run(on cluster: DeployedCluster) throws -> Result {
+    try cluster.occupy(seed: seed) {
+      try run(DrillStage(cluster.target, remote: $0, network: network, seed: seed))
+    }
+  }
+
+  private var network: Scenario.Network? { scenario.network.isStated ? scenario.network : nil }
+
+  /// Waits until every node serves the swarm under the newest protocol version.
+  private func waitForVersion(_ target: DrillTarget) throws {
+    for node in target.ids.indices {
+      let (manager, client) = (
+        target.manager(node, target.polling), target.client(node, target.polling)
+      )
+      try ground.signals.wait(
+        for: "node \(node + 1) to be ready", milliseconds: Self.viewMilliseconds
+      ) {
+        // A node that does not respond is asked again.
+        guard let rules = (try? manager.get("/v1/control"))?["rules"],
+          (try? client.text("/ready")) != nil
+        else { return false }
+        return rules["inForce"] == rules["known"]
+      }
     }
   }
 
   private func run(_ stage: DrillStage) throws -> Result {
+    try waitForVersion(stage.target)
     let monitor = DrillMonitor(stage)
     defer { monitor.stop() }
     try ground.signals.wait(
@@ -67,12 +94,13 @@ final class ScenarioDrill {
       return monitor.agreedAt != nil && stage.isTold
     }
     ground.console.error(
-      "\(stage.addresses.count) nodes are ready in \(ground.directory)")
-    let clients = try ScenarioClients(scenario, stage, seed: seed)
-    let threads = ThreadGroup()
-    defer { threads.stop() }
+      "\(stage.ids.count) nodes are ready" + (stage.remote == nil ? " in \(ground.directory)" : ""))
+    let clients = try ScenarioClients(scenario, stage.target, seed: seed)
+    let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
+    defer { for group in [threads, watchers] { group.stop() } }
     let start = SystemClock.nanoseconds
     clients.start(in: threads)
+    questions.start(at: start, load: threads, watch: watchers)
     try endure(stage, monitor, from: start)
     threads.cancel()
     let end = SystemClock.nanoseconds
@@ -81,10 +109,13 @@ final class ScenarioDrill {
     let silence = SystemClock.nanoseconds
     ground.console.error("the clients have stopped; waiting for the nodes to converge")
     let judge = ScenarioJudge(
-      scenario: scenario, stage: stage, monitor: monitor, console: ground.console)
+      scenario: scenario, stage: stage, monitor: monitor, ground: ground, questions: questions)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
-    var books = clients.books.value
-    try judge.judge(&verdict, books: &books, from: start, to: end, silence: silence)
+    verdict.skipped = ScenarioPlan.skipped(of: scenario)
+    for case (_, .fault(let fault)) in queue where fault != .heal {
+      verdict.skipped.append("\(fault.label): the duration was over")
+    }
+    let books = try judge.judge(&verdict, of: clients, from: start, to: end, silence: silence)
     let timeline = judge.timeline(verdict, books, from: start, to: end)
     return Result(verdict: verdict, timeline: timeline, history: books.history)
   }
@@ -103,6 +134,7 @@ final class ScenarioDrill {
         try act(next.action, dueAt: next.at, stage, monitor)
       }
       stage.tellNodes()
+      try stage.remote?.check()
       let now = SystemClock.nanoseconds
       let due = min(queue.first?.at ?? end, end)
       let left = due > now ? Int((due - now) / 1_000_000) : 0
@@ -153,6 +185,12 @@ final class ScenarioDrill {
     case .clog(let from, let to, let span):
       stage.change(fault) { $0.hold(from: from, to: to, span) }
       schedule(.release(from: from, to: to), after: span)
+    case .slowNetwork(let delay, let span):
+      let ways = stage.ids.indices.flatMap { from in stage.ids.indices.map { (from, $0) } }
+      stage.change(fault) { links in
+        for (from, to) in ways { links.hold(from: from, to: to, delay) }
+      }
+      for (from, to) in ways { schedule(.release(from: from, to: to), after: span) }
     case .heal: stage.heal()
     case .setRole(let node, let role): try stage.setRole(node, role, fault)
     case .remove(let node): try stage.remove(node, fault)
@@ -195,7 +233,7 @@ final class ScenarioDrill {
     case .transfer: try stage.transfer(fault)
     case .partition, .isolate, .wipe, .damage, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
-      .changeValidators, .rejoin, .upgrade:
+      .changeValidators, .rejoin, .upgrade, .slowNetwork:
       preconditionFailure("\(fault) does not depend on who leads")
     }
   }

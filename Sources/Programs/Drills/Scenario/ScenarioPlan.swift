@@ -6,7 +6,7 @@ package import Simulator
 package enum ScenarioPlan {
   /// What real processes cannot be made to do, as the scenario's language calls it; empty when the
   /// scenario can be carried out.
-  package static func refusals(of scenario: Scenario) -> [String] {
+  package static func refusals(of scenario: Scenario, isDeployed: Bool = false) -> [String] {
     var refused: [String] = []
     if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 { refused.append("clock") }
     if scenario.usesRelays { refused.append("relays") }
@@ -18,16 +18,30 @@ package enum ScenarioPlan {
     if scenario.forbidsFalseDown { refused.append("expect no false downs") }
     if scenario.crashPointMillionths > 0 { refused.append("disk crash-points") }
     if scenario.chaos != Scenario.Chaos() { refused.append("chaos") }
-    if scenario.rules > ProtocolVersion.released { refused.append("rules") }
+
     if !scenario.outdated.isEmpty { refused.append("outdated") }
     for step in scenario.steps {
-      guard let name = refusal(of: step.fault), !refused.contains(name) else { continue }
+      guard let name = refusal(of: step.fault, isDeployed: isDeployed), !refused.contains(name)
+      else { continue }
       refused.append(name)
     }
     return refused
   }
 
-  private static func refusal(of fault: Fault) -> String? {
+  /// The statements that have no effect on real nodes.
+  package static func skipped(of scenario: Scenario) -> [String] {
+    let simulated = [
+      "disk latency", "finality epochs", "history", "retention", "memories", "followers", "late",
+    ]
+    var names = simulated.filter(scenario.stated.contains)
+    if scenario.commands.lockers > 0 { names.append("lockers") }
+    if scenario.commands.watchers > 0 { names.append("watchers") }
+    let isOlder = scenario.stated.contains("rules") && scenario.rules < ProtocolVersion.known
+    return names.map { "\($0): only in the simulator" }
+      + (isOlder ? ["rules \(scenario.rules): the nodes run their own protocol version"] : [])
+  }
+
+  private static func refusal(of fault: Fault, isDeployed: Bool) -> String? {
     switch fault {
     case .damage: "damage"
     case .failSync: "fail sync"
@@ -37,9 +51,11 @@ package enum ScenarioPlan {
     case .forge: "forge"
     case .rejoin: "rejoin"
     case .upgrade: "upgrade"
-    case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
-      .wipeLeader, .cutLeader, .clogLeader, .wipe, .setRole, .remove, .transfer, .cut, .clog,
-      .heal, .crash, .crashFor, .start, .pause, .changeValidators:
+    case .crashLeader, .pauseLeader, .wipeLeader, .wipe, .setRole, .remove, .transfer, .crash,
+      .crashFor, .start, .pause, .changeValidators:
+      isDeployed ? String(fault.label.prefix { $0 != " " }) : nil
+    case .partition, .isolate, .isolateLeader, .isolateFollower, .cutLeader, .clogLeader, .cut,
+      .clog, .slowNetwork, .heal:
       nil
     }
   }
@@ -71,6 +87,7 @@ package enum ScenarioPlan {
     case .heal: return "heal"
     case .start: return "start\(place)"
     case .slowDisk: return "slow disk\(place)"
+    case .slowNetwork: return "slow network"
     case .clockJump: return "clock jump\(place)"
     case .equivocate: return "equivocate\(place)"
     case .forge: return "forge\(place)"

@@ -44,8 +44,7 @@ final class PeerLinks: PeerNetwork {
   private(set) var arePaused = false
   /// Members that say that another process runs with this node's key.
   private var keyWitnesses: Set<NodeID> = []
-  /// Peers whose packets the operator has disturbed.
-  private(set) var faults: [PeerFault] = []
+  var injected = InjectedFaults()
   /// Answers under way, each with the frames that are not yet with the transport, last first.
   var answers: [RequestID: [[UInt8]]] = [:]
   var counters = LinkCounters()
@@ -195,12 +194,6 @@ final class PeerLinks: PeerNetwork {
         transport.resumeBundles(connection)
       }
     }
-  }
-
-  /// Disturbs the packets of peers as the operator says.
-  func setFaults(_ faults: [PeerFault], seed: UInt64) {
-    self.faults = faults
-    transport.setFaults(faults, seed: seed)
   }
 
   // MARK: Who must go
@@ -368,6 +361,10 @@ extension PeerLinks: QUICTransportDelegate {
     if SwarmNetwork.isEnvelope(frame) { return node.fleet.receive(frame, on: channel, from: peer) }
     switch channel {
     case .bundles: swarm.receiveBundle(frame, from: peer)
+    case .control where frame.first == RelayFrame.tag:
+      if !transport.receive(relayFrame: frame, from: id) {
+        refuseMessage(from: peer, "a malformed relay frame")
+      }
     case .control: swarm.receiveMessage(frame, from: peer)
     case .consensus:
       if frame.first == SwarmHost.finalityTag {

@@ -56,6 +56,8 @@ extension HostedSwarm: SwarmNode {
     preconditionFailure("a swarm's service has no endpoints of the cluster")
   }
 
+  func grant(_: FaultLease) -> FaultLease.Refusal? { .disabled }
+
   // MARK: The scope
 
   private var scope: ControlState { node.ask { [record] in $0.control.state.scope(record.number) } }

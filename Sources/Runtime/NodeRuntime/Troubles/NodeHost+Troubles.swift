@@ -5,6 +5,7 @@ internal import CoreKit
 internal import MembershipCore
 internal import NodeCore
 internal import Primitives
+internal import QUICTransport
 internal import Reactor
 internal import Records
 internal import ServiceKit
@@ -137,6 +138,7 @@ extension NodeHost {
             + "at the seeds (\(seeds.isEmpty ? "none" : NodeHost.list(seeds)))"
         ))
     }
+    if let reason = brokenLinks { found.append((.linkBroken, reason)) }
     if let reason = olderMembers { found.append((.oldMembers, reason)) }
     return found
   }
@@ -148,6 +150,15 @@ extension NodeHost {
     guard isFounder, voters.isEmpty, members.count <= 2 else { return nil }
     return "this node has lost its Raft log and knows no leader: a cluster of one or two nodes "
       + "cannot replace a disk, and must be restored from a backup"
+  }
+
+  private var brokenLinks: String? {
+    guard links.isUp else { return nil }
+    let name = { [links] (key: PeerKey) in links.names[NodeID(key: key)] ?? key.short }
+    let routes = links.transport.relayedPeers.filter { links.isInReach(NodeID(key: $0.peer)) }
+    let texts = routes.map { "\(name($0.peer)) (relayed by \(name($0.relay)))" }
+    return texts.isEmpty
+      ? nil : "no direct link between \(configuration.settings.name) and \(NodeHost.list(texts))"
   }
 
   private var olderMembers: String? {

@@ -239,6 +239,7 @@ struct ExecutionState {
     }
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
+      awaitedWatermark: executed.awaitedWatermark,
       nextValidators: executed.nextValidators, rules: ledger.rules)
   }
 

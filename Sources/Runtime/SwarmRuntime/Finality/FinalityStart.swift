@@ -208,6 +208,7 @@ enum FinalityStart {
     }
     chain.cut = try reads.cut().map { LanePosition(lane: $0.lane, number: $0.number) }
     chain.nextDue = state.ledger.nextDue
+    chain.awaitedWatermark = state.ledger.awaitedWatermark
     chain.change = state.ledger.change.map { ($0.epoch, $0.height) }
     chain.forkedLanes = state.ledger.forkedLanes
     chain.jailed = state.ledger.jailed

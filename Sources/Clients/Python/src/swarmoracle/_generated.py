@@ -337,6 +337,22 @@ ImportedObservation = TypedDict("ImportedObservation", {
 }, total=False)
 
 
+class LinkFault(TypedDict, total=False):
+    """Keys may be in snake_case or camelCase."""
+
+    peer: Required[str]
+    block_in: bool
+    blockIn: bool
+    block_out: bool
+    blockOut: bool
+    delay_microseconds: int
+    delayMicroseconds: int
+    jitter_microseconds: int
+    jitterMicroseconds: int
+    loss_millionths: int
+    lossMillionths: int
+
+
 class ProblemAllowance(Model):
     limit: int
     """The agent's maximum writes per minute."""
@@ -2451,6 +2467,13 @@ class SettingSet(Model):
     """A consistency token. Send it as X-Position to read this write."""
 
 
+class InjectedFaults(Model):
+    faults: int
+    """The number of peers affected."""
+    seconds: int
+    """The time until the faults expire."""
+
+
 class WebhookCreated(Model):
     id: str
     agent: str | None
@@ -3762,6 +3785,7 @@ __all__ = [
     "ImportedMemory",
     "ImportedObservation",
     "ImportedUse",
+    "InjectedFaults",
     "Invalid",
     "Isolation",
     "Key",
@@ -3809,6 +3833,7 @@ __all__ = [
     "LedgerValidatorsChanges",
     "LedgerValidatorsValidators",
     "LimitReached",
+    "LinkFault",
     "Lock",
     "LockEntry",
     "LockGrantedEvent",
@@ -6219,112 +6244,33 @@ class SettingsResource(Resource):
         )
 
 
-class WebhooksResource(Resource):
-    """Deliver events to a URL."""
-
-    def create(
-        self,
-        url: str,
-        rooms: Sequence[str],
-        *,
-        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookCreated:
-        """Creates a webhook that posts events to a URL.
-
-        url: The URL to post events to. Must use HTTPS unless the operator allows the host.
-        rooms: The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster.
-        types: The event types to deliver. Defaults to all.
-        """
-        return self._client.call(
-            WebhookCreated,
-            "POST",
-            "/v1/webhooks",
-            body={"url": url, "rooms": rooms, **given({"types": types})},
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-    def list(
-        self,
-        *,
-        consistency: Literal["linearizable", "local"] | None = None,
-        timeout: float | None = None,
-    ) -> Iterator[WebhookEntry]:
-        """Lists the caller's webhooks, or all webhooks for the operator.
-
-        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
-        """
-        return self._client.pages(
-            WebhookEntry,
-            "/v1/webhooks",
-            ("webhooks", "after", 1000, "id"),
-            query=given({"consistency": consistency}),
-            timeout=timeout,
-        )
-
-    def get(
-        self,
-        webhook_id: str,
-        *,
-        consistency: Literal["linearizable", "local"] | None = None,
-        timeout: float | None = None,
-    ) -> Webhook:
-        """Returns a webhook with its delivery state and undelivered events.
-
-        webhook_id: The resource's UUID.
-        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
-        """
-        return self._client.call(
-            Webhook,
-            "GET",
-            f"/v1/webhooks/{part(webhook_id)}",
-            query=given({"consistency": consistency}),
-            timeout=timeout,
-        )
-
-    def delete(
-        self,
-        webhook_id: str,
-        *,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookDeleted:
-        """Deletes a webhook.
-
-        webhook_id: The resource's UUID.
-        """
-        return self._client.call(
-            WebhookDeleted,
-            "DELETE",
-            f"/v1/webhooks/{part(webhook_id)}",
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-    def resend(
-        self,
-        webhook_id: str,
-        *,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookResent:
-        """Redelivers a webhook's undelivered events.
-
-        webhook_id: The resource's UUID.
-        """
-        return self._client.call(
-            WebhookResent,
-            "POST",
-            f"/v1/webhooks/{part(webhook_id)}/resend",
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-
 class NodeResource(Resource):
     """Read the health, status and metrics of a node."""
+
+    def inject_faults(
+        self,
+        holder: str,
+        seconds: int,
+        *,
+        seed: int | None = None,
+        faults: Sequence[LinkFault] | None = None,
+        timeout: float | None = None,
+    ) -> InjectedFaults:
+        """Replaces this node's injected network faults, for a limited time. Requires remoteFaults.
+
+        holder: The name of the drill. Other names are rejected until the lease ends.
+        seconds: The time after which the faults expire; 0 ends the lease now.
+        seed: The random seed for loss and jitter.
+        faults: One fault per peer.
+        """
+        return self._client.call(
+            InjectedFaults,
+            "PUT",
+            "/v1/control/faults",
+            body={"holder": holder, "seconds": seconds, **given({"seed": seed, "faults": camel_case(faults)})},
+            read=True,
+            timeout=timeout,
+        )
 
     def control(
         self,
@@ -6469,6 +6415,110 @@ class NodeResource(Resource):
             LaneList,
             "GET",
             "/v1/lanes",
+            timeout=timeout,
+        )
+
+
+class WebhooksResource(Resource):
+    """Deliver events to a URL."""
+
+    def create(
+        self,
+        url: str,
+        rooms: Sequence[str],
+        *,
+        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookCreated:
+        """Creates a webhook that posts events to a URL.
+
+        url: The URL to post events to. Must use HTTPS unless the operator allows the host.
+        rooms: The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster.
+        types: The event types to deliver. Defaults to all.
+        """
+        return self._client.call(
+            WebhookCreated,
+            "POST",
+            "/v1/webhooks",
+            body={"url": url, "rooms": rooms, **given({"types": types})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> Iterator[WebhookEntry]:
+        """Lists the caller's webhooks, or all webhooks for the operator.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            WebhookEntry,
+            "/v1/webhooks",
+            ("webhooks", "after", 1000, "id"),
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def get(
+        self,
+        webhook_id: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> Webhook:
+        """Returns a webhook with its delivery state and undelivered events.
+
+        webhook_id: The resource's UUID.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            Webhook,
+            "GET",
+            f"/v1/webhooks/{part(webhook_id)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def delete(
+        self,
+        webhook_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookDeleted:
+        """Deletes a webhook.
+
+        webhook_id: The resource's UUID.
+        """
+        return self._client.call(
+            WebhookDeleted,
+            "DELETE",
+            f"/v1/webhooks/{part(webhook_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def resend(
+        self,
+        webhook_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookResent:
+        """Redelivers a webhook's undelivered events.
+
+        webhook_id: The resource's UUID.
+        """
+        return self._client.call(
+            WebhookResent,
+            "POST",
+            f"/v1/webhooks/{part(webhook_id)}/resend",
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -7507,8 +7557,8 @@ class Resources:
         self.leases = LeasesResource(client)
         self.locks = LocksResource(client)
         self.settings = SettingsResource(client)
-        self.webhooks = WebhooksResource(client)
         self.node = NodeResource(client)
+        self.webhooks = WebhooksResource(client)
         self.members = MembersResource(client)
         self.panels = PanelsResource(client)
         self.consultations = ConsultationsResource(client)
@@ -9771,112 +9821,33 @@ class AsyncSettingsResource(AsyncResource):
         )
 
 
-class AsyncWebhooksResource(AsyncResource):
-    """Deliver events to a URL."""
-
-    async def create(
-        self,
-        url: str,
-        rooms: Sequence[str],
-        *,
-        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookCreated:
-        """Creates a webhook that posts events to a URL.
-
-        url: The URL to post events to. Must use HTTPS unless the operator allows the host.
-        rooms: The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster.
-        types: The event types to deliver. Defaults to all.
-        """
-        return await self._client.call(
-            WebhookCreated,
-            "POST",
-            "/v1/webhooks",
-            body={"url": url, "rooms": rooms, **given({"types": types})},
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-    def list(
-        self,
-        *,
-        consistency: Literal["linearizable", "local"] | None = None,
-        timeout: float | None = None,
-    ) -> AsyncIterator[WebhookEntry]:
-        """Lists the caller's webhooks, or all webhooks for the operator.
-
-        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
-        """
-        return self._client.pages(
-            WebhookEntry,
-            "/v1/webhooks",
-            ("webhooks", "after", 1000, "id"),
-            query=given({"consistency": consistency}),
-            timeout=timeout,
-        )
-
-    async def get(
-        self,
-        webhook_id: str,
-        *,
-        consistency: Literal["linearizable", "local"] | None = None,
-        timeout: float | None = None,
-    ) -> Webhook:
-        """Returns a webhook with its delivery state and undelivered events.
-
-        webhook_id: The resource's UUID.
-        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
-        """
-        return await self._client.call(
-            Webhook,
-            "GET",
-            f"/v1/webhooks/{part(webhook_id)}",
-            query=given({"consistency": consistency}),
-            timeout=timeout,
-        )
-
-    async def delete(
-        self,
-        webhook_id: str,
-        *,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookDeleted:
-        """Deletes a webhook.
-
-        webhook_id: The resource's UUID.
-        """
-        return await self._client.call(
-            WebhookDeleted,
-            "DELETE",
-            f"/v1/webhooks/{part(webhook_id)}",
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-    async def resend(
-        self,
-        webhook_id: str,
-        *,
-        idempotency_key: str | None = None,
-        timeout: float | None = None,
-    ) -> WebhookResent:
-        """Redelivers a webhook's undelivered events.
-
-        webhook_id: The resource's UUID.
-        """
-        return await self._client.call(
-            WebhookResent,
-            "POST",
-            f"/v1/webhooks/{part(webhook_id)}/resend",
-            key=named(idempotency_key),
-            timeout=timeout,
-        )
-
-
 class AsyncNodeResource(AsyncResource):
     """Read the health, status and metrics of a node."""
+
+    async def inject_faults(
+        self,
+        holder: str,
+        seconds: int,
+        *,
+        seed: int | None = None,
+        faults: Sequence[LinkFault] | None = None,
+        timeout: float | None = None,
+    ) -> InjectedFaults:
+        """Replaces this node's injected network faults, for a limited time. Requires remoteFaults.
+
+        holder: The name of the drill. Other names are rejected until the lease ends.
+        seconds: The time after which the faults expire; 0 ends the lease now.
+        seed: The random seed for loss and jitter.
+        faults: One fault per peer.
+        """
+        return await self._client.call(
+            InjectedFaults,
+            "PUT",
+            "/v1/control/faults",
+            body={"holder": holder, "seconds": seconds, **given({"seed": seed, "faults": camel_case(faults)})},
+            read=True,
+            timeout=timeout,
+        )
 
     async def control(
         self,
@@ -10021,6 +9992,110 @@ class AsyncNodeResource(AsyncResource):
             LaneList,
             "GET",
             "/v1/lanes",
+            timeout=timeout,
+        )
+
+
+class AsyncWebhooksResource(AsyncResource):
+    """Deliver events to a URL."""
+
+    async def create(
+        self,
+        url: str,
+        rooms: Sequence[str],
+        *,
+        types: Sequence[Literal["question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted", "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed", "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten", "memory:used", "memory:linked", "memory:unlinked", "space:erased"]] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookCreated:
+        """Creates a webhook that posts events to a URL.
+
+        url: The URL to post events to. Must use HTTPS unless the operator allows the host.
+        rooms: The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster.
+        types: The event types to deliver. Defaults to all.
+        """
+        return await self._client.call(
+            WebhookCreated,
+            "POST",
+            "/v1/webhooks",
+            body={"url": url, "rooms": rooms, **given({"types": types})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def list(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> AsyncIterator[WebhookEntry]:
+        """Lists the caller's webhooks, or all webhooks for the operator.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            WebhookEntry,
+            "/v1/webhooks",
+            ("webhooks", "after", 1000, "id"),
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def get(
+        self,
+        webhook_id: str,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> Webhook:
+        """Returns a webhook with its delivery state and undelivered events.
+
+        webhook_id: The resource's UUID.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            Webhook,
+            "GET",
+            f"/v1/webhooks/{part(webhook_id)}",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def delete(
+        self,
+        webhook_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookDeleted:
+        """Deletes a webhook.
+
+        webhook_id: The resource's UUID.
+        """
+        return await self._client.call(
+            WebhookDeleted,
+            "DELETE",
+            f"/v1/webhooks/{part(webhook_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def resend(
+        self,
+        webhook_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> WebhookResent:
+        """Redelivers a webhook's undelivered events.
+
+        webhook_id: The resource's UUID.
+        """
+        return await self._client.call(
+            WebhookResent,
+            "POST",
+            f"/v1/webhooks/{part(webhook_id)}/resend",
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -11059,8 +11134,8 @@ class AsyncResources:
         self.leases = AsyncLeasesResource(client)
         self.locks = AsyncLocksResource(client)
         self.settings = AsyncSettingsResource(client)
-        self.webhooks = AsyncWebhooksResource(client)
         self.node = AsyncNodeResource(client)
+        self.webhooks = AsyncWebhooksResource(client)
         self.members = AsyncMembersResource(client)
         self.panels = AsyncPanelsResource(client)
         self.consultations = AsyncConsultationsResource(client)

@@ -1,0 +1,32 @@
+extension TimelinePicture {
+  private static let questionRows = 8
+
+  /// Draws a bar for each question, from its deadline to its settlement.
+  mutating func drawQuestions() {
+    guard !timeline.questions.isEmpty else { return }
+    let top = plotBottom - Self.stripHeight - Self.stripGap
+    text("questions", x: (Self.left - 12) * 10, y: top + 32, "strong end")
+    for (number, question) in timeline.questions.prefix(Timeline.intervalsMax).enumerated() {
+      let isBad = question.settlement == nil || question.refused.contains(where: \.isTimely)
+      let isClean = !question.hasChanged && question.refused.isEmpty
+      let delay = question.delay.map { "settled after \(Milliseconds.brief($0))" } ?? "not settled"
+      box(
+        isBad ? "fail" : isClean ? "pass" : "undecided", from: place(question.deadline),
+        to: place(question.settlement?.at ?? timeline.end), y: top + number % Self.questionRows * 7,
+        height: 5, radius: 2, hint: "\(delay); \(question.refused.count) answers refused")
+    }
+  }
+
+  /// Writes the availability table and the figures of questions below the legend.
+  mutating func drawReport() {
+    guard let report = timeline.verdict?.workload else { return }
+    for (number, row) in (report.availabilityRows + report.sentences.map { [$0] }).enumerated() {
+      let y = plotBottom + 74 + (number + 1) * Self.reportLineHeight
+      for (column, cell) in row.enumerated() {
+        let x = Self.left + (column == 0 ? 0 : 150 + 130 * column)
+        let style = (number == 0 ? "strong" : "muted") + (column == 0 ? "" : " end")
+        text(row.count > 1 ? Self.shortened(cell, to: 28) : cell, x: x * 10, y: y, style)
+      }
+    }
+  }
+}

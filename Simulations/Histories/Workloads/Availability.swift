@@ -1,0 +1,80 @@
+/// A time in which nodes of different groups cannot reach each other.
+package struct PartitionSpan: Sendable {
+  package let groups: [[Int]]
+  package let start: UInt64
+  /// `.max` while it lasts.
+  package var end = UInt64.max
+
+  package init(_ groups: [[Int]], from start: UInt64) {
+    (self.groups, self.start) = (groups, start)
+  }
+
+  fileprivate func separates(_ node: Int, from other: Int) -> Bool {
+    guard let own = groups.first(where: { $0.contains(node) }) else { return false }
+    return !own.contains(other) && groups.contains { $0.contains(other) }
+  }
+}
+
+extension [PartitionSpan] {
+  /// Ends the partitions that last.
+  package mutating func heal(at instant: UInt64) {
+    for index in indices { self[index].end = Swift.min(self[index].end, instant) }
+  }
+}
+
+/// The share of writes that were acknowledged, per consistency level and side of a partition.
+package struct Availability: Equatable, Sendable {
+  /// The writes of one level on one side.
+  package struct Cell: Equatable, Sendable {
+    /// The nodes that the asked node had direct links to, and itself; empty without a partition.
+    package let side: [Int]
+    package let tier: WriteTier
+    package var attempted: Int
+    package var acknowledged: Int
+  }
+
+  /// A write that has waited this long when its partition heals was held up by it.
+  private static let heldNanoseconds: UInt64 = 250_000_000
+
+  /// In the order of their first writes.
+  package private(set) var cells: [Cell] = []
+  /// The time from the last healing until every level had been acknowledged again, if it was.
+  package internal(set) var recoveryNanoseconds: UInt64?
+
+  package init() {}
+
+  /// Counts each attempt on the side that its node was on when it began.
+  package init(_ attempts: [WriteAttempt], _ partitions: [PartitionSpan], nodeCount: Int) {
+    if let healed = partitions.map(\.end).max() {
+      let later = attempts.filter { $0.outcome == .acknowledged && $0.answered ?? 0 >= healed }
+      let firsts = Set(attempts.map(\.tier)).map { tier in
+        later.filter { $0.tier == tier }.compactMap(\.answered).min()
+      }
+      if !firsts.contains(nil) {
+        recoveryNanoseconds = firsts.compactMap(\.self).max().map { $0 - healed }
+      }
+    }
+    for attempt in attempts {
+      guard let node = attempt.node else { continue }
+      let active = partitions.filter { $0.start <= attempt.call && attempt.call < $0.end }
+      var isAcknowledged = attempt.outcome == .acknowledged
+      if let end = active.map(\.end).min(), isAcknowledged, attempt.answered ?? 0 > end {
+        guard end - attempt.call > Self.heldNanoseconds else { continue }
+        isAcknowledged = false
+      }
+      let side = (0..<(active.isEmpty ? 0 : nodeCount)).filter { other in
+        !active.contains { $0.separates(node, from: other) }
+      }
+      add(Cell(side: side, tier: attempt.tier, attempted: 1, acknowledged: isAcknowledged ? 1 : 0))
+    }
+  }
+
+  mutating func add(_ cell: Cell) {
+    guard let index = cells.firstIndex(where: { $0.side == cell.side && $0.tier == cell.tier })
+    else {
+      return cells.append(cell)
+    }
+    cells[index].attempted += cell.attempted
+    cells[index].acknowledged += cell.acknowledged
+  }
+}

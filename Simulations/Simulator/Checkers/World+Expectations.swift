@@ -1,0 +1,51 @@
+internal import Histories
+internal import Primitives
+
+/// A run as its clients saw it, in the terms of a drill.
+extension World {
+  var attempts: [WriteAttempt] {
+    ledger.attempts
+      + zip(commands.history.records, ledger.commandNodes).compactMap { WriteAttempt($0, node: $1) }
+  }
+
+  var workloadReport: WorkloadReport {
+    WorkloadReport(
+      Availability(attempts, ledger.partitions, nodeCount: nodes.count), questionRecords)
+  }
+
+  func checkExpectations() {
+    if let unmet = expectations.first(where: { !$0.isMet }) {
+      report(.expectationsHold, nil, "expected that \(unmet.text); found: \(unmet.found)")
+    } else if scenario.orderedGap != nil, control.figures.confirmed == 0 {
+      report(.expectationsHold, nil, "'expect commands' was never exercised: none was acknowledged")
+    } else if scenario.detection != nil, ledger.detections == 0 {
+      report(
+        .expectationsHold, nil, "'expect detection' was never exercised: no node was down that long"
+      )
+    }
+  }
+
+  /// The figures of a picture.
+  func summary(of verdict: Verdict, faults: [UInt64]) -> ControlVerdict {
+    var summary = ControlVerdict(
+      scenario: scenario.name,
+      command: "swarmoracle simulate \(options.path ?? scenario.name) --seed \(seed)",
+      seed: seed)
+    summary.nanoseconds = min(scenario.duration, verdict.simulated).nanoseconds
+    summary.tiers = WriteGaps.ofAllTiers(
+      in: attempts, faults: faults, from: 0, to: summary.nanoseconds)
+    summary.leaderChanges = max(0, control.leaders.count - 1)
+    (summary.hadFaults, summary.healNanoseconds) = (
+      !faults.isEmpty, verdict.convergedAfter?.nanoseconds
+    )
+    summary.workload = verdict.workload
+    summary.expectations =
+      verdict.violation.map { [.init($0.checker.rawValue, found: $0.detail, isMet: false)] }
+      ?? expectations
+    return summary
+  }
+
+  private var expectations: [ControlVerdict.Expectation] {
+    scenario.expectations(of: attempts, workloadReport, during: 0...scenario.duration.nanoseconds)
+  }
+}

@@ -1,0 +1,65 @@
+package import Histories
+internal import Primitives
+
+/// A bound on the time between two acknowledged writes of one level.
+struct GapBound: Sendable {
+  let tier: WriteTier
+  let longest: TimeSpan
+  /// Whether it holds for the writes of each node alone.
+  let isPerNode: Bool
+}
+
+extension Scenario {
+  /// Judges the expectations that concern the workload, for the simulator and for drills. One that
+  /// nothing has exercised is not met.
+  package func expectations(
+    of attempts: [WriteAttempt], _ report: WorkloadReport, during run: ClosedRange<UInt64>
+  ) -> [ControlVerdict.Expectation] {
+    var found = gapBounds.map { judge($0, attempts, during: run) }
+    if clients.count > 0, clients.finalMillionths > 0 {
+      let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
+      found.append(
+        .init(
+          "final writes are acknowledged", found: count > 0 ? "\(count)" : "none", isMet: count > 0)
+      )
+    }
+    guard questions != nil || settleBound != nil else { return found }
+    let text =
+      "every question settles" + (settleBound.map { " within \(Self.text($0.nanoseconds))" } ?? "")
+    guard report.asked > 0 else {
+      let hint =
+        questions != nil && plannedQuestion(0) == nil
+        ? "; the duration must be the deadline plus 2s or more" : ""
+      return found + [.init(text, found: "never exercised: none was asked" + hint, isMet: false)]
+    }
+    let slowest = report.settleMaxNanoseconds
+    return found + [
+      .init(
+        text, found: "\(report.settled) of \(report.asked), within \(Self.text(slowest))",
+        isMet: report.settled == report.asked && slowest <= settleBound?.nanoseconds ?? .max)
+    ]
+  }
+
+  private func judge(_ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>)
+    -> ControlVerdict.Expectation
+  {
+    let text =
+      "\(bound.tier.rawValue) writes pause for at most \(Self.text(bound.longest.nanoseconds))"
+      + (bound.isPerNode ? " on every node" : "")
+    var worst = (pause: UInt64(0), place: "")
+    for node in bound.isPerNode ? (0..<nodeCount).map(Optional.some) : [nil] {
+      let own = attempts.filter { node == nil || $0.node == node }
+      let gaps = WriteGaps(of: bound.tier, in: own, from: run.lowerBound, to: run.upperBound)
+      let place = node.map { " on node \($0 + 1)" } ?? ""
+      guard gaps.acknowledged > 0 else {
+        return .init(text, found: "never exercised: none was acknowledged" + place, isMet: false)
+      }
+      if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, place) }
+    }
+    return .init(
+      text, found: Self.text(worst.pause) + worst.place,
+      isMet: worst.pause <= bound.longest.nanoseconds)
+  }
+
+  private static func text(_ nanoseconds: UInt64) -> String { "\(nanoseconds / 1_000_000) ms" }
+}

@@ -1,0 +1,43 @@
+internal import AnswerCore
+internal import Operations
+internal import Records
+
+/// The protocol version and finality of a scenario, which a file may leave to its workload.
+extension Scenario {
+  /// The epoch length and the number of validators of `cluster up`.
+  private static let standard: (epochLength: UInt64, validators: Int) = (10_000, 10)
+
+  /// A warning for a file that simulates an older product without being about upgrades.
+  package var versionNotice: String? {
+    guard outdated.isEmpty, rules < ProtocolVersion.known || epochLength == nil else { return nil }
+    let finality = epochLength == nil ? " without finality" : ""
+    return "\(name) starts at protocol version \(rules)\(finality); "
+      + "'protocol current' selects version \(ProtocolVersion.known) with finality"
+  }
+
+  mutating func resolveVersion() throws(ScenarioError) {
+    guard !["protocol", "rules"].allSatisfy(stated.contains) else {
+      throw ScenarioError(0, "'protocol current' and 'rules' exclude each other")
+    }
+    let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
+      ("protocol current", ProtocolVersion.known, stated.contains("protocol")),
+      ("hidden", AnswerFormat.rules, questions?.answers == .hidden),
+      ("memories", MemoryOperation.rules, memoriesPerSecond > 0),
+      ("retention", RetentionOperation.rules, retentionSeconds != nil),
+    ]
+    for feature in features where feature.isUsed && rules < feature.rules {
+      guard !stated.contains("rules") else {
+        throw ScenarioError(0, "'\(feature.name)' requires 'rules \(feature.rules)' or later")
+      }
+      rules = ProtocolVersion.known
+    }
+    let implying = ["protocol", "finality", "questions", "history", "retention"]
+    let isImplied =
+      epochLength == nil
+      && (clients.finalMillionths > 0 || implying.contains(where: stated.contains))
+    if isImplied { epochLength = Self.standard.epochLength }
+    if isImplied || stated.contains("protocol") || nodeCount > ValidatorSet.countMax {
+      validatorsMax = Self.standard.validators
+    }
+  }
+}

@@ -1,0 +1,64 @@
+internal import CoreKit
+package import Primitives
+internal import Records
+
+/// View timeouts, which follow measured delays and back off.
+extension BFT {
+  /// The most consecutive timeouts that lengthen the next one.
+  static let backoffMax = 12
+
+  /// The time that a message is assumed to take until the response to it is durable.
+  package var assumedDelay: TimeSpan {
+    let observed =
+      quorumTime.map { $0.nanoseconds / 4 * 3 } ?? configuration.delayAtFirst.nanoseconds
+    // These are measured even while no view succeeds. A vote waits for its bundles and the journal.
+    let parts = networkRoundTrip.nanoseconds / 4 * 3 + syncTime.nanoseconds * 2
+    let delay = TimeSpan(nanoseconds: max(observed, parts))
+    return min(max(delay, configuration.delayMin), configuration.delayMax)
+  }
+
+  /// The time after arming at which a view is given up: sooner when its leader is silent.
+  var patience: TimeSpan {
+    if views[view]?.proposal == nil, isLeaderSilent { return .zero }
+    let usual = viewTimeout(views[view]?.proposal == nil ? 2 : 3, backoff: timeouts)
+    // After a day without a block another view would help as little as the last: room runs out.
+    return view - min(view, finalized.view) > BFT.skippedPatientlyMax ? usual * 60 : usual
+  }
+
+  var retryInterval: TimeSpan { timer(2, backoff: timeouts) }
+
+  /// Records the latency of a journal step. The estimate rises at once and falls by halves.
+  mutating func measureSync(_ latency: TimeSpan) {
+    syncTime = max(
+      min(latency, configuration.delayMax), TimeSpan(nanoseconds: syncTime.nanoseconds / 2))
+  }
+
+  /// Records that the current view has a notarized block.
+  ///
+  /// A proposal gives one sample, which repeated votes cannot change. As in Karn's algorithm there
+  /// is none after a timeout or a reconnection, when the votes may be retransmissions, and the
+  /// backoff stays for as long as views need it.
+  mutating func measureView(at now: Moment) {
+    let elapsed = armedAt.map(now.instant.since) ?? .zero
+    guard guardian[view].nullify == nil, elapsed <= viewTimeout(3, backoff: timeouts) else {
+      return
+    }
+    if let proposed = proposedAt.take(), proposed.view == view {
+      let sample = now.instant.since(proposed.instant).nanoseconds
+      quorumTime = TimeSpan(nanoseconds: ((quorumTime?.nanoseconds ?? sample) * 3 + sample) / 4)
+    }
+    while timeouts > 0, elapsed <= viewTimeout(2, backoff: timeouts - 1) { timeouts -= 1 }
+  }
+
+  private func viewTimeout(_ delays: UInt64, backoff: Int) -> TimeSpan {
+    TimeSpan(
+      nanoseconds: timer(delays, backoff: backoff).nanoseconds
+        + configuration.gatherDelay.nanoseconds)
+  }
+
+  private func timer(_ delays: UInt64, backoff: Int) -> TimeSpan {
+    var nanoseconds = assumedDelay.nanoseconds * delays
+    for _ in 0..<backoff { nanoseconds = nanoseconds / 2 * 3 }
+    return min(TimeSpan(nanoseconds: nanoseconds), configuration.timerMax)
+  }
+}

@@ -1,0 +1,72 @@
+internal import AnswerCore
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import SwarmState
+
+/// The conditions under which a window of the ledger ends, in Unix milliseconds.
+private struct WindowEnd {
+  /// The time that a block must exceed.
+  let blockTime: UInt64
+  /// The time that the watermark must exceed.
+  let watermark: UInt64
+}
+
+/// The watermark: the latest time at which each of a quorum of validators has written a final
+/// bundle (docs/decisions/0044-deadlines-wait-for-a-watermark.md).
+///
+/// A bundle depends on all that its node held, and cuts are causally closed. A write that a
+/// majority had synced before the watermark was held by one of those validators, and so is final.
+extension Ledger {
+  /// A watermark that delays nothing.
+  private static let unbounded: UInt64 = 1 << 60
+
+  /// The earliest block time at which a question, reward or consultation changes by time alone.
+  package var nextDue: UInt64? {
+    let step = pausableBlockTime.map { [$0] } ?? []
+    return (firstWindowEnds.filter { $0.watermark < watermark }.map { $0.blockTime + 1 } + step)
+      .min()
+  }
+
+  /// The earliest time that the watermark has yet to exceed for a window to end.
+  package var awaitedWatermark: UInt64? {
+    (firstWindowEnds.map(\.watermark) + [expiry.awaitedWatermark, termWatermark].compactMap(\.self))
+      .filter { $0 >= watermark }.min()
+  }
+
+  /// The time before which windows without a grace period have ended.
+  var horizon: UInt64 { min(timestamp, watermark) }
+
+  /// The same for questions, to be compared with the end of their grace period. Its first half
+  /// allows for clock skew, and in the second ticks become final.
+  var questionHorizon: UInt64 { min(timestamp, watermark + grace / 2) }
+
+  private var grace: UInt64 { QuestionLifecycle.patience(under: ruleNumber) }
+
+  private var firstWindowEnds: [WindowEnd] {
+    var ends = [rewardsDue.first?.key.time, summary.panels.nextDeadline].compactMap { time in
+      time.map { WindowEnd(blockTime: $0, watermark: $0) }
+    }
+    if let time = due.first?.key.time {
+      ends.append(WindowEnd(blockTime: time + grace, watermark: time + grace / 2))
+    }
+    return ends
+  }
+
+  /// Derives the watermark from the final lanes and those that the current block advances.
+  /// O(lanes).
+  mutating func updateWatermark(with advanced: [LaneHead] = []) {
+    watermark = Self.unbounded
+    if ruleNumber >= Tick.rules, let set = sets.entries.last?.value {
+      // A jailed validator's lane may be frozen, and with three validators it keeps its seat.
+      var times = set.members.map { validators[$0]?.status == .jailed ? Self.unbounded : 0 }
+      for head in laneHeads + advanced {
+        guard let index = set.index(of: head.node) else { continue }
+        times[index] = max(times[index], head.lastTime.milliseconds)
+      }
+      watermark = times.sorted(by: >)[set.quorum - 1]
+    }
+    summary.advance(to: questionHorizon)
+  }
+}

@@ -1,0 +1,79 @@
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// A running cluster that a drill reaches only through its API.
+struct DeployedCluster {
+  private static let swarmPrefix = "drill-"
+
+  let target: DrillTarget
+  /// The name of the drill, which is that of its scratch swarm.
+  let name = swarmPrefix + APIClient.freshKey().prefix(8)
+  private let console: Console
+
+  /// Finds the members, numbered in the order of their names. It changes nothing.
+  init(_ arguments: ArgumentList, nodeCount: Int, _ console: Console) throws {
+    self.console = console
+    let (token, given) = try (APIOptions.requiredToken(arguments), APIOptions.endpoints(arguments))
+    let authority = try APIOptions.trustedAuthority(arguments)
+    let clients = given.map { APIClient(endpoints: [$0], token: token, authorityFile: authority) }
+    let givenIDs = try clients.map { try $0.get("/v1/status")["node"] }
+    let title = { (member: JSONValue) in member["name"]?.string ?? member["node"]?.string ?? "" }
+    // Shorter names first, so that node-10 follows node-9.
+    let members = (try clients[0].get("/v1/members")["members"]?.array ?? [])
+      .filter { $0["role"]?.string != nil && $0["state"] != "removed" }
+      .sorted { (title($0).count, title($0)) < (title($1).count, title($1)) }
+    guard members.count == nodeCount else {
+      throw UsageError(
+        "the scenario has \(nodeCount) nodes, but the cluster has \(members.count): write "
+          + "'nodes \(members.count)'"
+      )
+    }
+    if let stranger = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } }) {
+      throw UsageError("\(given[stranger]) is not a member of the cluster of \(given[0])")
+    }
+    let urls = members.map { member in
+      givenIDs.firstIndex(of: member["node"]).map { APIClient.address(given[$0]) }
+        ?? APICredentials.url(ofMember: member["apiAddress"]?.string ?? "", listedBy: given[0])
+    }
+    for (index, member) in members.enumerated() {
+      console.error("node \(index + 1) is \(title(member)) at \(urls[index])")
+    }
+    target = DrillTarget(
+      ids: members.map { $0["node"]?.string ?? "" }, urls: urls, operatorToken: token,
+      scratch: (name, AgentRegistration.freshToken()), authorityFile: authority)
+  }
+
+  /// Holds the fault leases and the scratch swarm for as long as `body` runs.
+  func occupy<Value>(seed: UInt64, _ body: (RemoteFaults) throws -> Value) throws -> Value {
+    let faults = try RemoteFaults(target, holder: name, seed: seed)
+    defer { faults.release() }
+    let manager = target.manager(0, .patient)
+    for swarm in try manager.get("/v1/swarms")["swarms"]?.array ?? []
+    where swarm["state"] == "active" {
+      guard let other = swarm["name"]?.string, other.hasPrefix(Self.swarmPrefix) else { continue }
+      console.error("if an interrupted drill has left \(other), \(Self.remedy(for: other))")
+    }
+    let request: JSONValue = [
+      "name": .string(name), "environment": "testing", "hosts": .strings(target.ids),
+      "adminToken": .string(target.adminToken), "maxAgents": .number(0),
+      "backupEverySeconds": .number(604_800),
+    ]
+    _ = try manager.post("/v1/swarms", request)
+    console.error("the load runs in the scratch swarm \(name)")
+    defer {
+      // Terminating needs a majority.
+      faults.release()
+      do {
+        _ = try manager.send("DELETE", "/v1/swarms/\(name)?force=true", key: APIClient.freshKey())
+      } catch {
+        console.error("the scratch swarm remains (\(error)): \(Self.remedy(for: name))")
+      }
+    }
+    return try body(faults)
+  }
+
+  private static func remedy(for swarm: String) -> String {
+    "remove it with '\(ThisProgram.name) swarm terminate \(swarm) --force'"
+  }
+}

@@ -1,0 +1,91 @@
+internal import Configuration
+internal import HTTPClient
+internal import LoadKit
+internal import Primitives
+internal import ProgramKit
+
+/// The nodes that a scenario runs against, and the swarm that takes its load.
+struct DrillTarget: Sendable {
+  let ids: [String]
+  let urls: [String]
+  let operatorToken: String
+  /// The scratch swarm of a deployed cluster and its admin token; `nil` for `main`.
+  var scratch: (name: String, adminToken: String)?
+  var authorityFile: String?
+
+  /// The token that may register agents and read the swarm.
+  var adminToken: String { scratch?.adminToken ?? operatorToken }
+  /// The swarm's address at each node.
+  var endpoints: [String] { urls.map { APIClient.address($0, swarm: scratch?.name) } }
+  /// The policy of polling, in which a node that does not respond delays the others.
+  var polling: RetryPolicy { .look(milliseconds: scratch == nil ? 200 : 2_000) }
+
+  /// A client of the operator for one node.
+  func manager(_ node: Int, _ policy: RetryPolicy) -> APIClient {
+    APIClient(
+      endpoints: [urls[node]], token: operatorToken, persistence: policy,
+      authorityFile: authorityFile)
+  }
+
+  /// A client of the swarm at one node; without a token, its admin.
+  func client(_ node: Int, _ policy: RetryPolicy, token: String? = nil) -> APIClient {
+    APIClient(
+      endpoints: [endpoints[node]], token: token ?? adminToken, persistence: policy,
+      authorityFile: authorityFile)
+  }
+}
+
+extension DrillTarget {
+  init(_ cluster: LocalCluster) throws {
+    self.init(
+      ids: cluster.file.nodes.map(\.id), urls: cluster.endpoints,
+      operatorToken: try SecretFile.read(cluster.file.operatorTokenFile))
+  }
+}
+
+/// A connection to one node that never retries, so that a history has every attempt.
+enum NodeConnection {
+  /// To a local process, which may be killed at any time.
+  case plain(PlainConnection)
+  /// To a deployed node, by name and with TLS.
+  case remote(HTTPConnection, endpoint: String)
+
+  /// The status and body of a response.
+  typealias Response = (status: Int, body: [UInt8])
+
+  init(to node: Int, of target: DrillTarget) {
+    if target.scratch == nil, let address = PlainAddress(target.urls[node]) {
+      self = .plain(PlainConnection(address))
+    } else {
+      self = .remote(
+        HTTPConnection(certificateAuthorityPath: target.authorityFile),
+        endpoint: target.endpoints[node])
+    }
+  }
+
+  func send(_ request: PlainRequest, timeoutMilliseconds: Int) throws(PlainConnection.Failure)
+    -> Response
+  {
+    switch self {
+    case .plain(let connection):
+      let response = try connection.send(request, timeoutMilliseconds: timeoutMilliseconds)
+      return (response.status, response.body)
+    case .remote(let connection, let endpoint):
+      var headers = [HTTPField("Authorization", "Bearer \(request.token ?? "")")]
+      if !request.body.isEmpty { headers.append(HTTPField("Content-Type", "application/json")) }
+      // libcurl repeats a request when a kept connection turns out to be closed.
+      if request.method != "GET" {
+        headers.append(HTTPField("Idempotency-Key", request.key ?? APIClient.freshKey()))
+      }
+      do {
+        let response = try connection.send(
+          method: request.method, url: APIClient.url(of: request.target, at: endpoint),
+          headers: headers,
+          body: request.body, timeoutMilliseconds: timeoutMilliseconds)
+        return (response.status, response.body)
+      } catch {
+        throw error.reason == .timedOut ? .timedOut : .broken
+      }
+    }
+  }
+}

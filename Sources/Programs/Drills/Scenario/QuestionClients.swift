@@ -1,0 +1,183 @@
+internal import Histories
+internal import JSONText
+internal import LoadKit
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Simulator
+
+/// The agents that ask and answer a scenario's questions, and the readers of their outcomes.
+final class QuestionClients: Sendable {
+  private struct Asked: Sendable {
+    let id: String
+    var record: QuestionRecord
+  }
+
+  /// The most questions that take answers at once; each has a thread.
+  private static let concurrencyMax: UInt64 = 256
+
+  private let clients: ScenarioClients
+  private let asked = Monitor<[Asked]>([])
+
+  init(_ clients: ScenarioClients) { self.clients = clients }
+
+  var records: [QuestionRecord] { asked.value.map(\.record) }
+
+  /// Asks on `load` from an instant on, and looks for settlements on `watch`.
+  func start(at start: UInt64, load: ThreadGroup, watch: ThreadGroup) {
+    guard let (period, window, _) = clients.scenario.questions else { return }
+    let busy = window.nanoseconds + 2 * clients.scenario.clients.timeout.nanoseconds
+    let count = Int(min(busy / period.nanoseconds + 1, Self.concurrencyMax))
+    for first in 0..<count {
+      load.start { [self] in
+        for number in stride(from: first, to: .max, by: count) {
+          guard let planned = clients.scenario.plannedQuestion(number),
+            load.wait(until: start + planned.at.nanoseconds)
+          else { return }
+          run(planned, number, load)
+        }
+      }
+    }
+    for node in clients.target.ids.indices { watch.start { self.watch(node, watch) } }
+  }
+
+  /// Waits until the questions have settled at some nodes, which must agree, and reads which
+  /// answers count.
+  func finish(at nodes: [Int], _ signals: SignalWait) throws {
+    let readers = nodes.map { clients.target.client($0, .stubborn(tryMilliseconds: 5_000)) }
+    let end = SystemClock.milliseconds + DrillCheck.patienceMilliseconds
+    for (index, question) in asked.value.enumerated() {
+      for (node, reader) in zip(nodes, readers) {
+        let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
+          read(index, by: reader) == true
+        }
+        if !isSettled { complain("question \(question.id) is not settled on node \(node + 1)") }
+      }
+      guard asked.read({ $0[index].record.settlement != nil }), let reader = readers.first else {
+        continue
+      }
+      for answer in try reader.get("/v1/questions/\(question.id)/answers")["answers"]?.array ?? [] {
+        guard let agent = clients.answerers.firstIndex(where: { $0.id == answer["agent"]?.string })
+        else { continue }
+        asked.update {
+          $0[index].record.answers[agent].isWritten = true
+          $0[index].record.answers[agent].isCounted =
+            answer["counted"]?.bool == true && answer["refused"]?.bool != true
+        }
+      }
+    }
+  }
+
+  private func run(_ planned: PlannedQuestion, _ number: Int, _ threads: ThreadGroup) {
+    let body: JSONValue = [
+      "text": .string("Does question \(number + 1) of the drill settle?"), "type": "boolean",
+      "mode": clients.scenario.questions?.answers == .hidden ? "bft" : "hybrid",
+      "minimumAnswers": .number(planned.answers.count),
+      "deadlineSeconds": .fixedPoint(Int64(planned.window.nanoseconds / 1_000_000), scale: 3),
+    ]
+    guard
+      let (reply, call) = post(
+        "/v1/questions", body, .local, as: clients.answerers[planned.answers.count], planned.nodes),
+      let id = reply["id"]?.string
+    else { return }
+    // The node counts from a later moment, so what is timely here is timely there.
+    let deadline = call + planned.window.nanoseconds
+    let index = asked.update {
+      $0.append(
+        Asked(
+          id: id, record: QuestionRecord(deadline: deadline, answerCount: planned.answers.count)))
+      return $0.count - 1
+    }
+    let helpers = ThreadGroup()
+    defer { helpers.join() }
+    for (agent, answer) in planned.answers.enumerated()
+    where threads.wait(until: call + answer.after.nanoseconds) {
+      helpers.start { [self] in
+        guard
+          post(
+            "/v1/questions/\(id)/answers", ["value": .string(answer.value)], .quorum,
+            as: clients.answerers[agent], answer.nodes) != nil
+        else { return }
+        let isTimely = SystemClock.nanoseconds <= deadline
+        asked.update {
+          $0[index].record.answers[agent].isWritten = true
+          $0[index].record.answers[agent].isTimely = isTimely
+        }
+      }
+    }
+    guard threads.wait(until: deadline + PlannedQuestion.observationDelay.nanoseconds) else {
+      return
+    }
+    for node in planned.nodes {
+      read(index, by: clients.target.client(node, clients.target.polling))
+    }
+  }
+
+  /// Writes at the first node that runs and has the question; returns an acknowledgement and the
+  /// instant of its request.
+  private func post(
+    _ path: String, _ body: JSONValue, _ tier: WriteTier, as agent: DrillAgent, _ nodes: [Int]
+  ) -> (reply: JSONValue, call: UInt64)? {
+    let request = clients.request("POST", path, body, tier, token: agent.token)
+    for node in nodes {
+      let call = SystemClock.nanoseconds
+      do {
+        let response = try NodeConnection(to: node, of: clients.target).send(
+          request, timeoutMilliseconds: clients.timeoutMilliseconds + 500)
+        // A node with a new disk may not have the agent yet; 409 says that the deadline has passed.
+        if [401, 404, 409, 421].contains(response.status) { continue }
+        let reply = clients.books.update {
+          $0.record(.response(response), tier, call: call, node: node)
+        }
+        return reply.map { ($0, call) }
+      } catch {
+        if error == .unreachable { continue }
+        clients.books.update { _ = $0.record(.unknown, tier, call: call, node: node) }
+        return nil
+      }
+    }
+    return nil
+  }
+
+  /// Polls one node for the oldest questions that are due.
+  private func watch(_ node: Int, _ threads: ThreadGroup) {
+    let reader = clients.target.client(node, clients.target.polling)
+    while threads.wait(until: SystemClock.nanoseconds + 100_000_000) {
+      let (all, now) = (asked.value, SystemClock.nanoseconds)
+      for index in all.indices
+      where all[index].record.settlement == nil && all[index].record.deadline < now {
+        if read(index, by: reader, isTentativeKept: false) == false || threads.isCancelled { break }
+      }
+    }
+  }
+
+  /// Records a node's outcome. Returns whether it is settled, or `nil` if the node has none.
+  @discardableResult
+  private func read(_ index: Int, by reader: APIClient, isTentativeKept: Bool = true) -> Bool? {
+    let id = asked.read { $0[index].id }
+    // A node that is down or lacks the question shows no outcome.
+    guard let reply = try? reader.get("/v1/questions/\(id)/consensus") else { return nil }
+    let outcome =
+      reply["phase"] == "CONSENSUS" ? reply["winner"]?.string ?? "" : QuestionRecord.noWinner
+    guard reply["settled"]?.bool == true else {
+      guard isTentativeKept, reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED" else {
+        return false
+      }
+      asked.update {
+        if !$0[index].record.tentative.contains(outcome) {
+          $0[index].record.tentative.append(outcome)
+        }
+      }
+      return false
+    }
+    let first = asked.update {
+      let first = $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
+      $0[index].record.settlement = first
+      return first.outcome
+    }
+    if first != outcome { complain("question \(id) settled as both '\(first)' and '\(outcome)'") }
+    return true
+  }
+
+  private func complain(_ text: String) { clients.books.update { $0.unexpected.append(text) } }
+}

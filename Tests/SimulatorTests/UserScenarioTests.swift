@@ -1,0 +1,74 @@
+import Histories
+import Records
+import Simulator
+import TestTier
+import Testing
+
+/// Scenarios as users write them.
+struct UserScenarioTests {
+  private func run(_ text: String) throws -> Verdict {
+    Simulation.run(try Scenario(name: "own", parsing: text), seed: 1)
+  }
+
+  @Test(arguments: [
+    ("at 1.5s partition 1,2/3,4", "at 1500ms partition 1,2 | 3,4"),
+    ("at 1m kill node-2", "at 60s crash 2"),
+    ("at 1s partition node-1, node-2 / node-3", "at 1s partition 1,2 | 3"),
+    ("at 1s pause node-3 --for 0.25s", "at 1s pause 3 for 250ms"),
+    ("at 1s kill leader for 1s", "at 1s crash leader for 1s"),
+  ]) func `the command line's spellings mean the same`(text: String, released: String) throws {
+    let steps = try [text, released].map {
+      try Scenario(name: "own", parsing: "duration 1h\n" + $0).steps
+    }
+    #expect(steps[0].count == 1 && "\(steps[0])" == "\(steps[1])")
+  }
+
+  @Test func `a released file keeps its version, with a notice`() throws {
+    let old = try Scenario(name: "own", parsing: "nodes 3")
+    #expect(old.rules == 1 && old.epochLength == nil && old.versionNotice != nil)
+    for text in ["questions every 1s deadline 1s", "clients 1 rate 5/s quorum 0% final 10%"] {
+      #expect(try Scenario(name: "own", parsing: text).epochLength != nil)
+    }
+  }
+
+  @Test func `only the shipped scenarios about older versions start at one`() throws {
+    let older = try Shipped.names().filter {
+      let scenario = try Shipped.scenario($0)
+      return scenario.rules < ProtocolVersion.known || scenario.epochLength == nil
+    }
+    #expect(older == ["edges", "finality-upgrade", "hidden-answers", "question-life"])
+  }
+
+  @Test(arguments: [
+    "expect final within 5s", "expect settled within 5s", "expect commands within 5s",
+    "expect detection within 5s", "questions every 1s deadline 1m",
+  ]) func `an expectation that nothing exercises fails`(line: String) throws {
+    let verdict = try run("protocol current\nnodes 3\nduration 1s\n" + line)
+    #expect(verdict.violation?.detail.contains("never exercised") == true, "\(describe(verdict))")
+  }
+
+  @Test func `the report tells the sides of a partition apart`() throws {
+    let report = Simulation.run(try Shipped.scenario("questions-partition"), seed: 1).workload
+    let served = report.availability.cells.filter { !$0.side.isEmpty && $0.acknowledged > 0 }
+    #expect(
+      Set(served.map { "\($0.side) \($0.tier)" }) == [
+        "[0, 1] local", "[2, 3, 4] local", "[2, 3, 4] quorum",
+      ])
+    #expect(report.settled == report.asked && report.timely > 20 && report.timelyRefused == 0)
+  }
+
+  @Test func `an outage of all nodes is no availability, and a pause ends with the run`() throws {
+    let verdict = try run("nodes 1\nduration 8s\nat 1s kill 1 for 4s\nat 7s pause 1 for 1m")
+    let cells = verdict.workload.availability.cells
+    #expect(verdict.violation == nil, "\(describe(verdict))")
+    #expect(!cells.isEmpty && cells.allSatisfy { 3 * $0.acknowledged < 2 * $0.attempted })
+  }
+
+  /// A stride of 17 meets every workload and half of the faults.
+  @Test(
+    arguments: Array(stride(from: 1, through: ScenarioGenerator.period, by: Tier.isFull ? 1 : 17)))
+  func `a generated scenario passes`(seed: Int) {
+    let verdict = Simulation.run(ScenarioGenerator.scenario(seed: UInt64(seed)), seed: UInt64(seed))
+    #expect(verdict.violation == nil, "\(describe(verdict))")
+  }
+}
