@@ -63,6 +63,7 @@ PHASES = [
         Stage("quic", 'Tests/Interop/interop.sh "$PROGRAM"', SAME),
         Stage("secure", 'Tests/Hosts/secure.sh "$PROGRAM"', SAME),
         Stage("hosts", 'Tests/Hosts/hosts.sh "$PROGRAM"', SAME),
+        Stage("remote-drill", 'Tests/Hosts/drill.sh "$PROGRAM"', SAME),
         Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
         Stage("swarms", f"{SUITE} swarms"),
         Stage("encryption", f"{SUITE} encryption"),

@@ -57,3 +57,15 @@ needs() {
 
 # Whether only the smoke test is wanted, as in .ci/run.
 is_smoke() { [ "${SMOKE:-}" = 1 ]; }
+
+# Checks that the program fails, and says these words.
+refuses() {
+  local words="$1"
+  shift
+  if "$program" "$@" >"$work/output" 2>&1 || ! grep -qF -e "$words" "$work/output"; then
+    printf 'failed: %s does not fail with "%s"\n' "$*" "$words" >&2
+    cat "$work/output" >&2
+    return 1
+  fi
+  printf 'passed: %s says "%s"\n' "$*" "$words"
+}

@@ -41,18 +41,6 @@ is_closed() {
   printf 'passed: %s wants a token\n' "$1"
 }
 
-# Checks that the program fails, and says these words.
-refuses() {
-  local words="$1"
-  shift
-  if "$program" "$@" >"$work/output" 2>&1 || ! grep -qF -e "$words" "$work/output"; then
-    printf 'failed: %s does not fail with "%s"\n' "$*" "$words" >&2
-    cat "$work/output" >&2
-    return 1
-  fi
-  printf 'passed: %s says "%s"\n' "$*" "$words"
-}
-
 # Repeats a command until it succeeds, for a minute at most.
 eventually() {
   local deadline=$((SECONDS + 60))
