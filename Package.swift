@@ -168,6 +168,7 @@ let cores: [Target] = [
 let adapters: [Target] = [
   module("Reactor", in: "Adapters", ["CPlatform", "Platform"]),
   module("Platform", in: "Adapters", ["CPlatform"]),
+  module("ModelDisk", in: "Adapters", ["Platform", "Primitives"]),
   module(
     "LaneStorage", in: "Adapters",
     [
@@ -197,7 +198,7 @@ let adapters: [Target] = [
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
   module(
     "Database", in: "Adapters",
-    ["CPlatform", "CSQLite", "Platform", "Records", "Primitives", "Encryption"]),
+    ["CSQLite", "Platform", "Records", "Primitives", "Encryption"]),
   module("Encryption", in: "Adapters", ["CCipher", "Crypto", "Platform", "Primitives", "Wire"]),
   module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire", "Encryption"]),
   module(
@@ -461,6 +462,7 @@ let testTargets: [Target] = [
   tests(
     "MemoryStorageTests",
     [
+      "StorageTestKit",
       "Platform", "Primitives", "Crypto", "Records", "MemoryStorage",
       "Database",
     ]),
@@ -605,9 +607,10 @@ let testTargets: [Target] = [
       "ControlStorage", "Crypto", "Database", "Encryption", "Journal",
       "Platform", "Primitives", "Records", "StorageTestKit",
     ], isOptimized: true),
-  tests("PlatformTests", ["Platform", "StorageTestKit"]),
+  tests("PlatformTests", ["Platform", "ModelDisk", "StorageTestKit"]),
   .target(
-    name: "StorageTestKit", dependencies: ["Platform"], path: "Tests/StorageTestKit",
+    name: "StorageTestKit", dependencies: ["Platform", "ModelDisk", "Encryption", "Primitives"],
+    path: "Tests/StorageTestKit",
     swiftSettings: settings + unoptimized),
   tests(
     "VoteStorageTests",

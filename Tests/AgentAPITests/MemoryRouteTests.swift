@@ -32,6 +32,19 @@ struct MemoryRouteTests {
     #expect(http.get("/v1/memories/\(id)", token: ada.token).json["text"] == "Before.")
   }
 
+  @Test func `a write to a stalled disk ends at its timeout, and later ones at once`() throws {
+    let panel = try PanelScene()
+    let node = panel.scene.http.node
+    node.diskStall = .seconds(2)
+    let write = panel.start("/v1/memories?timeout=2000", ["text": "Stuck."])
+    node.pass(milliseconds: 1_900)
+    #expect(write.reply == nil)
+    node.pass(milliseconds: 300)
+    #expect(write.reply?.status == 504)
+    node.diskStall = .seconds(10)
+    #expect(panel.start("/v1/memories", ["text": "Rejected."]).reply?.status == 503)
+  }
+
   private func remember(
     _ body: String, _ agent: TestClient.Agent? = nil, headers: [HTTPField] = []
   ) throws -> String {

@@ -42,7 +42,7 @@ import Testing
     let gate = storage.statistics
     try storage.write(.step(2, term: 1, commit: 4), .step(3, term: 1, commit: 9), .step(4))
     #expect(
-      storage.statistics.syncs.count <= gate.syncs.count + 1, "only the second copy of the vote")
+      storage.statistics.syncs.count == gate.syncs.count)
     #expect(reports.lastDurable == 4)
     try storage.close()
     #expect(try ControlStorage.open(directory.control).recovery.hardState.commit == 9)
@@ -95,15 +95,15 @@ import Testing
       try opened.storage.write(.step(sequence, term: 1, commit: index, entries: entries))
     }
     let before = opened.storage.statistics
-    #expect(before.segments == 4)
+    #expect(before.segments == 8)
     try opened.storage.write(
       .step(sequence + 1) {
         $0.takenSnapshot = .made(100, term: 1)
         $0.compactedThrough = 90
       })
     let after = opened.storage.statistics
-    #expect(after.segments == 2)
-    #expect(after.logBytes == before.logBytes / 2)
+    #expect(after.segments == 3)
+    #expect(after.logBytes == before.logBytes / 8 * 3)
     try opened.storage.close()
     let recovery = try ControlStorage.open(directory.control).recovery
     let first = try #require(recovery.entries.first?.index)

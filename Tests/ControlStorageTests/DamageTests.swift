@@ -1,3 +1,4 @@
+import Platform
 import ControlStorage
 import Glibc
 import Journal
@@ -11,7 +12,8 @@ import Testing
   static let log = "log-00000000000000000001"
   static let block = 4_096
 
-  /// A log of three frames at blocks 1 to 3, one entry each, as a crash leaves it.
+  /// A log of three frames and their parities at blocks 1 to 6, as a power loss leaves it without a
+  /// mark.
   private func makeImage(
     _ directory: TemporaryDirectory, close: Bool = false
   ) throws -> (path: String, log: [UInt8]) {
@@ -36,13 +38,13 @@ import Testing
     let directory = try TemporaryDirectory()
     let (image, log) = try makeImage(directory)
     let path = "\(image)/\(DamageTests.log)"
-    let start = 3 * DamageTests.block
-    let used = usedBytes(log, 3)
+    let start = 5 * DamageTests.block
+    let used = usedBytes(log, 5)
     #expect(used > 110)
     for kept in 0...used {
       let whole = kept == used
       var torn = log
-      for offset in start + kept..<start + DamageTests.block { torn[offset] = 0 }
+      for offset in start + kept..<start + 2 * DamageTests.block { torn[offset] = 0 }
       try TestFiles.write(torn, to: path)
       try expectEntries(image, through: whole ? 3 : 2)
       try TestFiles.write(Array(log[..<(start + kept)]), to: path)
@@ -52,6 +54,7 @@ import Testing
 
   /// Opens the image twice, with a step in between: what was dropped does not come back.
   private func expectEntries(_ image: String, through last: UInt64) throws {
+    try JournalMark.remove(of: image)
     let first = try ControlStorage.open(image)
     try #require(first.recovery.entries == RaftEntry.run(1...last, term: 1))
     try #require(first.recovery.hardState == RaftHardState(term: 1, vote: RaftID(5)))
@@ -64,18 +67,18 @@ import Testing
     try #require(second.recovery.entries == RaftEntry.run(1...last, term: 1) + next)
   }
 
-  @Test func `a frame of which any block is missing is dropped`() throws {
+  @Test func `a frame of which two blocks are missing is dropped`() throws {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(.step(1, term: 1, entries: RaftEntry.run(1...2, term: 1)))
     try storage.write(.step(2, term: 1, entries: RaftEntry.run(3...8, term: 1, byteCount: 5_000)))
     let image = "\(directory.path)/image"
     try TestFiles.copyTree(from: directory.control, to: image)
-    for block in 2...9 {
+    for block in 3...10 {
       let path = "\(image)/\(DamageTests.log)"
       let log = TestFiles.read(path)
       let start = block * DamageTests.block
-      try TestFiles.patch(path, at: start, Array(repeating: 0, count: DamageTests.block))
+      try TestFiles.patch(path, at: start, Array(repeating: 0, count: 2 * DamageTests.block))
       let opened = try ControlStorage.open(image)
       #expect(opened.recovery.entries == RaftEntry.run(1...2, term: 1))
       try opened.storage.close()
@@ -86,20 +89,17 @@ import Testing
 
   @Test func `every flipped byte of a log is found`() throws {
     let directory = try TemporaryDirectory()
-    let (image, log) = try makeImage(directory)
+    let (image, log) = try makeImage(directory, close: true)
     let path = "\(image)/\(DamageTests.log)"
     for offset in offsetsToFlip(log) {
       try TestFiles.patch(path, at: offset, [log[offset] ^ 0x10])
       let report = try ControlStorage.inspect(image)
-      switch offset / DamageTests.block {
-      case 0, 1, 2:
-        try #require(!report.damages.isEmpty, "byte \(offset)")
-        try #require(report.damages[0].file == DamageTests.log)
-      default:
-        try #require(report.damages.isEmpty, "byte \(offset)")
-        try #require(report.tornWrite?.file == DamageTests.log)
-        try #require(report.tornWrite?.offset == UInt64(max(3, offset / 4_096) * 4_096))
-        try #require(report.entries == 1...(offset / 4_096 == 3 ? 2 : 3))
+      try #require(
+        report.damages.map(\.file) == (offset < 4_096 ? [DamageTests.log] : []), "byte \(offset)")
+      if offset >= 4_096 {
+        let isUsed = offset < 7 * DamageTests.block
+        try #require(report.entries == 1...3 && report.flaws.count == (isUsed ? 1 : 0))
+        try #require(isUsed == (report.tornWrite == nil))
       }
       try TestFiles.patch(path, at: offset, [log[offset]])
     }
@@ -108,32 +108,29 @@ import Testing
 
   /// All bytes that carry something and some of the others, up to a block after the last frame.
   private func offsetsToFlip(_ log: [UInt8]) -> [Int] {
-    (0..<5).flatMap { block -> [Int] in
+    (0..<8).flatMap { block -> [Int] in
       let start = block * DamageTests.block
-      let used = block == 4 ? 0 : usedBytes(log, block)
+      let used = block == 7 ? 0 : usedBytes(log, block)
       let rest = stride(from: start + used, to: start + DamageTests.block, by: 97)
       return Array(start..<start + used) + Array(rest) + [start + DamageTests.block - 1]
     }
   }
 
-  @Test func `every flipped byte of a closed log is damage, the last frame included`() throws {
+  @Test(arguments: [false, true])
+  func `the loss of an acknowledged last frame is damage, and can be cut off`(isClosed: Bool) throws
+  {
     let directory = try TemporaryDirectory()
-    let (image, log) = try makeImage(directory, close: true)
-    let path = "\(image)/\(DamageTests.log)"
-    for offset in offsetsToFlip(log) where offset < 4 * DamageTests.block {
-      try TestFiles.patch(path, at: offset, [log[offset] ^ 0x01])
-      try #require(!(try ControlStorage.inspect(image).damages.isEmpty), "byte \(offset)")
-      try TestFiles.patch(path, at: offset, [log[offset]])
-    }
-    try TestFiles.patch(path, at: 3 * DamageTests.block, [log[3 * DamageTests.block] ^ 1])
-    do {
-      _ = try ControlStorage.open(image)
-      Issue.record("opened a damaged directory")
-    } catch {
-      guard case .damaged(let damages) = error.reason else { throw error }
-      #expect(damages[0].offset == UInt64(3 * DamageTests.block))
-      #expect(error.description.contains("\(DamageTests.log) at byte 12288"))
-    }
+    let image = try makeImage(directory, close: isClosed).path
+    // After a crash only the mark knows of the frame.
+    let path = isClosed ? image : directory.control
+    try TestFiles.patch(
+      "\(path)/\(DamageTests.log)", at: 5 * 4_096, Array(repeating: 0, count: 8_192))
+    let error = #expect(throws: OpenJournalError.self) { try ControlStorage.open(path) }
+    #expect(error?.description.contains("\(DamageTests.log) at byte 20480") == true)
+    var kept: UInt64?
+    let isTruncated = try ControlStorage.truncate(Directory(path)) { kept = $0 }
+    #expect(isTruncated && kept == 2)
+    #expect(try ControlStorage.open(path).recovery.entries == RaftEntry.run(1...2, term: 1))
   }
 
   @Test func `one bad slot of the hard state loses nothing, two refuse the directory`() throws {
@@ -187,14 +184,15 @@ import Testing
   {
     let directory = try TemporaryDirectory()
     let storage = try ControlStorage.open(directory.control).storage
-    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / DamageTests.block - 1)
+    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / DamageTests.block / 2)
     for index in 1..<blocks {
       try storage.write(.step(index, term: 1, entries: RaftEntry.run(index...index, term: 1)))
     }
     let image = "\(directory.path)/image"
     try TestFiles.copyTree(from: directory.control, to: image)
     let torn = TestBytes.make(900, seed: 1)
-    try TestFiles.patch("\(image)/\(DamageTests.log)", at: Int(blocks) * DamageTests.block, torn)
+    try TestFiles.patch(
+      "\(image)/\(DamageTests.log)", at: Int(2 * blocks - 1) * DamageTests.block, torn)
     let next = RaftEntry.run(blocks...blocks, term: 1, byteCount: 5_000)
     let second = try ControlStorage.open(image)
     #expect(second.recovery.entries == RaftEntry.run(1...blocks - 1, term: 1))
@@ -259,13 +257,13 @@ import Testing
     // A whole frame of another log, number 4 next: its checksum is salted with another secret.
     let frame = Array(foreign[4_096..<8_192])
     let path = "\(image)/\(DamageTests.log)"
-    try TestFiles.patch(path, at: 4 * DamageTests.block, frame)
+    try TestFiles.patch(path, at: 7 * DamageTests.block, frame)
     let report = try ControlStorage.inspect(image)
     #expect(report.damages.isEmpty)
     #expect(report.entries == 1...3)
-    #expect(report.tornWrite?.offset == UInt64(4 * DamageTests.block))
+    #expect(report.tornWrite?.offset == UInt64(7 * DamageTests.block))
     // A frame of the same segment at another place was valid once: that is damage.
-    try TestFiles.patch(path, at: 4 * DamageTests.block, Array(log[4_096..<8_192]))
+    try TestFiles.patch(path, at: 7 * DamageTests.block, Array(log[4_096..<8_192]))
     #expect(!(try ControlStorage.inspect(image).damages.isEmpty))
   }
 }

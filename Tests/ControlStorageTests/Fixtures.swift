@@ -16,6 +16,7 @@ extension TemporaryDirectory {
 extension TestFiles {
   static func copyTree(from source: String, to target: String) throws {
     removeTree(target)
+    unlink(target + JournalMark.suffix)
     mkdir(target, 0o700)
     for name in names(in: source) {
       try write(read("\(source)/\(name)"), to: "\(target)/\(name)")

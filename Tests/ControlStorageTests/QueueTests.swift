@@ -214,8 +214,8 @@ import Testing
       return .proceed
     }
     let storage = try ControlStorage.open(directory.control, reports, interception: full).storage
-    // 34 blocks fit into a segment of the smallest size, one of them the header.
-    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / 4_096 - 1)
+    // A frame and its parity take two blocks.
+    let blocks = UInt64(ControlStorageOptions.segmentBytesMin / 8_192)
     for index in 1...blocks {
       try storage.write(.step(index, term: 1, entries: RaftEntry.run(index...index, term: 1)))
     }
@@ -277,7 +277,7 @@ import Testing
     }
     let storage = try ControlStorage.open(directory.control, interception: full).storage
     // With more than half of its blocks in use a segment's successor is prepared at once.
-    for index in 1...UInt64(ControlStorageOptions.segmentBytesMin / 4_096 * 2 / 3) {
+    for index in 1...UInt64(ControlStorageOptions.segmentBytesMin / 8_192 * 2 / 3) {
       try storage.write(.step(index, term: 1, entries: RaftEntry.run(index...index, term: 1)))
     }
     try storage.close()

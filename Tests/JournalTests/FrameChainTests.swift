@@ -44,7 +44,7 @@ struct FrameChainTests {
     var values: [UInt8] = []
     while let frame = chain.peek(in: file), chain.isContinued(by: frame) {
       values.append(frame.payload.value)
-      chain.advance(past: frame)
+      chain.advance(past: frame, in: "log")
     }
     return (values, chain)
   }
@@ -57,19 +57,24 @@ struct FrameChainTests {
   }
 
   @Test(arguments: [0, 16, 32, 40, 44, 48, 4_095])
-  func `a changed byte is a torn write in the last frame and damage before it`(offset: Int) throws {
+  func `one bad block is restored; two are a torn last frame, or damage before it`(offset: Int)
+    throws
+  {
     var file = try file(1, 2, 3)
-    file[2 * block + offset] ^= 1
+    file[4 * block + offset] ^= 1
+    file[block + offset] ^= 1
+    #expect(scan(file).values == [1, 2, 3] && scan(file).chain.flaws.map(\.frame) == [1, 3])
+    file[5 * block + offset] ^= 1
     #expect(scan(file).values == [1, 2])
     #expect(try scan(file).chain.checkTail(of: file, named: "log"))
     file[offset] ^= 1
-    #expect(throws: JournalDamage("log", "no valid frame, but one follows at byte 4096")) {
+    #expect(throws: JournalDamage("log", "no valid frame, but one follows at byte 8192")) {
       try scan(file).chain.checkTail(of: file, named: "log")
     }
   }
 
   @Test func `a frame of another history does not continue the chain`() throws {
-    let spliced = try Array(file(1, 2)[..<block] + file(9, 2)[block...])
+    let spliced = try Array(file(1, 2)[..<(2 * block)] + file(9, 2)[(2 * block)...])
     #expect(scan(spliced).values == [1])
   }
 

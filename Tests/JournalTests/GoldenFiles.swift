@@ -80,24 +80,8 @@ enum GoldenFiles {
     12320 0200000000000000400000000300000003000000040506000000000100000007
     """
 
-  /// Describes files: a line with the name and size, then one with the offset and bytes of each
-  /// 32 that are not all zero.
-  static func dump(_ names: [String], in directory: String) throws -> String {
-    var lines: [String] = []
-    for name in names {
-      let bytes = try Directory(directory).read(name)
-      lines.append("\(name) \(bytes.count)")
-      for offset in stride(from: 0, to: bytes.count, by: 32) {
-        let row = bytes[offset...].prefix(32)
-        guard row.contains(where: { $0 != 0 }) else { continue }
-        let hex = row.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
-        lines.append("\(offset) \(hex)")
-      }
-    }
-    return lines.joined(separator: "\n")
-  }
-
-  /// Creates the files that `dump` described.
+  /// Creates files from text: a line with the name and size, then one with the offset and bytes of
+  /// each 32 that are not all zero.
   static func restore(_ text: String, in directory: String) throws {
     var files: [(name: Substring, bytes: [UInt8])] = []
     for fields in text.split(separator: "\n").map({ $0.split(separator: " ") }) {

@@ -189,7 +189,7 @@ struct CrashTests {
       do {
         let (storage, _) = try reports.open(path)
         signal(SIGXFSZ, SIG_IGN)
-        var limit = rlimit(rlim_cur: 1_600_000, rlim_max: rlim_t.max)
+        var limit = rlimit(rlim_cur: 2_600_000, rlim_max: rlim_t.max)
         try #require(setrlimit(__rlimit_resource_t(RLIMIT_FSIZE.rawValue), &limit) == 0)
         while storage.submit(maker.next()) == .accepted {
           do { try storage.flush() } catch { break }

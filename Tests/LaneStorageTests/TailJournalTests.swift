@@ -6,7 +6,7 @@ import StorageTestKit
 import Telemetry
 import Testing
 
-/// The image of a crash after ten groups that only the tail has, one block each.
+/// The image of a crash after ten groups that only the tail has, one block and its parity each.
 struct TailJournalTests {
   private let image: TemporaryDirectory
   private var maker = StepMaker(seed: 1)
@@ -57,7 +57,7 @@ struct TailJournalTests {
     }
   }
 
-  @Test(arguments: [([], 10), ([0], 10), ([1], 10), ([11], 9)])
+  @Test(arguments: [([], 10), ([0], 10), ([1], 10), ([8], 10), ([20], 10), ([20, 21], 9)])
   func `recovery survives the loss of one header, and drops a torn last frame`(
     blocks: [Int], groups: Int
   ) throws {
@@ -68,7 +68,7 @@ struct TailJournalTests {
     #expect(try Verification.run(directory: image.path, tables: TestTables.all).findings == [])
   }
 
-  @Test(arguments: [[5], [0, 1]])
+  @Test(arguments: [[8, 9], [0, 1]])
   func `other corruption is reported, and a repair keeps the valid frames`(blocks: [Int]) throws {
     try corrupt(blocks)
     #expect(try Verification.run(directory: image.path, tables: TestTables.all).findings.count == 1)
@@ -78,7 +78,7 @@ struct TailJournalTests {
       try DirectoryRepair(directory: image.path, droppedMeta: []).run()?.salvage)
     #expect(
       Int(salvage.kept + salvage.rescued)
-        == (blocks == [5] ? bundles.joined().count - bundles[3].count : 0))
+        == (blocks == [8, 9] ? bundles.joined().count - bundles[3].count : 0))
     try Reports().open(image.path).0.close()
   }
 
@@ -86,7 +86,7 @@ struct TailJournalTests {
     let tail = TestFiles.read("\(image.path)/log.tail")
     try Reports().open(image.path).0.close()
     try TestFiles.write(tail, to: "\(image.path)/log.tail")
-    try corrupt([5])
+    try corrupt([8, 9])
     #expect(try Reports().open(image.path).1.content.heads == maker.frontiers[9])
   }
 }

@@ -351,7 +351,10 @@ struct RepairTests {
     #expect(again.waitForEnd() == 0)
   }
 
-  @Test func `recover gives a node whose control log is damaged a new life`() throws {
+  @Test(arguments: [true, false])
+  func `recover or startup gives a node with a corrupt Raft log a new incarnation`(byHand: Bool)
+    throws
+  {
     let swarm = try TestSwarm(voters: 3)
     var nodes = try (1...3).map { try swarm.start($0) }
     defer { for node in nodes { node.crash() } }
@@ -367,12 +370,8 @@ struct RepairTests {
       }
       try handle.close()
     }
-    let refused = try NodeChild(["node", "start", "--dir", swarm.places[0].directory])
-    #expect(refused.waitForEnd() == 1)
-    #expect(refused.line(containing: "control is corrupt") != nil, "\(refused.log)")
     #expect(try recover(swarm).waitForEnd() == 1)
-    let repaired = try recover(swarm, "--apply")
-    #expect(repaired.waitForEnd() == 0, "\(repaired.log)")
+    if byHand { #expect(try recover(swarm, "--apply").waitForEnd() == 0) }
     nodes[0] = try swarm.start(1)
     #expect(nodes[0].line(containing: "with a new incarnation") != nil)
     _ = try swarm.ask("Does it count again?", token: token, level: "quorum", at: 1)

@@ -152,7 +152,7 @@ import Testing
     ("", "not valid JSON"), ("[]", "not a JSON object"), ("{}", "command must be a string"),
     (
       #"{"command":"explode"}"#,
-      "expected backup, consent, faults, heal, purge, restore, resume-voting,"
+      "expected acknowledge-loss, backup, consent, faults, heal, purge, restore, resume-voting,"
         + " rotate-keys, scrub, status or transfer"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),

@@ -21,6 +21,8 @@ package final class TemporaryDirectory: Sendable {
 
   deinit {
     TestFiles.removeTree(path)
+    // A journal that was opened here has its mark beside the directory.
+    unlink(path + ".mark")
   }
 }
 

@@ -110,7 +110,7 @@ import VoteStorage
         .open(file: "signed"),
         .write(file: "signed", offset: 0, byteCount: 96, isDurable: false),
         .sync(file: "signed"), .syncDirectory,
-        .write(file: "votes-0", offset: 8_192, byteCount: 4_096, isDurable: true),
+        .write(file: "votes-0", offset: 8_192, byteCount: 8_192, isDurable: true),
       ])
     try journal.close()
   }

@@ -23,11 +23,7 @@ import VoteStorage
     for (index, record) in records.enumerated() {
       try journal.write(UInt64(index + 1), [record])
     }
-    let image = try #require(reports.image)
-    // The mark of the second frame may or may not have been written before the third came.
-    var unmarked = image
-    for index in 4_096..<8_192 { unmarked.files[0][index] = 0 }
-    return (records, unmarked)
+    return (records, try #require(reports.image))
   }
 
   private static func open(_ image: JournalImage) throws -> VoteRecovery {
@@ -51,13 +47,14 @@ import VoteStorage
 
   @Test func `a last frame torn at any byte is dropped and nothing else`() throws {
     let (records, image) = try VoteDamageTests.made()
-    let last = VoteDamageTests.start + 2 * 4_096
+    let last = VoteDamageTests.start + 2 * 8_192
     let used = 48 + 4 + 60
     for count in 0..<used {
       var zeroed = image
+      for index in last + 4_096..<last + 4_096 + used { zeroed.files[0][index] = 0 }
       for index in last + count..<last + used { zeroed.files[0][index] = 0 }
       // A byte that was zero anyway is not torn off.
-      let isWhole = zeroed.files[0] == image.files[0]
+      let isWhole = zeroed.files[0][last..<last + used] == image.files[0][last..<last + used]
       #expect(
         try VoteDamageTests.open(zeroed).records == Array(records.prefix(isWhole ? 3 : 2)),
         "\(count) bytes")
@@ -69,13 +66,14 @@ import VoteStorage
     #expect(try VoteDamageTests.open(image).records == records)
   }
 
-  @Test func `a flipped bit before the last frame is refused, in it taken for a torn write`() throws
-  {
+  @Test func `two bad blocks are refused before the last frame, and a torn write in it`() throws {
     let (records, image) = try VoteDamageTests.made()
     for frame in 0..<3 {
       for offset in Array(0..<115) + [500, 4_095] {
         var flipped = image
-        flipped.files[0][VoteDamageTests.start + frame * 4_096 + offset] ^= 4
+        for block in 2 * frame...2 * frame + 1 {
+          flipped.files[0][VoteDamageTests.start + block * 4_096 + offset] ^= 4
+        }
         if frame < 2 {
           guard case .damaged(let damages)? = try VoteDamageTests.refusal(flipped),
             let file = damages.first?.file, let place = damages.first?.offset
@@ -83,7 +81,7 @@ import VoteStorage
             Issue.record("byte \(offset) of frame \(frame) is not missed")
             continue
           }
-          #expect(file == "votes-0" && place == UInt64(VoteDamageTests.start + frame * 4_096))
+          #expect(file == "votes-0" && place == UInt64(VoteDamageTests.start + frame * 8_192))
         } else {
           #expect(try VoteDamageTests.open(flipped).records == Array(records.prefix(2)))
         }
@@ -95,8 +93,8 @@ import VoteStorage
     let (_, image) = try VoteDamageTests.made()
     for (source, target) in [(1, 0), (0, 1), (2, 1), (2, 0)] {
       var moved = image
-      let from = VoteDamageTests.start + source * 4_096
-      let to = VoteDamageTests.start + target * 4_096
+      let from = VoteDamageTests.start + source * 8_192
+      let to = VoteDamageTests.start + target * 8_192
       moved.files[0].replaceSubrange(to..<to + 4_096, with: image.files[0][from..<from + 4_096])
       guard case .damaged? = try VoteDamageTests.refusal(moved) else {
         Issue.record("frame \(source + 1) passes for frame \(target + 1)")
@@ -111,7 +109,7 @@ import VoteStorage
     let (journal, _) = try VoteJournal.open(directory, reports)
     try journal.write(1, [testBytes(9_000, seed: 1)])
     var image = try #require(reports.image)
-    image.files[0][VoteDamageTests.start] ^= 1
+    for block in 0...1 { image.files[0][VoteDamageTests.start + block * 4_096] ^= 1 }
     let torn = try TemporaryDirectory()
     try image.restore(torn.journal)
     #expect(try VoteJournal.records(in: torn).isEmpty)
@@ -126,7 +124,7 @@ import VoteStorage
     try journal.write(2, [[2]])
     try journal.close()
     var image = JournalImage(directory.journal)
-    image.files[0][VoteDamageTests.start + 4_096 + 50] ^= 1
+    for block in 2...3 { image.files[0][VoteDamageTests.start + block * 4_096 + 50] ^= 1 }
     guard case .damaged? = try VoteDamageTests.refusal(image) else {
       Issue.record("the last frame is not missed")
       return
@@ -164,7 +162,7 @@ import VoteStorage
     try journal.write(5, [[5]], isCheckpoint: true)
     let image = try #require(reports.image)
     // Behind the frame of the third generation still stand two of the first.
-    #expect(image.files[0].dropFirst(VoteDamageTests.start + 4_096).prefix(16).contains { $0 != 0 })
+    #expect(image.files[0].dropFirst(VoteDamageTests.start + 8_192).prefix(16).contains { $0 != 0 })
     #expect(try VoteDamageTests.open(image).records == [[5]])
   }
 

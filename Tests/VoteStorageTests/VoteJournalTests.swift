@@ -67,12 +67,12 @@ import VoteStorage
   @Test func `a file grows when it is full, up to its limit`() throws {
     let directory = try TemporaryDirectory()
     let reports = Reports()
-    let (journal, _) = try VoteJournal.open(directory, reports) { $0.fileBytesMax = 131_072 }
+    let (journal, _) = try VoteJournal.open(directory, reports) { $0.fileBytesMax = 196_608 }
     let records = (UInt64(0)..<12).map { testBytes(8_000, seed: $0) }
     for (index, record) in records.enumerated() {
       try journal.write(UInt64(index + 1), [record])
     }
-    #expect(journal.statistics.usedBytes == 8_192 * 13)
+    #expect(journal.statistics.usedBytes == 8_192 + 12 * 12_288)
     let tooMuch = VoteStep(sequence: 20, records: [testBytes(90_000, seed: 9)])
     #expect(journal.submit(tooMuch) == .accepted)
     #expect(throws: IOError.self) { try journal.close() }
@@ -95,7 +95,7 @@ import VoteStorage
     let gate = Gate()
     let (journal, _) = try VoteJournal.open(directory, reports, interception: gate.interception)
     try journal.write(1, [[1]])
-    // Whichever write comes next, the mark or the step, everything else waits behind it.
+
     gate.arm()
     #expect(journal.submit(VoteStep(sequence: 2, records: [[2]])) == .accepted)
     gate.waitForArrival()

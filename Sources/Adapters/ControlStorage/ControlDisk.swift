@@ -34,6 +34,7 @@ struct ControlDisk: GroupLog {
   /// Where writes wait when the disk is full.
   private let reserve: DiskReserve?
   private var hard: HardStateFile
+  private let mark: JournalMark?
   private(set) var log: LogWriter
   /// Frames up to this one do not count.
   private(set) var voidFrames: UInt64
@@ -63,6 +64,12 @@ struct ControlDisk: GroupLog {
     for name in scan.obsolete { try directory.remove(name) }
     // Names that a killed process has given may not be durable yet.
     try directory.sync()
+    mark = try JournalMark(of: directory.path)
+    try writeMark()
+  }
+
+  private func writeMark() throws(IOError) {
+    try mark?.write([life, log.lastFrame, hard.slot.counter])
   }
 
   static var closed: IOError { IOError("use", "closed storage", code: 0) }
@@ -71,6 +78,7 @@ struct ControlDisk: GroupLog {
     for run in WriteRun.split(steps) {
       try write(
         run, prepared: run.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
+      try writeMark()
       writer.acknowledge(through: run.lastSequence, stepCount: run.stepCount) { $0.observe(self) }
     }
     if log.needsPreparation { try log.prepare() }
@@ -182,15 +190,11 @@ struct ControlDisk: GroupLog {
     snapshotBytes = byteCount
   }
 
-  var idleDelay: UInt64? { !hard.isMirrored || log.wantsPreparation ? 0 : nil }
+  var idleDelay: UInt64? { log.wantsPreparation ? 0 : mark?.idleDelay }
 
-  /// Writes a second copy of the newest slot first, and then prepares the next segment in steps.
+  /// Prepares the next segment in steps, and then syncs the mark.
   mutating func idle() throws(IOError) {
-    if hard.isMirrored {
-      try log.prepare()
-    } else {
-      try hard.mirror()
-    }
+    if log.wantsPreparation { try log.prepare() } else { try mark?.sync() }
   }
 
   /// Writes last slots, so that the next opening knows how far the log went.
@@ -200,7 +204,7 @@ struct ControlDisk: GroupLog {
     if slot.durableFrame != log.lastFrame || slot.state.commit < reached {
       try writeSlot { _ in }
     }
-    if !hard.isMirrored { try hard.mirror() }
+    try mark?.sync()
     writer.update { $0.observe(self) }
   }
 }

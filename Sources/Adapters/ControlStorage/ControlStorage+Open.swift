@@ -39,7 +39,9 @@ extension ControlStorage {
       var scan = try DirectoryScan(directory)
       let isNew = scan.isNew
       if isNew {
-        try HardStateFile.create(directory, BlockWriter(), life: newLife)
+        try JournalMark.remove(of: path)
+        try HardStateFile.create(
+          directory, BlockWriter(), after: HardStateSlot(counter: 0, life: newLife))
         scan = try DirectoryScan(directory)
       }
       guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
@@ -48,6 +50,9 @@ extension ControlStorage {
       let disk = try ControlDisk(
         directory, scan, slots, log: log, recovery, segmentBytes: options.segmentBytes,
         reserve: options.reserve)
+      for flaw in log.chain.flaws {
+        logger.log(.warning, "restored a block of the Raft log", ["block": "\(flaw)"])
+      }
       if let torn = log.torn {
         logger.log(
           .warning, "discarded a torn write at the end of the Raft log",
@@ -67,8 +72,11 @@ extension ControlStorage {
     } catch {
       throw OpenJournalError(
         error, directory: path,
-        recovery: "it rejoins the Raft group as a new incarnation; never start from a copy of the "
-          + "old files, because a node that forgets its vote can elect two leaders")
+        recovery: "it rejoins the Raft group as a new incarnation, if a majority is left; of "
+          + "two voters run 'recover --sole-voter' at the other, and restore a single node from a "
+          + "backup; never start from a copy of the old files, because a node that forgets "
+          + "its vote can elect two leaders"
+      )
     }
   }
 

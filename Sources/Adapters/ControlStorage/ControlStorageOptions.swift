@@ -16,7 +16,8 @@ package struct ControlStorageOptions: Sendable {
   package var interception: FileInterception?
 
   /// The smallest segment: one that holds the largest entry.
-  package static let segmentBytesMin = SegmentHeader.byteCount + LogRecord.entryBytesMax
+  package static let segmentBytesMin =
+    SegmentHeader.byteCount + LogRecord.entryBytesMax + DiskBlock.byteCount
 
   package init() {}
 

@@ -27,6 +27,8 @@ package struct ControlStorageReport: Hashable, Sendable {
   package internal(set) var tornWrite: JournalDamage?
   /// What is wrong; empty when a node can start from the directory.
   package internal(set) var damages: [JournalDamage] = []
+  /// Corrupt blocks that the next opening restores.
+  package internal(set) var flaws: [JournalFlaw] = []
 }
 
 extension ControlStorage {
@@ -57,6 +59,7 @@ extension ControlStorage {
       // What does not decode is found by whoever starts from it.
       report.configuration = try? RaftConfiguration(decoding: last.payload)
     }
+    report.flaws = log.chain.flaws.filter { $0.frame <= scan.durableFrames }
     report.segments = log.segments.count
     if let first = log.entries.first, let last = log.entries.last {
       report.entries = first.index...last.index

@@ -14,9 +14,12 @@ struct DirectoryScan: Sendable {
   /// Files that are not needed: unfinished ones and older snapshots.
   private(set) var obsolete: [String] = []
   private(set) var damages: [JournalDamage] = []
+  /// The last frame and write of a slot that were acknowledged, if a mark says so.
+  private(set) var marked: (life: UInt64, frame: UInt64, slot: UInt64)?
 
   /// Reads a directory.
   init(_ directory: Directory) throws(IOError) {
+    marked = JournalMark.read(of: directory.path).map { ($0[0], $0[1], $0[2]) }
     let names = try directory.names()
     let segments = names.compactMap(SegmentHeader.number(of:))
     let snapshots = names.compactMap(SnapshotFile.index(of:))
@@ -46,6 +49,8 @@ struct DirectoryScan: Sendable {
       compare(slot, log)
     }
   }
+
+  var durableFrames: UInt64 { max(slots?.newest.durableFrame ?? 0, marked?.frame ?? 0) }
 
   /// What a node starts from; `nil` when the directory is new or damaged.
   var recovery: ControlRecovery? {
@@ -97,15 +102,20 @@ struct DirectoryScan: Sendable {
       if !holds { damages.append(JournalDamage(file, at: place, finding())) }
     }
     require(
-      log.hardCounter <= slot.counter, HardStateSlot.file, 0,
-      "write \(slot.counter) is the newest, but the log has seen write \(log.hardCounter)")
+      marked.map { $0.life == slot.life } ?? true, HardStateSlot.file, 0,
+      "belongs to another incarnation of the log")
+    let (counter, frames) = (max(log.hardCounter, marked?.slot ?? 0), durableFrames)
+    // Programs that keep a mark write both slots, so the second write adds nothing.
+    require(
+      counter <= slot.counter + (marked != nil && slots?.other == nil ? 1 : 0), HardStateSlot.file,
+      0, "write \(slot.counter) is the newest, but write \(counter) was durable")
     require(
       log.entries.last.map { $0.term <= slot.state.term } ?? true, HardStateSlot.file, 0,
       "term \(slot.state.term) is older than the log's last entry")
     require(
-      slot.durableFrame <= log.chain.lastFrame, file, place,
+      frames <= log.chain.lastFrame, file, place,
       "the log ends after frame \(log.chain.lastFrame), "
-        + "but \(slot.durableFrame) frames were durable")
+        + "but \(frames) frames were durable")
     require(
       (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, place,
       "the log ends after frame \(log.chain.lastFrame), before what the snapshot replaced")

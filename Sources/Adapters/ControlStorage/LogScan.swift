@@ -83,18 +83,18 @@ struct LogScan: Sendable {
     while let frame = chain.peek(in: bytes) {
       if let torn {
         let finding = "no valid frame, but one follows in \(segment.file)"
-        throw JournalDamage(torn.file, at: torn.end, finding)
+        guard chain.isContinued(by: frame) else {
+          throw JournalDamage(torn.file, at: torn.end, finding)
+        }
+        // No frame is missing, so that was garbage in unused space.
+        segments[segments.count - 1].isTorn = false
       }
       if let finding = misfit(of: frame, in: segment) {
         throw JournalDamage(segment.file, at: segment.end, finding)
       }
       accept(frame, in: &segment)
     }
-    guard try chain.checkTail(of: bytes, named: segment.file) else { return }
-    if let torn {
-      throw JournalDamage(torn.file, at: torn.end, "no valid frame, but \(segment.file) is used")
-    }
-    segment.isTorn = true
+    segment.isTorn = try chain.checkTail(of: bytes, named: segment.file)
   }
 
   /// Why a frame does not follow what was read before.
@@ -115,7 +115,7 @@ struct LogScan: Sendable {
   }
 
   private mutating func accept(_ frame: Frame<LogRecord>, in segment: inout Segment) {
-    chain.advance(past: frame)
+    chain.advance(past: frame, in: segment.file)
     hardCounter = max(hardCounter, frame.payload.hardCounter)
     commit = max(commit, frame.payload.commit)
     segment.end = chain.end

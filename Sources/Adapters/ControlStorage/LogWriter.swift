@@ -55,12 +55,14 @@ struct LogWriter: Sendable {
       segments = [Segment(number: 1, byteCount: segmentBytes, lastIndex: 0)]
       return
     }
+    for flaw in chain.flaws { try flaw.repair(in: directory) }
     var sizes: [Int] = []
     for segment in scan.segments[active...] {
       sizes.append(try LogWriter.recover(segment, directory, to: segmentBytes, blocks))
     }
     let newest = scan.segments[active]
     file = try JournalFile(newest.file, in: directory, .durable)
+    try file.rewrite(chain.lastRange)
     chain.move(to: newest.end, salt: newest.header.salt)
     segments = scan.segments[..<active].map {
       Segment(number: $0.header.number, byteCount: $0.byteCount, lastIndex: $0.lastIndex)
@@ -89,7 +91,8 @@ struct LogWriter: Sendable {
     _ entries: [RaftEntry], hardCounter: UInt64, commit: UInt64
   ) throws(IOError) {
     var rest = entries[...]
-    let limit = min(FrameLimits.bytesMax, segmentBytes - SegmentHeader.byteCount)
+    let limit = min(
+      FrameLimits.bytesMax, segmentBytes - SegmentHeader.byteCount - DiskBlock.byteCount)
     while let first = rest.first {
       precondition(
         first.index <= lastIndex + 1, "entry \(first.index) does not follow \(lastIndex)")
@@ -209,7 +212,7 @@ struct LogWriter: Sendable {
     _ blocks: BlockWriter
   ) throws(IOError) -> Int {
     let file = try JournalFile(segment.file, in: directory, .direct)
-    let size = max(DiskBlock.roundUp(segment.byteCount), segmentBytes)
+    let size = max(DiskBlock.roundUp(segment.byteCount), segmentBytes, segment.end)
     if segment.isTorn || segment.byteCount < size {
       try blocks.zero(file, from: segment.end, to: size)
     }

@@ -11,34 +11,74 @@ final class LogPages {
   /// The size of the database after the last commit; `nil` when the log has none.
   private(set) var pageCount: Int?
 
-  /// Reads a log up to its first invalid frame; `nil` when it cannot be opened.
-  init?(_ path: String, pageBytes: Int) {
+  /// The offsets of all versions of all pages, also damaged and uncommitted ones.
+  private(set) var versions: [Int] = []
+  /// Whether a frame is torn or corrupt. SQLite ignores it and all that follow.
+  private(set) var hasInvalidFrame = false
+  /// The offset of the first invalid frame, if a later transaction has committed behind it.
+  private(set) var lostCommitsOffset: Int?
+
+  /// Reads a log, also beyond invalid frames; `nil` when it cannot be opened.
+  init?(_ path: String, pageBytes: Int = 4_096) {
     // Most databases have no log.
     guard let file = try? PageSource(path) else { return nil }
     self.file = file
     self.pageBytes = pageBytes
-    guard let header = file.read(at: 0, count: LogPages.headerBytes) else { return }
-    let isBigEndian = header[3] & 1 == 1
-    var sum = (LogPages.word(header, 24), LogPages.word(header, 28))
-    var uncommitted: [Int: Int] = [:]
-    var offset = LogPages.headerBytes
-    while let frame = file.read(at: offset, count: LogPages.frameHeaderBytes + pageBytes),
-      frame[8..<16] == header[16..<24]
-    {
-      for start in [0] + stride(from: LogPages.frameHeaderBytes, to: frame.count, by: 8) {
-        let (first, second) = (LogPages.word(frame, start), LogPages.word(frame, start + 4))
-        // The checksum is defined modulo 2^32.
-        sum.0 &+= (isBigEndian ? first : first.byteSwapped) &+ sum.1
-        sum.1 &+= (isBigEndian ? second : second.byteSwapped) &+ sum.0
+    let frameBytes = LogPages.frameHeaderBytes + pageBytes
+    let header = file.read(at: 0, count: LogPages.headerBytes).flatMap {
+      LogPages.sum(of: $0, at: [0, 8, 16], after: (0, 0)) == LogPages.pair($0, 24) ? $0 : nil
+    }
+    let count = file.frameCount
+    hasInvalidFrame = header == nil && count > 0
+    var (salt, sum) = (header?[16..<24], header.map { LogPages.pair($0, 24) })
+    var (uncommitted, isCurrent) = ([Int: Int](), true)
+    var (validEnd, commitsBehind) = (LogPages.headerBytes, 0)
+    let starts = [0] + stride(from: LogPages.frameHeaderBytes, to: frameBytes, by: 8)
+    for offset in (0..<count).map({ LogPages.headerBytes + $0 * frameBytes }) {
+      let frame = file.read(at: offset, count: frameBytes)
+      defer { sum = frame.map { LogPages.pair($0, 16) } }
+      salt = salt ?? frame?[8..<16]
+      // Frames from before a restart of the log differ in both salts.
+      guard let frame, frame[8..<12] == salt?.prefix(4) || frame[12..<16] == salt?.suffix(4) else {
+        if frame == nil, isCurrent { hasInvalidFrame = true }
+        isCurrent = false
+        continue
       }
-      guard sum == (LogPages.word(frame, 16), LogPages.word(frame, 20)) else { return }
-      uncommitted[Int(LogPages.word(frame, 0))] = offset + LogPages.frameHeaderBytes
-      offset += frame.count
-      guard LogPages.word(frame, 4) > 0 else { continue }
+      let isValid =
+        sum.map { LogPages.sum(of: frame, at: starts, after: $0) == LogPages.pair(frame, 16) }
+        ?? false
+      if !isValid || !isCurrent || frame[8..<16] != salt { hasInvalidFrame = true }
+      if !hasInvalidFrame {
+        validEnd = offset + frameBytes
+      } else if isValid, LogPages.word(frame, 4) > 0 {
+        commitsBehind += 1
+      }
+      // A torn header precedes a whole earlier log.
+      if commitsBehind > 1, header != nil { lostCommitsOffset = validEnd }
+      versions.append(offset + LogPages.frameHeaderBytes)
+      uncommitted[Int(LogPages.word(frame, 0))] = versions.last
+      guard LogPages.word(frame, 4) > 0, isValid || sum == nil else { continue }
       pageCount = Int(LogPages.word(frame, 4))
       offsets.merge(uncommitted) { _, newer in newer }
       uncommitted = [:]
     }
+  }
+
+  /// The page at one of `versions`.
+  func read(at offset: Int) -> [UInt8]? { file.read(at: offset, count: pageBytes) }
+
+  /// Continues the checksum, modulo 2^32, as SQLite does on little-endian machines.
+  private static func sum(of bytes: [UInt8], at starts: [Int], after previous: (UInt32, UInt32))
+    -> (UInt32, UInt32)
+  {
+    starts.reduce(into: previous) { sum, start in
+      sum.0 &+= word(bytes, start).byteSwapped &+ sum.1
+      sum.1 &+= word(bytes, start + 4).byteSwapped &+ sum.0
+    }
+  }
+
+  private static func pair(_ bytes: [UInt8], _ offset: Int) -> (UInt32, UInt32) {
+    (word(bytes, offset), word(bytes, offset + 4))
   }
 
   /// A page; `nil` when the log does not have it.

@@ -22,6 +22,13 @@ package final class PageScan {
   private let pageCount: Int
   private let log: LogPages?
 
+  /// A selection of pages.
+  package enum Pages {
+    case current
+    /// Every version in the write-ahead log, which may have rows that were deleted since.
+    case logged
+  }
+
   private struct Cell {
     let row: Int64
     let page: Int
@@ -40,11 +47,14 @@ package final class PageScan {
 
   /// Calls `body` with every record of tables, in order of row identifier; or with every short
   /// record of indexes, which is also where tables without row identifiers keep theirs.
+  ///
   package func forEachRecord(
-    inIndexes: Bool = false, _ body: ([ColumnValue]) throws(SQLiteError) -> Void
+    inIndexes: Bool = false, of pages: [Pages] = [.current],
+    _ body: ([ColumnValue]) throws(SQLiteError) -> Void
   ) throws(SQLiteError) {
     var cells: [Cell] = []
-    for page in stride(from: 2, through: pageCount, by: 1) {
+    let logged = pages.contains(.logged) ? log?.versions.map(-) ?? [] : []
+    for page in logged + stride(from: 2, through: pages.contains(.current) ? pageCount : 0, by: 1) {
       if let content = read(page) { cells += self.cells(of: content, page, inIndexes) }
     }
     cells.sort { ($0.row, $0.page, $0.offset) < ($1.row, $1.page, $1.offset) }
@@ -53,8 +63,9 @@ package final class PageScan {
     }
   }
 
-  /// A page's bytes; `nil` when the disk does not give them.
+  /// A page by its number or negated offset in the log; `nil` when it is unreadable.
   private func read(_ page: Int) -> [UInt8]? {
+    if page < 0 { return log?.read(at: -page) }
     guard page >= 1, page <= pageCount else { return nil }
     if let content = log?.read(page) { return content }
     return file.read(at: (page - 1) * PageScan.pageBytes, count: PageScan.pageBytes)

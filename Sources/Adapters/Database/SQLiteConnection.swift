@@ -1,5 +1,5 @@
 internal import Encryption
-internal import CPlatform
+
 internal import CSQLite
 internal import Records
 
@@ -11,14 +11,11 @@ package final class SQLiteConnection {
   /// The most statements kept compiled.
   package static let statementsMax = 64
 
-  /// Bytes of a commit that go to the kernel at once, at most.
-  private static let framesBytes = 256 << 10
-
   /// Sets SQLite up once for this process. It refuses when somebody else has begun to use it, which
   /// costs time and nothing else.
   private static let setup: Void = {
     _ = csqlite_disable_memory_statistics()
-    _ = csqlite_set_write(cplatform_frames_write)
+
   }()
 
   private let handle: OpaquePointer
@@ -28,8 +25,7 @@ package final class SQLiteConnection {
   private var uses: UInt64 = 0
   /// The tables that `has(table:)` has found.
   private var knownTables: Set<String> = []
-  /// Where the pages of a commit wait for each other; made by the first commit.
-  private var frames: UnsafeMutableRawPointer?
+
   /// The path of the file.
   package let path: String
   /// Whether the file had no schema before this connection migrated it.
@@ -44,7 +40,7 @@ package final class SQLiteConnection {
     var opened: OpaquePointer?
     let status = unsafe sqlite3_open_v2(
       path, &opened, flags | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_URI,
-      isEncrypted ? EncryptingVFS.name : nil)
+      isEncrypted ? PlatformVFS.encrypted : PlatformVFS.plaintext)
     guard let handle = opened else {
       throw SQLiteError(code: status, message: "out of memory", context: path)
     }
@@ -61,6 +57,7 @@ package final class SQLiteConnection {
     try execute("PRAGMA trusted_schema=OFF")
     try execute("PRAGMA cell_size_check=ON")
     try execute("PRAGMA mmap_size=0")
+    try execute("PRAGMA temp_store=MEMORY")
     try execute("PRAGMA cache_size=-\(cacheBytes / 1_024)")
   }
 
@@ -70,15 +67,15 @@ package final class SQLiteConnection {
     _ = unsafe sqlite3_wal_hook(handle, nil, nil)
     _ = unsafe sqlite3_close_v2(handle)
     walPageCount.deallocate()
-    frames?.deallocate()
+
   }
 
-  /// Leaves room for a trailer in the pages of a new file, and keeps temporary data off the disk.
+  /// Leaves room for a trailer in the pages of a new file.
   func prepareForEncryption() throws(SQLiteError) {
     var count = Int32(UnitLayout.trailerBytes)
     try check(
       unsafe sqlite3_file_control(handle, "main", SQLITE_FCNTL_RESERVE_BYTES, &count), in: path)
-    try execute("PRAGMA temp_store=MEMORY")
+
   }
 
   func enableWriteAheadLog() throws(SQLiteError) {
@@ -94,7 +91,7 @@ package final class SQLiteConnection {
     try enableWriteAheadLog()
     // Freed pages are not overwritten: nothing here is secret after deletion.
     try execute("PRAGMA secure_delete=OFF")
-    try execute("PRAGMA temp_store=MEMORY")
+
     try execute("PRAGMA wal_autocheckpoint=0")
     _ = unsafe sqlite3_wal_hook(
       handle,
@@ -172,21 +169,9 @@ package final class SQLiteConnection {
   /// Undoes the open transaction, if a failure has not done so already.
   package func rollBack() { _ = unsafe sqlite3_exec(handle, "ROLLBACK", nil, nil, nil) }
 
-  /// Ends a transaction that has written. Its pages go to the kernel together: two calls for each
-  /// were a fifth of all that a busy node does.
+  /// Ends a transaction that has written.
   package func commit() throws(SQLiteError) {
-    let statement = try cached("COMMIT")
-    let room = frames ?? .allocate(byteCount: SQLiteConnection.framesBytes, alignment: 64)
-    frames = room
-    unsafe cplatform_frames_begin(room, SQLiteConnection.framesBytes)
-    do throws(SQLiteError) {
-      try statement.run()
-    } catch {
-      _ = cplatform_frames_end()
-      throw error
-    }
-    let left = cplatform_frames_end()
-    precondition(left == 0, "\(left) bytes of a commit to \(path) were not written")
+    try cached("COMMIT").run()
   }
 
   /// What a checkpoint did.

@@ -1,10 +1,13 @@
+internal import Encryption
+internal import Platform
+
 /// The description of a SQLite database, and the only way to a connection to it.
 ///
 /// This module is the storage base under every database of a node. It alone opens SQLite, so that
 /// whatever applies to all files is set in `open`, and it has the one implementation each of
 /// migration (`Migration`), checkpointing (`Checkpointer`), scrubbing (`Scrubber`, `TableScan`),
 /// quarantine (`SetAside`) and salvage (`PageScan`). The stores add schemas, queries and recovery
-/// rules. Files in an encrypted directory go through `EncryptingVFS`.
+/// rules. All I/O goes through `PlatformVFS`.
 package struct SQLiteFile: Sendable {
   /// The point at which a commit reaches the disk. The raw value is that of `PRAGMA synchronous`.
   package enum Durability: String, Sendable {
@@ -66,6 +69,7 @@ package struct SQLiteFile: Sendable {
     case .memory: try connection.migrate(migrations)
     case .writer:
       try connection.configureWriter()
+      try rewriteLog(connection)
       try connection.setDurability(durability)
       if erasesDeletions { try SQLiteFile.enableErasure(connection) }
       try connection.migrate(migrations)
@@ -78,6 +82,16 @@ package struct SQLiteFile: Sendable {
       try connection.execute("BEGIN")
     }
     return connection
+  }
+
+  /// Makes the log that an earlier process has left durable, also if its last sync failed.
+  private func rewriteLog(_ connection: SQLiteConnection) throws(SQLiteError) {
+    guard Files.byteCount(of: path + "-wal") > 0 else { return }
+    try connection.beginWrite()
+    defer { connection.rollBack() }
+    do { try DiskFile(updating: path + "-wal").rewriteExclusively() } catch {
+      throw SQLiteError(error)
+    }
   }
 
   private static func enableErasure(_ connection: SQLiteConnection) throws(SQLiteError) {

@@ -50,6 +50,14 @@ package struct SetAside: Hashable, Sendable {
     for suffix in SQLiteFile.suffixes { try move(file, suffix) }
   }
 
+  /// Sets a directory aside, if it exists, and returns its new path.
+  package static func move(directory path: String) throws(IOError) -> String {
+    let name = Files.name(of: path)
+    let aside = SetAside(directory: Files.parent(of: path), files: [name]).path(of: name)
+    try Files.moveIfPresent(path, to: aside)
+    return aside
+  }
+
   /// The paths of the copies of a database that were set aside, oldest first.
   package static func paths(of file: String, in directory: String) -> [String] {
     let names = Files.namesIfReadable(in: directory).filter { name in
@@ -61,7 +69,6 @@ package struct SetAside: Hashable, Sendable {
 
   private func move(_ file: String, _ suffix: String) throws(IOError) {
     try Files.moveIfPresent("\(directory)/\(file)\(suffix)", to: path(of: file) + suffix)
-    try Files.syncDirectory(directory)
   }
 
   /// The basic format of ISO 8601, such as `20260131T081500Z`.

@@ -18,7 +18,7 @@ package final class EncryptedFile: Sendable {
   }
 
   /// The units of one system call, at most: enough for the largest journal frame.
-  package static let batchUnits = 260
+  package static let batchUnits = 261
 
   /// The underlying file. Any change to it belongs in `exclusively`.
   package let file: DiskFile
@@ -118,6 +118,16 @@ package final class EncryptedFile: Sendable {
       }
     }
     let number = bytes.count == layout.unitBytes ? bytes.withUnsafeBytes(Cipher.number) : 0
-    return number != 0 && coder.cipher(number) == nil ? .keyMissing : .damaged
+    // Arbitrary bytes, which a power loss can leave, name a key that cannot have existed.
+    let isPlausible = number != 0 && Int(number) < Int(keyring.keys.number) + 64
+    return isPlausible && coder.cipher(number) == nil ? .keyMissing : .damaged
+  }
+}
+
+extension DiskFile {
+  /// `rewrite` for a file that a key rotation may be changing.
+  package func rewriteExclusively(_ range: Range<Int> = 0..<Int.max) throws(IOError) {
+    guard let encrypted = try EncryptedFile(ifCovered: self) else { return try rewrite(range) }
+    try encrypted.exclusively { () throws(IOError) in try rewrite(range) }
   }
 }

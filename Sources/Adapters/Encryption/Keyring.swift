@@ -60,7 +60,6 @@ package final class Keyring: Sendable {
     defer { lock.unlock() }
     guard !Files.exists("\(directory)/\(KeyFile.name)") else { return }
     try KeyFile(after: nil).write(to: Directory(directory), under: master)
-    try Files.syncDirectory(Files.parent(of: directory))
   }
 
   /// The keyring of the nearest directory above a file that has one; `nil` for a plaintext file.

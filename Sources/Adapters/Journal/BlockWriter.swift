@@ -21,7 +21,7 @@ package struct SyncStatistics: Hashable, Sendable {
 package final class BlockWriter: @unchecked Sendable {
   /// The syncs so far.
   package private(set) var syncs = SyncStatistics()
-  private let buffer = AlignedBuffer(byteCount: FrameLimits.bytesMax)
+  private let buffer = AlignedBuffer(byteCount: FrameLimits.storedBytesMax)
   private let zeros: AlignedBuffer
 
   /// Allocates the memory; `zero` writes `zeroStepBytes` at a time.

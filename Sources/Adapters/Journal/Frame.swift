@@ -23,8 +23,10 @@ package enum FrameLimits {
   package static var headerBytes: Int { 48 }
   /// Bytes of the largest frame.
   package static var bytesMax: Int { 1_048_576 }
-  /// Bytes that it takes in an encrypted file.
-  package static var storedBytesMax: Int { FrameSpacing.byteCount(usedBytes: bytesMax) }
+  /// Bytes that it takes in an encrypted file, with its parity.
+  package static var storedBytesMax: Int {
+    FrameSpacing.byteCount(usedBytes: bytesMax) + DiskBlock.byteCount
+  }
 }
 
 /// A payload that is ready to be appended, so that its writer can first make room for it.
@@ -45,9 +47,10 @@ package struct EncodedPayload<Payload: FramePayload> {
 
   var usedBytes: Int { FrameLimits.headerBytes + bytes.count }
 
-  /// Bytes that its frame takes in a file.
+  /// Bytes that its frame takes in a file, with its parity.
   package func frameBytes(in file: JournalFile) -> Int {
-    file.encrypted == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes)
+    (file.encrypted == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes))
+      + DiskBlock.byteCount
   }
 }
 
@@ -60,6 +63,8 @@ package struct Frame<Payload: FramePayload> {
   let previous: Checksum
   let checksum: Checksum
   var byteCount: Int
+  /// The right content of its one bad block, if it has one.
+  var restored: (offset: Int, block: [UInt8])?
 }
 
 /// A finding that a crash does not explain: durable data is gone or changed.

@@ -5,9 +5,9 @@ internal import Wire
 
 /// The end of a chain of checksummed frames, which recovery scans and a writer then extends.
 ///
-/// `Journal` is the write-ahead log layer under the Raft log and the vote journal: frames, header
-/// blocks (`BlockFormat`) and group commit (`GroupWriter`); see docs/protocol/journal.md. Checksums
-/// are internal to it, so no other module can produce a frame.
+/// `Journal` is the write-ahead log layer under the Raft log, the lanes' tail and the vote journal:
+/// frames, header blocks (`BlockFormat`) and group commit (`GroupWriter`); see
+/// docs/protocol/journal.md. Checksums are internal to it, so no other module can produce a frame.
 ///
 /// Recovery distinguishes a torn write, which was never acknowledged, from corruption of durable
 /// data (Alagappan and others, "Protocol-Aware Recovery for Consensus-Based Storage", 2018).
@@ -17,11 +17,17 @@ internal import Wire
 /// - J2: one write is in flight at a time, so only the last frame can be torn.
 /// - J3: a checksum covers the padding, the file's random salt and the previous checksum, so bytes
 ///   of a payload, another file or another position never pass for the next frame.
+/// - J4: a frame survives the loss of any one block (`Parity`). So a last frame that cannot be
+///   restored was torn, unless the `JournalMark` covers it.
 package struct FrameChain<Payload: FramePayload>: Sendable {
   /// The number of the last frame; zero before the first.
   package private(set) var lastFrame: UInt64 = 0
   /// The offset of the next frame in the current file.
   package private(set) var end: Int
+  /// The bytes of the last frame that recovery has passed, in its file.
+  package private(set) var lastRange = 0..<0
+  /// The blocks that recovery has restored, which a writer repairs first.
+  package private(set) var flaws: [JournalFlaw] = []
   private var lastChecksum = Checksum.zero
   private var salt: Identifier<HashSalt>
 
@@ -44,16 +50,17 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
     var header = WireWriter(capacity: FrameLimits.headerBytes)
     lastChecksum.encode(into: &header)
     header.write(lastFrame + 1)
-    header.write(UInt32(payload.usedBytes))
+    header.write(UInt32(payload.usedBytes) | Parity.flag)
     header.write(UInt32(payload.itemCount))
     var body = header.bytes
     body.reserveCapacity(payload.frameBytes)
     body += payload.bytes
     let frame = Checksum.prepend(
       to: consume body, byteCount: payload.frameBytes, Payload.tag, salt: salt)
-    let stored =
+    var stored =
       file.encrypted == nil
       ? frame.bytes : FrameSpacing.spread(frame.bytes, usedBytes: payload.usedBytes)
+    stored += Parity.of(stored, stored.indices)
     try blocks.commit(stored, to: file, at: end)
     lastFrame += 1
     lastChecksum = frame.checksum
@@ -62,8 +69,25 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
 
   // MARK: Recovery
 
-  /// The valid frame at `end`, if any, whether or not it belongs to this chain.
-  package func peek(in file: [UInt8]) -> Frame<Payload>? { frame(in: file, at: end) }
+  /// The valid or restorable frame at `end`, if any, whether or not it belongs to this chain.
+  package func peek(in file: [UInt8]) -> Frame<Payload>? {
+    guard var found = frame(in: file, at: end) else { return restoredFrame(in: file) }
+    guard FrameSpacing.protectedBytes(in: file, at: end) != nil else { return found }
+    let offset = end + found.byteCount
+    let parity = Parity.of(file, end..<offset)
+    if file.dropFirst(offset).prefix(parity.count) != parity[...] {
+      found.restored = (offset, parity)
+    }
+    found.byteCount += parity.count
+    return found
+  }
+
+  /// Moves to the next valid frame behind one that is lost; false if there is none.
+  package mutating func skipDamage(in file: [UInt8]) -> Bool {
+    guard let offset = nextValidOffset(in: file) else { return false }
+    end = offset
+    return true
+  }
 
   /// Whether `frame` has the next number and names the last checksum.
   package func isContinued(by frame: Frame<Payload>) -> Bool {
@@ -71,7 +95,11 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   }
 
   /// Moves past the frame that `peek` returned.
-  package mutating func advance(past frame: Frame<Payload>) {
+  package mutating func advance(past frame: Frame<Payload>, in name: String) {
+    if let (offset, block) = frame.restored {
+      flaws.append(JournalFlaw(frame: frame.number, file: name, offset: offset, block: block))
+    }
+    lastRange = end..<end + frame.byteCount
     lastFrame = frame.number
     lastChecksum = frame.checksum
     end += frame.byteCount
@@ -83,11 +111,45 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   /// - Throws: `JournalDamage` if a valid frame follows.
   package func checkTail(of file: [UInt8], named name: String) throws(JournalDamage) -> Bool {
     guard !BlockWriter.isZero(file.dropFirst(end)) else { return false }
-    for offset in stride(from: end + DiskBlock.byteCount, to: file.count, by: DiskBlock.byteCount)
-    where frame(in: file, at: offset) != nil {
+    if let offset = nextValidOffset(in: file) {
       throw JournalDamage(name, at: end, "no valid frame, but one follows at byte \(offset)")
     }
     return true
+  }
+
+  private func nextValidOffset(in file: [UInt8]) -> Int? {
+    stride(from: end + DiskBlock.byteCount, to: file.count, by: DiskBlock.byteCount).first {
+      frame(in: file, at: $0) != nil
+    }
+  }
+
+  /// Tries each block of the frame at `end` as the bad one.
+  private func restoredFrame(in file: [UInt8]) -> Frame<Payload>? {
+    let block = DiskBlock.byteCount
+    if let size = FrameSpacing.protectedBytes(in: file, at: end) {
+      for bad in stride(from: block, to: size, by: block) {
+        if let found = restoredFrame(in: file, size: size, bad: bad) { return found }
+      }
+    }
+    // Without the first block the size is unknown: it is one that the restored header confirms.
+    var header = [UInt8](repeating: 0, count: FrameLimits.headerBytes)
+    for size in stride(from: block, to: FrameLimits.storedBytesMax, by: block) {
+      Parity.add(file.dropFirst(end + size).prefix(header.count), to: &header)
+      guard FrameSpacing.protectedBytes(in: header, at: 0) == size else { continue }
+      if let found = restoredFrame(in: file, size: size, bad: 0) { return found }
+    }
+    return nil
+  }
+
+  private func restoredFrame(in file: [UInt8], size: Int, bad: Int) -> Frame<Payload>? {
+    guard end + size + DiskBlock.byteCount <= file.count else { return nil }
+    var bytes = Array(file[end..<end + size + DiskBlock.byteCount])
+    var block = Parity.of(bytes, bytes.indices)
+    Parity.add(bytes[bad..<bad + block.count], to: &block)
+    bytes[bad..<bad + block.count] = block[...]
+    guard var found = frame(in: bytes, at: 0) else { return nil }
+    (found.byteCount, found.restored) = (bytes.count, (end + bad, block))
+    return found
   }
 
   private func frame(in file: [UInt8], at offset: Int) -> Frame<Payload>? {
@@ -103,7 +165,7 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
       let checksum = try Checksum(from: span, at: &cursor)
       let previous = try Checksum(from: span, at: &cursor)
       let number = try cursor.readUInt64(span)
-      let used = Int(try cursor.readUInt32(span))
+      let used = Int(try cursor.readUInt32(span) & ~Parity.flag)
       let itemCount = Int(try cursor.readUInt32(span))
       let byteCount = DiskBlock.roundUp(used)
       guard number > 0, itemCount > 0, used > FrameLimits.headerBytes, used <= FrameLimits.bytesMax,

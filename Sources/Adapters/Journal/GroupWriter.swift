@@ -177,10 +177,12 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     do throws(Log.Failure) {
       while true {
         // Groups do not postpone background work that is already waiting.
-        idleAt = log.idleDelay.map { idleAt ?? SystemClock.nanoseconds + $0 }
+        idleAt = log.idleDelay.map { min(idleAt ?? .max, SystemClock.nanoseconds + $0) }
         switch nextTurn(&log, idlingAt: idleAt) {
         case .group(let steps): try log.write(steps, for: self)
-        case .idle: try log.idle()
+        case .idle:
+          idleAt = nil
+          try log.idle()
         case .finish:
           try log.finish(for: self)
           queue.update { $0.phase = .stopped }

@@ -24,6 +24,11 @@ package struct JournalFile: Sendable {
   /// Makes the written blocks durable.
   package func sync() throws(IOError) { try file.sync() }
 
+  /// Makes a range durable that recovery has read, perhaps only from the page cache.
+  package func rewrite(_ range: Range<Int>) throws(IOError) {
+    try DiskFile(updating: file.path).rewriteExclusively(range)
+  }
+
   /// Reads a whole file. A block that is not authentic reads as bytes that fail every checksum.
   package static func read(_ name: String, in directory: Directory) throws(IOError) -> [UInt8] {
     let path = "\(directory.path)/\(name)"
@@ -55,10 +60,14 @@ package struct JournalFile: Sendable {
       var (offset, unit) = (0, 0)
       while offset < bytes.count {
         let used = unit < headerBlocks ? nil : FrameSpacing.usedBytes(in: bytes, at: offset)
-        let size = DiskBlock.roundUp(used ?? 1)
+        var size = DiskBlock.roundUp(used ?? 1)
         var blocks = Array(bytes[offset...].prefix(size))
         blocks += repeatElement(0, count: size - blocks.count)
         if let used { blocks = FrameSpacing.spread(blocks, usedBytes: used) }
+        if used != nil, FrameSpacing.protectedBytes(in: bytes, at: offset) != nil {
+          blocks += Parity.of(blocks, blocks.indices)
+          size += DiskBlock.byteCount
+        }
         if BlockWriter.isZero(blocks[...]) {
           try target.file.write(blocks, at: unit * DiskBlock.byteCount)
         } else {
@@ -86,8 +95,16 @@ enum FrameSpacing {
     guard offset + FrameLimits.headerBytes <= file.count else { return nil }
     let used =
       file[(offset + lengthOffset)...].prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
-      & ~(Int(flag) << 24)
+      & Int(Parity.flag - 1)
     return used > FrameLimits.headerBytes && used <= FrameLimits.bytesMax ? used : nil
+  }
+
+  /// The stored bytes before the parity that the frame at an offset states; `nil` without parity.
+  static func protectedBytes(in file: [UInt8], at offset: Int) -> Int? {
+    guard let used = usedBytes(in: file, at: offset),
+      case let flags = file[offset + lengthOffset + 3], UInt32(flags) << 24 & Parity.flag != 0
+    else { return nil }
+    return flags & flag == 0 ? DiskBlock.roundUp(used) : byteCount(usedBytes: used)
   }
 
   static func spread(_ frame: [UInt8], usedBytes: Int) -> [UInt8] {

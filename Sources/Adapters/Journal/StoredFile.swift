@@ -70,6 +70,11 @@ package final class StoredFile: Sendable {
   /// Makes the written bytes durable.
   package func sync() throws(IOError) { try file.sync() }
 
+  /// Makes a file durable that an earlier process has written, also if its sync failed.
+  package static func rewrite(_ path: String) throws(IOError) {
+    try DiskFile(updating: path).rewriteExclusively()
+  }
+
   /// Reads a whole file of at most `limit` bytes. Throws `EBADMSG` if its content is damaged.
   package static func read(_ path: String, limit: Int = 1 << 20) throws(IOError) -> [UInt8] {
     let stored = try StoredFile(reading: path)

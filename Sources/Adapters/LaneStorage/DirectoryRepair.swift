@@ -103,6 +103,7 @@ package struct DirectoryRepair {
   ) throws -> SalvageReport? {
     let path = "\(directory)/\(LogSchema.file)"
     var report: SalvageReport?
+    try LaneMark.retire(of: directory)
     if !Files.exists(aside.path(of: LogSchema.file)) {
       report = try salvage(path, marker.withdrawal)
       try didReach(.copied)
@@ -114,7 +115,6 @@ package struct DirectoryRepair {
       // The copy has what was sound of it.
       try TailJournal.remove(from: directory)
       try Files.moveIfPresent("\(directory)/\(DirectoryRepair.copy)", to: path)
-      try Files.syncDirectory(directory)
       try didReach(.replaced)
     }
     return report
@@ -128,10 +128,8 @@ package struct DirectoryRepair {
     let copy = "\(directory)/\(DirectoryRepair.copy)"
     let rescued = RescuedBundles.database(in: directory)
     try SQLiteFile(path: copy).remove()
-    guard Files.exists(path) else {
-      // Lanes that are gone: a new file begins them anew.
-      return SalvageReport()
-    }
+    // The write-ahead log and the tail of a missing file may still have bundles.
+    if !Files.exists(path) { try Files.create(path, [], mode: 0o600) }
     var salvage = try LogSalvage(
       damaged: path, target: copy, rescued: rescued, withdrawal: withdrawal)
     salvage.didCommit = didAdvance
@@ -139,7 +137,6 @@ package struct DirectoryRepair {
     // Both were moved into their databases and synced.
     try SQLiteFile(path: copy).removeLog()
     _ = try RescuedBundles(directory: directory)?.removeIfEmpty()
-    try Files.syncDirectory(directory)
     return report
   }
 }

@@ -66,7 +66,10 @@ struct LogSalvage {
     self.withdrawal = withdrawal
     self.held = held
     do throws(SQLiteError) {
-      source = try DatabaseFile.log.file(at: damaged).open(.reader)
+      // SQLite would delete the write-ahead log of an empty file.
+      source =
+        Files.byteCount(of: damaged) == 0
+        ? nil : try DatabaseFile.log.file(at: damaged).open(.reader)
     } catch {
       guard error.isDamage else { throw error }
       source = nil
@@ -91,13 +94,18 @@ struct LogSalvage {
     } else {
       report.gaps += 1
     }
+    if SQLiteFile(path: path).hasInvalidFrame { report.gaps += 1 }
     // Where the tree leads nowhere its pages still hold rows.
     if report.gaps > 0 {
       let rejected = report.rejected
       report.rejected = 0
+      var previous: [ColumnValue] = []
       // A file that cannot even be opened holds nothing to salvage.
-      try (try? PageScan(path))?.forEachRecord { (record) throws(SQLiteError) in
-        if let stored = StoredBundle(record: record) { try take(stored) }
+      try (try? PageScan(path, readsLog: true))?.forEachRecord(of: [.logged, .current]) {
+        (record) throws(SQLiteError) in
+        guard let stored = StoredBundle(record: record), exchange(&previous, with: record) != record
+        else { return }
+        try take(stored)
       }
       report.rejected = max(rejected, report.rejected)
     }

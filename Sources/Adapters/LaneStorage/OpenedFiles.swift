@@ -1,3 +1,4 @@
+internal import Platform
 internal import Database
 internal import Primitives
 internal import Records
@@ -11,13 +12,36 @@ struct OpenedLog {
   let withheld: [WithheldOperation]
   let wasClosed: Bool
 
+  static func checkCommits(_ log: SQLiteConnection) throws(SQLiteError) {
+    if SQLiteFile(path: log.path).hasLostCommits {
+      throw log.corruption("log.db-wal has a corrupt frame before later commits")
+    }
+  }
+
   /// Opens the file, brings its tables to the newest version and checks its content.
   init(directory: String, _ options: StorageOptions) throws(SQLiteError) {
     let connection = try DatabaseFile.log.file(in: directory).open(
       .writer, cacheBytes: options.logCacheBytes)
     wasClosed = try LogSchema.meta(LogSchema.cleanKey, in: connection) != nil || connection.isNew
+    try OpenedLog.checkCommits(connection)
+    let tail = try TailJournal.recover(in: directory, after: connection)
+    if let finding = try MetadataChecksum.metaFinding(connection) {
+      throw connection.corruption(finding)
+    }
+    // SQLite's log has no parity, and after a power loss the mark may lag: its last commit may have
+    // been acknowledged.
+    if let key = options.owner?.laneKey, SQLiteFile(path: connection.path).hasInvalidFrame {
+      try connection.transaction { () throws(SQLiteError) in
+        try LogSchema.setMeta(key, nil, in: connection)
+        try MetadataChecksum.storeMeta(connection)
+      }
+    }
     try OpenedState.settle(connection)
-    try TailJournal.recover(in: directory, into: connection)
+    var writer = try LogWriter(connection: connection)
+    try writer.commit([tail])
+    do throws(IOError) { try TailJournal.remove(from: directory) } catch {
+      throw SQLiteError(error)
+    }
     let lanes = try LogReader.lanes(connection)
     self.lanes = try lanes.map { [connection] (lane) throws(SQLiteError) in
       RestoredLane(
@@ -26,10 +50,7 @@ struct OpenedLog {
     try LogReader.checkHeads(connection, lanes: lanes)
     proofs = try LogReader.proofs(connection)
     withheld = try WithheldTable.all(connection)
-    if let finding = try MetadataChecksum.metaFinding(connection) {
-      throw connection.corruption(finding)
-    }
-    store = LogStore(try LogWriter(connection: connection), in: directory, reserve: options.reserve)
+    store = LogStore(writer, in: directory, reserve: options.reserve)
   }
 }
 

@@ -151,7 +151,6 @@ package struct RepairLog: Sendable {
   /// Removes the marker: what it named is repaired.
   package func settle() throws(IOError) {
     try Files.removeIfPresent("\(directory)/\(RepairLog.markerName)")
-    try Files.syncDirectory(directory)
   }
 
   private func write(_ lines: [String], to name: String) throws(Failure) {

@@ -91,7 +91,6 @@ package final class RescuedBundles {
   package static func carry(from aside: String, into directory: String) throws(IOError) {
     guard database(in: aside).exists else { return }
     try database(in: aside).move(to: database(in: directory).path)
-    try Files.syncDirectory(directory)
   }
 
   /// Wire forms of up to `limit` bundles that continue what is held, in an order in which they can

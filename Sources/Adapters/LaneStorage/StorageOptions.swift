@@ -1,3 +1,4 @@
+package import Records
 internal import Database
 package import Platform
 
@@ -28,6 +29,9 @@ package struct StorageOptions: Sendable {
   package var queuedReadsMax = 256
   /// How often everything is read again, in seconds; 0 means only when asked.
   package var scrubSeconds = 0
+  /// The node that writes a lane of its own here, and the named value that selects that lane. With
+  /// it the store keeps a `LaneMark`, and drops the value if the lane may have lost its end.
+  package var owner: (node: NodeID, laneKey: String)?
   /// Where writes wait when the disk is full; without it they fail, and storage with them.
   package var reserve: DiskReserve?
 

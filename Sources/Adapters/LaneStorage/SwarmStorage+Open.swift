@@ -1,3 +1,4 @@
+internal import Journal
 internal import Database
 internal import Platform
 package import Records
@@ -26,6 +27,8 @@ extension SwarmStorage {
     let opening = Opening(directory: directory, tables: tables, options: options)
     let lock = try opening.lock()
     let (core, content) = try opening.files()
+    let mark = LaneMark(content.lanes.map(\.head), owner: options.owner?.node)
+    let markFile = try opening.write(mark)
     let rows = core.state
     let parts = try opening.connections(content, rows)
     let scrubber = LaneScrubber(
@@ -33,7 +36,9 @@ extension SwarmStorage {
       wasClosed: content.wasClosed, logger: logger, onDamage: onDamage)
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock,
-      files: Writer(core: core, checkpointer: parts.checkpointer),
+      files: Writer(
+        core: core, checkpointer: parts.checkpointer, owner: options.owner?.node,
+        markFile: markFile, mark: mark),
       readers: parts.readers, scrubber: scrubber, onDurable: onDurable
     ) { failure in
       let cause = failure.underlying?.description ?? "none"
@@ -66,6 +71,15 @@ private struct Opening: Sendable {
     try wrap(.log) {
       try Directory(directory).make()
       return try DirectoryLock(directory: directory)
+    }
+  }
+
+  func write(_ mark: LaneMark) throws(OpenStorageError) -> JournalMark? {
+    guard options.owner != nil else { return nil }
+    return try wrap(.log) {
+      let file = try JournalMark(of: directory)
+      try file?.write(mark.counters)
+      return file
     }
   }
 

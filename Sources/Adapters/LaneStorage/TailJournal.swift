@@ -1,6 +1,6 @@
 internal import Crypto
 internal import Database
-internal import Journal
+package import Journal
 internal import Platform
 internal import Primitives
 internal import Records
@@ -38,7 +38,9 @@ package struct TailJournal {
   package static let headerBlocks = 2
   /// The size of the largest group that is cheaper to write twice than to commit by itself.
   static let groupBytesMax = 16 << 10
-  private static let byteCount = 1 << 20
+  private static let byteCount = 2 << 20
+  /// The size up to format 9, whose frames have no parity.
+  private static let byteCountMin = 1 << 20
   private static let framesStart = headerBlocks * DiskBlock.byteCount
   private static let header = BlockFormat(magic: "SOTAIL01", .tailRecord)
 
@@ -77,9 +79,7 @@ package struct TailJournal {
   /// Removes the file durably, if there is one.
   static func remove(from directory: String) throws(IOError) {
     try Files.removeIfPresent("\(directory)/\(name).new")
-    guard Files.exists("\(directory)/\(name)") else { return }
     try Files.removeIfPresent("\(directory)/\(name)")
-    try Files.syncDirectory(directory)
   }
 
   /// The content of a file.
@@ -90,6 +90,8 @@ package struct TailJournal {
     var damage: JournalDamage?
     /// The first bundle after all corruption, if there is one.
     var afterDamage: BundleHeader?
+    fileprivate(set) var flaws: [JournalFlaw] = []
+    fileprivate(set) var lastFrame: UInt64 = 0
 
     /// The last bundle of each lane.
     var heads: Frontier {
@@ -114,24 +116,34 @@ package struct TailJournal {
       return Scan(damage: JournalDamage(name, "no valid header"))
     }
     var (chain, scan) = (FrameChain<TailRecord>(at: framesStart, salt: salt), Scan())
-    while chain.end < file.count {
-      guard let frame = chain.peek(in: file) else {
-        chain.move(to: chain.end + DiskBlock.byteCount, salt: salt)
-        continue
-      }
+    while let frame = chain.peek(in: file)
+      ?? (chain.skipDamage(in: file) ? chain.peek(in: file) : nil)
+    {
       if !chain.isContinued(by: frame) {
         scan.damage = JournalDamage(name, at: chain.end, "the frame before is corrupt")
         scan.afterDamage = frame.payload.bundles[0].header
       }
       scan.bundles += frame.payload.bundles
-      chain.advance(past: frame)
+      chain.advance(past: frame, in: name)
     }
-    guard file.count < byteCount else { return scan }
+    (scan.flaws, scan.lastFrame) = (chain.flaws, chain.lastFrame)
+    guard file.count < byteCountMin else { return scan }
     return Scan(bundles: scan.bundles, damage: JournalDamage(name, at: file.count, "truncated"))
   }
 
-  /// Moves the bundles that a crash has left in the journal into the log.
-  static func recover(in directory: String, into log: SQLiteConnection) throws(SQLiteError) {
+  /// The restorable blocks of frames that were acknowledged.
+  package static func flaws(in directory: String) throws -> [JournalFlaw] {
+    let (mark, scan) = (LaneMark(of: directory), try read(in: directory))
+    return scan.flaws.filter {
+      $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastWord
+    }
+  }
+
+  /// Returns the step that adds what a crash has left in the journal to the log. It changes
+  /// nothing, so that a repair finds all that remains.
+  static func recover(in directory: String, after log: SQLiteConnection) throws(SQLiteError)
+    -> StorageBatch
+  {
     let scan = try read(in: directory)
     var appender = LogAppender(after: try LogReader.lanes(log).map(\.head))
     // The log has every frame before one that it has.
@@ -144,8 +156,9 @@ package struct TailJournal {
       }
       appender.append(bundle)
     }
-    var writer = try LogWriter(connection: log)
-    try writer.commit([appender.removeBatch()])
-    do throws(IOError) { try remove(from: directory) } catch { throw SQLiteError(error) }
+    if let loss = LaneMark(of: directory)?.loss(given: appender.heads.values) {
+      throw log.corruption(loss)
+    }
+    return appender.removeBatch()
   }
 }

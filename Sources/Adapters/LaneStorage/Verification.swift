@@ -39,12 +39,12 @@ package enum Verification {
     let start = SystemClock.nanoseconds
     var report = VerificationReport()
     var stateReport = VerificationReport()
-    let state = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
+    let (mark, state) = (LaneMark(of: directory), try openRows(in: directory, &stateReport))
     let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
-    check(.rows, in: &stateReport) { () throws(SQLiteError) in try beginSnapshot(state) }
+    check(.rows, in: &stateReport) { () throws(SQLiteError) in try state.map(beginSnapshot) }
     let tail = try TailJournal.read(in: directory)
     check(.head, in: &report) { () throws(SQLiteError) in try beginSnapshot(log) }
-    _ = FileCheck(connection: state, file: .state, tables: tables).run(&stateReport)
+
     _ = FileCheck(connection: log, file: .log, tables: tables).run(&report)
     let check = LogCheck(connection: log, isGrowing: false)
     let lanes = check.lanes(&report)
@@ -57,8 +57,11 @@ package enum Verification {
     let threads = (0..<threadCount).map { _ in
       WorkerThread { work.run(DatabaseFile.log.file(in: directory)) }
     }
-    let rows = StateCheck(connection: state, tables: tables, tail: tail.heads)
-    rows.run(heads: lanes.map(\.head), &stateReport)
+    if let state {
+      _ = FileCheck(connection: state, file: .state, tables: tables).run(&stateReport)
+      StateCheck(connection: state, tables: tables, tail: tail.heads).run(
+        heads: lanes.map(\.head), &stateReport)
+    }
     for thread in threads {
       thread.join()
     }
@@ -69,9 +72,18 @@ package enum Verification {
     checkTrees(check, lanes, stretches.map(\.count), outcomes, &report)
     check.checkTables(&report)
     checkTail(in: directory, of: log, &report)
-    checkBundles(of: tail, after: lanes.map(\.head), &report)
+    checkBundles(of: tail, after: lanes.map(\.head), mark, &report)
     report.nanoseconds = SystemClock.nanoseconds - start
     return (report, stateReport)
+  }
+
+  private static func openRows(in directory: String, _ report: inout VerificationReport) throws
+    -> SQLiteConnection?
+  {
+    let file = DatabaseFile.state.file(in: directory)
+    if file.isLost { report.add(.init(.file, "state.db is missing or empty")) }
+    return Files.byteCount(of: file.path) > 0
+      ? try file.open(.reader, cacheBytes: 8 * 1_048_576) : nil
   }
 
   /// Returns what `body` reads; a failure is a finding, and gives `nil`.
@@ -91,6 +103,7 @@ package enum Verification {
     in directory: String, of log: SQLiteConnection, _ report: inout VerificationReport
   ) {
     check(.head, in: &report) { () throws(SQLiteError) in
+      try OpenedLog.checkCommits(log)
       // A running node can overtake one read, but not two at the same frame.
       if let damage = try TailJournal.read(in: directory).damage,
         try TailJournal.read(in: directory).damage == damage
@@ -102,7 +115,8 @@ package enum Verification {
 
   /// Checks and counts the bundles that only the tail has.
   private static func checkBundles(
-    of tail: TailJournal.Scan, after heads: [LaneHead], _ report: inout VerificationReport
+    of tail: TailJournal.Scan, after heads: [LaneHead], _ mark: LaneMark?,
+    _ report: inout VerificationReport
   ) {
     var log = LogAppender(after: heads)
     for bundle in tail.bundles where !log.holds(bundle.header) {
@@ -120,6 +134,9 @@ package enum Verification {
       LaneCheck.checkContent(of: bundle, lane: lane, number: number, &report)
     }
     report.lanes = max(report.lanes, log.heads.count)
+    if report.isSound, let loss = mark?.loss(given: log.heads.values) {
+      report.add(.init(.gap, loss))
+    }
   }
 
   static func beginSnapshot(_ connection: SQLiteConnection) throws(SQLiteError) {

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Database
 internal import Journal
 internal import Records
@@ -10,6 +11,9 @@ struct Writer: GroupLog {
   let core: WriterCore
   /// The checkpointer of the log.
   let checkpointer: Checkpointer
+  let owner: NodeID?
+  let markFile: JournalMark?
+  var mark: LaneMark
   /// The requests that go with the group being written.
   var requests = WriterRequests()
 
@@ -24,6 +28,8 @@ struct Writer: GroupLog {
     }
     if let last = group.last?.batch.sequence {
       try core.commit(group)
+      for step in group { mark.add(step.batch, owner: owner) }
+      try withMark { (file) throws(IOError) in try file.write(mark.counters) }
       writer.acknowledge(through: last, stepCount: group.count) { $0.statistics.groups += 1 }
     }
     if let pruning = requests.pruning {
@@ -33,5 +39,15 @@ struct Writer: GroupLog {
       [checkpointer] log throws(SQLiteError) in try checkpointer.advance(log.connection)
     }
     if isFinished { writer.update { $0.statistics.checkpoints += 1 } }
+  }
+
+  var idleDelay: UInt64? { markFile?.idleDelay }
+
+  func idle() throws(StorageFailure) { try withMark { (file) throws(IOError) in try file.sync() } }
+
+  func finish(for writer: GroupWriter<Writer>) throws(StorageFailure) { try idle() }
+
+  private func withMark(_ body: (JournalMark) throws(IOError) -> Void) throws(StorageFailure) {
+    do { try markFile.map(body) } catch { throw StorageFailure(.log, SQLiteError(error)) }
   }
 }

@@ -37,8 +37,13 @@ extension LedgerDatabase {
     do throws(LedgerError) {
       // What a program that was killed has not finished only takes up room.
       try LedgerError.wrapping(in: directory) { try TreeFile.removeUnfinished(from: directory) }
+      let salvage = try LedgerError.wrapping(in: directory) {
+        try BlockSalvage(LedgerSchema.database(in: directory))
+      }
       let opened = try openFile(directory, chain, tables, options)
-      return try LedgerDatabase(opened, lock: lock, options: options)
+      let database = try LedgerDatabase(opened, lock: lock, options: options)
+      try salvage.restore(into: database)
+      return database
     } catch {
       lock.release()
       throw error

@@ -1,3 +1,4 @@
+internal import Records
 internal import Database
 package import Platform
 
@@ -86,6 +87,10 @@ package final class LedgerDatabase {
       }
       try reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in
         try connection.transaction { () throws(SQLiteError) in try writer.store(transaction) }
+      }
+      // Salvaged blocks are of no use without the first state, so it must not stay in the log.
+      if transaction.epochs.contains(where: { $0.parent.height == 0 }) {
+        try connection.checkpointUnlessBlocked(truncating: true)
       }
       _ = try checkpointer.advance(connection)
     } catch {

@@ -68,7 +68,6 @@ extension MemoryDatabase {
       // The index of a log describes the file that it was made for.
       for path in [path, rewritePath] { try SQLiteFile(path: path).removeLog() }
       try Files.moveIfPresent(rewritePath, to: path)
-      try Files.syncDirectory(directory)
       connection = try MemoryDatabase.connect(file, at: path)
     } catch {
       // Without a connection nothing can be stored: the node restarts, as after damage.

@@ -55,7 +55,8 @@ package struct MemoryRepair: Sendable {
     return present.isEmpty || present.contains(file) ? nil : "the file is missing or empty"
   }
 
-  /// The damage that keeps a database from being opened, if any; reads only header and schema.
+  /// The damage that keeps a database from being opened, if any. It reads only header, schema and
+  /// write-ahead log, and keeps the rows that SQLite would drop with the end of that.
   package func findingAtOpening(_ file: MemoryFile) throws -> String? {
     let path = file.path(in: directory)
     guard Files.byteCount(of: path) > 0 else {
@@ -65,13 +66,32 @@ package struct MemoryRepair: Sendable {
         && Files.byteCount(of: path + "-wal") == 0
       return isInterrupted ? nil : findingOfLoss(file)
     }
+    var batch = try rowsBehindInvalidFrame(file)
     do throws(SQLiteError) {
-      _ = try MemoryDatabase(file, in: directory, reserve: nil)
+      let database = try MemoryDatabase(file, in: directory, reserve: nil)
+      guard !batch.rows.isEmpty else { return nil }
+      try MemoryRepair.flush(&batch, to: database)
+      try database.connection.syncLog()
       return nil
     } catch {
       guard error.isDamage else { throw error }
       return "\(error)"
     }
+  }
+
+  private func rowsBehindInvalidFrame(_ file: MemoryFile) throws -> MemoryScan.Batch {
+    var (batch, seen) = (MemoryScan.Batch(table: file.content), Set<[ColumnValue]>())
+    let path = file.path(in: directory)
+    guard SQLiteFile(path: path).hasInvalidFrame else { return batch }
+    try PageScan(path, readsLog: true).forEachRecord(inIndexes: file == .keys, of: [.logged]) {
+      record in
+      // Without a checksum, a row of a damaged page proves nothing.
+      guard let row = MemoryRepair.row(of: file, in: record), row.last != .null,
+        seen.insert(row).inserted, batch.table.isIntact(row)
+      else { return }
+      batch.rows.append(row)
+    }
+    return batch
   }
 
   // MARK: Repairing
@@ -87,7 +107,6 @@ package struct MemoryRepair: Sendable {
       try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
     }
     try Files.removeIfPresent(markerPath(file))
-    try Files.syncDirectory(directory)
   }
 
   /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
@@ -95,7 +114,7 @@ package struct MemoryRepair: Sendable {
   package func adopt(_ other: String, mark: String) throws {
     guard Files.exists(directory) else {
       try Files.moveIfPresent(other, to: directory)
-      return try Files.syncDirectory(Files.parent(of: directory))
+      return
     }
     for file in MemoryFile.allCases {
       let own = file.path(in: other)
@@ -106,7 +125,6 @@ package struct MemoryRepair: Sendable {
         try SQLiteFile(path: source).move(to: target)
       }
     }
-    try Files.syncDirectory(directory)
     // Markers and unfinished rewrites.
     for name in Files.namesIfReadable(in: other) { try Files.removeIfPresent("\(other)/\(name)") }
     try Files.removeDirectory(other)

@@ -41,7 +41,6 @@ struct SetAsideFiles {
       guard held.map({ held in names.contains { held.contains(Self.key($0[...])) } }) ?? true
       else { continue }
       try SQLiteFile(path: file.path).remove()
-      try Files.syncDirectory(directory)
       files.remove(at: index)
     }
   }

@@ -1,51 +1,49 @@
 internal import Glibc
 
-/// Blocking sequential I/O on a file, pipe, terminal or socket, also when a process that shares the
-/// descriptor has made it non-blocking.
+/// Blocking sequential I/O on a file, pipe, terminal or socket.
 package struct ByteStream: Sendable {
   /// Opening `/dev/stdin` is no substitute: that fails for a socket, and rewinds a file.
   package static let standardInput = ByteStream(STDIN_FILENO, name: "standard input")
 
   /// The name in errors.
   package let name: String
-  private let descriptor: Int32
-  private let owner: DiskFile?
-
-  /// Borrows a descriptor, and retains the file that would close it.
-  package init(_ descriptor: Int32, name: String, owner: DiskFile? = nil) {
-    self.descriptor = descriptor
-    self.name = name
-    self.owner = owner
-  }
+  let handle: any OpenFile
+  let volume: Volume
 
   /// Waits for the next bytes, 64 KiB at most; `nil` at the end.
   package func read() throws(IOError) -> [UInt8]? {
-    var chunk = [UInt8](repeating: 0, count: 1 << 16)
-    let count = try transfer("read", POLLIN) { Glibc.read(descriptor, &chunk, chunk.count) }
-    chunk.removeLast(chunk.count - count)
-    return count > 0 ? chunk : nil
+    let chunk = try volume.perform("read", name) { () throws(Errno) in
+      try [UInt8](unsafeUninitializedCapacity: 1 << 16) { (buffer, count) throws(Errno) in
+        count = try handle.read(into: .init(buffer), at: nil)
+      }
+    }
+    return chunk.isEmpty ? nil : chunk
   }
 
   /// Writes all bytes.
   package func write(_ bytes: [UInt8]) throws(IOError) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = try transfer("write", POLLOUT) {
-        rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+    try volume.perform("write", name) { () throws(Errno) in
+      try bytes.withUnsafeBufferPointer { (buffer) throws(Errno) in
+        try handle.writeAll(.init(buffer), at: nil)
       }
-      guard count > 0 else { throw IOError("write", name, code: EIO) }
-      rest = rest.dropFirst(count)
     }
   }
+}
 
-  private func transfer(_ verb: String, _ event: Int32, _ call: () -> Int) throws(IOError) -> Int {
-    defer { withExtendedLifetime(owner) {} }
-    while true {
-      let count = call()
-      if count >= 0 { return count }
-      guard errno == EAGAIN || errno == EINTR else { throw IOError(verb, name, code: errno) }
-      var entry = pollfd(fd: descriptor, events: Int16(event), revents: 0)
-      poll(&entry, 1, -1)
+extension ByteStream {
+  /// Borrows a descriptor.
+  package init(_ descriptor: Int32, name: String) {
+    self.init(name: name, handle: HostFile(descriptor, isOwned: false), volume: .host)
+  }
+}
+
+extension OpenFile {
+  func writeAll(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) {
+    var done = 0
+    while done < bytes.count {
+      let count = try write(.init(rebasing: bytes[done...]), at: offset.map { $0 + done })
+      guard count > 0 else { throw Errno(EIO) }
+      done += count
     }
   }
 }

@@ -13,27 +13,15 @@ package struct Directory: Sendable {
 
   /// Creates the directory durably unless it exists. Its parent must exist.
   package func make() throws(IOError) {
-    if unsafe mkdir(path, 0o700) == 0 {
-      try Files.syncDirectory(Files.parent(of: path))
-    } else if errno != EEXIST {
-      throw IOError("create the directory", path, code: errno)
+    if try Files.apply(.makeDirectory(mode: 0o700), to: path, ignoring: EEXIST) {
+      try Files.syncName(path)
     }
   }
 
   /// The names of all entries, sorted.
   package func names() throws(IOError) -> [String] {
-    guard let stream = unsafe opendir(path) else { throw IOError("list", path, code: errno) }
-    defer { _ = unsafe closedir(stream) }
-    var names: [String] = []
-    while true {
-      errno = 0
-      guard let entry = unsafe readdir(stream) else { break }
-      // `d_name` must not be copied: an entry is only as long as its name.
-      let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
-      names.append(unsafe String(cString: start.assumingMemoryBound(to: CChar.self)))
-    }
-    guard errno == 0 else { throw IOError("list", path, code: errno) }
-    return names.filter { $0 != "." && $0 != ".." }.sorted()
+    try Volume.perform("list", at: path) { (files) throws(Errno) in try files.names(in: path) }
+      .sorted()
   }
 
   /// Reads a whole file.
@@ -58,18 +46,14 @@ package struct Directory: Sendable {
   /// Renames a file durably, replacing any file of the new name.
   package func rename(_ name: String, to newName: String) throws(IOError) {
     try interception?.check(.rename(from: name, to: newName), "rename", name)
-    guard Files.rename("\(path)/\(name)", "\(path)/\(newName)") == 0 else {
-      throw IOError("rename", name, code: errno)
-    }
+    try Files.apply(.rename(to: "\(path)/\(newName)"), to: "\(path)/\(name)")
     try sync()
   }
 
-  /// Removes a file if it exists.
+  /// Durably removes a file if it exists.
   package func remove(_ name: String) throws(IOError) {
     try interception?.check(.remove(file: name), "remove", name)
-    guard unsafe unlink("\(path)/\(name)") == 0 || errno == ENOENT else {
-      throw IOError("remove", name, code: errno)
-    }
+    try Files.removeIfPresent("\(path)/\(name)")
   }
 
   /// Makes the directory's entries durable.

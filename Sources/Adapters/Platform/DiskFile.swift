@@ -1,5 +1,6 @@
 internal import CPlatform
 internal import Glibc
+internal import Synchronization
 
 /// An open file with positional reads and writes, usable from any thread and closed on release.
 package final class DiskFile: Sendable {
@@ -25,7 +26,10 @@ package final class DiskFile: Sendable {
   package let path: String
   /// The name in errors and intercepted operations: the path, unless a `Directory` opened it.
   package let name: String
-  private let descriptor: Int32
+  let volume: Volume
+  let handle: any OpenFile
+  /// Whether this object has created the file, and not synced its directory yet.
+  private let isNameVolatile: Atomic<Bool>
   private let flags: Int32
   private let interception: FileInterception?
 
@@ -53,32 +57,28 @@ package final class DiskFile: Sendable {
     _ path: String, name: String, flags: Int32, mode: UInt32 = 0o600, verb: String = "open",
     interception: FileInterception? = nil
   ) throws(IOError) {
-    var descriptor = unsafe open(path, flags | O_CLOEXEC, mode)
-    if descriptor < 0 && errno == EINVAL {
-      // A file system without direct writes.
-      descriptor = unsafe open(path, flags & ~cplatform_direct_flag() | O_CLOEXEC, mode)
+    let volume = Volume.containing(path)
+    let isNew = flags & O_CREAT != 0 && !Files.exists(path)
+    handle = try volume.perform(verb, name) { () throws(Errno) in
+      try volume.fileSystem.open(path, flags: flags, mode: mode)
     }
-    guard descriptor >= 0 else { throw IOError(verb, name, code: errno) }
+    isNameVolatile = Atomic(isNew)
     self.path = path
     self.name = name
-    self.descriptor = descriptor
+    self.volume = volume
     self.flags = flags
     self.interception = interception
   }
 
-  deinit { _ = close(descriptor) }
-
   /// The file as a stream, from its current position on.
-  package var stream: ByteStream { ByteStream(descriptor, name: name, owner: self) }
+  package var stream: ByteStream { ByteStream(name: name, handle: handle, volume: volume) }
 
   /// A path that leads to the file while it is open, wherever it is moved.
-  package var stablePath: String { "/proc/self/fd/\(descriptor)" }
+  package var stablePath: String { handle.stablePath }
 
   /// The file's metadata.
   package func status() throws(IOError) -> FileStatus {
-    var status = stat()
-    guard unsafe fstat(descriptor, &status) == 0 else { throw IOError("read", name, code: errno) }
-    return FileStatus(raw: status)
+    try volume.perform("read", name, handle.status)
   }
 
   /// The file's size.
@@ -86,15 +86,14 @@ package final class DiskFile: Sendable {
 
   /// Acquires the exclusive `flock`; false if another holds it and this call is not `waiting`.
   @discardableResult package func lock(waiting: Bool = true) throws(IOError) -> Bool {
-    while flock(descriptor, waiting ? LOCK_EX : LOCK_EX | LOCK_NB) != 0 {
-      if errno == EWOULDBLOCK { return false }
-      guard errno == EINTR else { throw IOError("lock", name, code: errno) }
-    }
-    return true
+    try lock(byte: nil, .exclusive, waiting: waiting)
   }
 
   /// Releases the lock. Closing alone does not while a child between fork and exec shares the file.
-  package func unlock() { _ = flock(descriptor, LOCK_UN) }
+  package func unlock() {
+    // It fails only where locking did.
+    _ = try? lock(byte: nil, .unlocked)
+  }
 
   /// A state of an open file description lock.
   package enum ByteLock {
@@ -103,25 +102,18 @@ package final class DiskFile: Sendable {
 
   /// Sets the lock on one byte; false if another holds it and this call is not `waiting`. Unlike a
   /// POSIX lock, it survives when the process closes another descriptor of the file.
-  @discardableResult package func lock(byte: Int, _ kind: ByteLock, waiting: Bool = false)
+  @discardableResult package func lock(byte: Int?, _ kind: ByteLock, waiting: Bool = false)
     throws(IOError) -> Bool
   {
-    var range = flock()
-    range.l_type = Int16(kind == .shared ? F_RDLCK : kind == .exclusive ? F_WRLCK : F_UNLCK)
-    (range.l_start, range.l_len) = (byte, 1)
-    // F_OFD_SETLKW and F_OFD_SETLK, which Glibc does not export.
-    while unsafe fcntl(descriptor, waiting ? 38 : 37, &range) != 0 {
-      if errno == EAGAIN || errno == EACCES { return false }
-      guard errno == EINTR else { throw IOError("lock", name, code: errno) }
+    // Waiting for another process is no stall of the disk.
+    do { return try handle.lock(byte: byte, kind, waiting: waiting) } catch {
+      throw IOError("lock", name, code: error.code)
     }
-    return true
   }
 
   /// Cuts the file to a size.
   package func truncate(to byteCount: Int = 0) throws(IOError) {
-    guard ftruncate(descriptor, byteCount) == 0 else {
-      throw IOError("truncate", name, code: errno)
-    }
+    try volume.perform("truncate", name) { () throws(Errno) in try handle.truncate(to: byteCount) }
   }
 
   /// Reads `count` bytes, or fewer if the file ends before.
@@ -138,10 +130,12 @@ package final class DiskFile: Sendable {
   {
     var filled = 0
     while filled < count {
-      let result = unsafe pread(descriptor, start + filled, count - filled, offset + filled)
+      let result = try volume.perform("read", name) { () throws(Errno) in
+        try handle.read(
+          into: .init(start: start + filled, count: count - filled), at: offset + filled)
+      }
       if result == 0 { break }
-      guard result > 0 || errno == EINTR else { throw IOError("read", name, code: errno) }
-      filled += max(result, 0)
+      filled += result
     }
     return filled
   }
@@ -172,21 +166,39 @@ package final class DiskFile: Sendable {
   /// a file system that cannot allocate.
   package func reserve(_ byteCount: Int) throws(IOError) {
     try interception?.check(.reserve(file: name, byteCount: byteCount), "reserve space for", name)
-    let before = lseek(descriptor, 0, SEEK_END)
-    let status = cplatform_reserve(descriptor, Int64(byteCount))
-    guard status < 0 && status != -EOPNOTSUPP else { return }
-    // Many file systems keep what they had allocated before space ran out.
-    _ = ftruncate(descriptor, before)
-    throw IOError("reserve space for", name, code: -status)
+    let before = try self.byteCount()
+    do {
+      try volume.perform("reserve space for", name) { () throws(Errno) in
+        try handle.reserve(byteCount)
+      }
+    } catch {
+      // Many file systems keep what they had allocated before space ran out.
+      try? truncate(to: before)
+      throw error
+    }
   }
 
-  /// Makes the written bytes and the file's size durable.
+  /// Makes the written bytes, the size and the name of a new file durable.
   package func sync() throws(IOError) {
     try interception?.check(.sync(file: name), "sync", name)
-    guard fdatasync(descriptor) == 0 else { throw IOError("sync", name, code: errno) }
+    try volume.perform("sync", name, handle.sync)
+    guard isNameVolatile.load(ordering: .relaxed) else { return }
+    try Files.syncName(path)
+    isNameVolatile.store(false, ordering: .relaxed)
   }
 
-  private func write(_ start: UnsafeRawPointer, count: Int, at offset: Int) throws(IOError) {
+  /// Writes a range of a `cached` file again, durably. After a failed sync the page cache shows
+  /// bytes that the disk lacks and that no later sync writes.
+  package func rewrite(_ range: Range<Int> = 0..<Int.max) throws(IOError) {
+    let end = min(range.upperBound, try byteCount())
+    for offset in stride(from: range.lowerBound, to: end, by: 1 << 20) {
+      try write(read(at: offset, upTo: min(1 << 20, end - offset)), at: offset)
+    }
+    try sync()
+  }
+
+  /// Writes the caller's memory.
+  package func write(_ start: UnsafeRawPointer, count: Int, at offset: Int) throws(IOError) {
     let verdict = interception?.decide(
       .write(file: name, offset: offset, byteCount: count, isDurable: flags & O_DSYNC != 0))
     switch verdict ?? .proceed {
@@ -195,25 +207,11 @@ package final class DiskFile: Sendable {
     case .tear(let byteCount, let code):
       precondition(byteCount <= count, "a write of \(count) bytes torn after \(byteCount)")
       // Direct writes must be whole blocks.
-      let status = fcntl(descriptor, F_GETFL)
-      _ = fcntl(descriptor, F_SETFL, status & ~cplatform_direct_flag())
-      _ = unsafe pwrite(descriptor, start, byteCount, offset)
-      _ = fcntl(descriptor, F_SETFL, status)
+      try DiskFile(updating: stablePath).write(start, count: byteCount, at: offset)
       throw IOError("write", name, code: code)
     }
-    // Only cached writes leave dirty pages that a background thread must pace.
-    let isCached = flags & cplatform_direct_flag() == 0
-    var done = 0
-    while done < count {
-      let written =
-        isCached
-        ? Int(unsafe cplatform_write(descriptor, start + done, count - done, Int64(offset + done)))
-        : unsafe pwrite(descriptor, start + done, count - done, offset + done)
-      if written > 0 {
-        done += written
-      } else if written == 0 || errno != EINTR {
-        throw IOError("write", name, code: written == 0 ? EIO : errno)
-      }
+    try volume.perform("write", name) { () throws(Errno) in
+      try handle.writeAll(.init(start: start, count: count), at: offset)
     }
   }
 }

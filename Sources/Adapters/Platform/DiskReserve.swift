@@ -1,4 +1,3 @@
-internal import Glibc
 internal import Synchronization
 
 /// Room on a disk that is kept back for when it is full.
@@ -73,8 +72,7 @@ package final class DiskReserve: Sendable {
       return true
     }
     guard isFirst else { return false }
-    // Without the file there was nothing to give.
-    _ = unsafe unlink(path)
+    Files.discard(path)
     onChange(true)
     restorer.withLock { thread in
       thread?.join()
@@ -99,16 +97,16 @@ package final class DiskReserve: Sendable {
 
   /// Reserves the room, unless that would leave less than as much again.
   private func take() -> Bool {
-    let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    // What else may be wrong with the directory shows where it is used.
-    guard descriptor >= 0 else { return errno != ENOSPC && errno != EDQUOT }
-    defer { _ = close(descriptor) }
-    let isTaken = posix_fallocate(descriptor, 0, off_t(byteCount)) == 0
-    guard isTaken, DiskSpace(of: path).bytes >= UInt64(byteCount) else {
-      _ = unsafe unlink(path)
-      return false
+    var isTaken: Bool
+    do {
+      try DiskFile(path: path, isNew: false).reserve(byteCount)
+      isTaken = DiskSpace(of: path).bytes >= UInt64(byteCount)
+    } catch {
+      // What else may be wrong with the directory shows where it is used.
+      isTaken = !error.isDiskFull && !Files.exists(path)
     }
-    return true
+    if !isTaken { Files.discard(path) }
+    return isTaken
   }
 }
 
@@ -137,14 +135,13 @@ package struct DiskSpace: Sendable {
 
   /// Looks at the file system of a path; one that cannot be looked at counts as endless.
   package init(of path: String) {
-    var status = statvfs()
-    guard unsafe statvfs(path, &status) == 0 else {
-      bytes = .max
-      hasNoFiles = false
-      return
-    }
-    bytes = UInt64(status.f_bavail) * UInt64(status.f_frsize)
-    hasNoFiles = status.f_files > 0 && status.f_favail == 0
+    self =
+      (try? Volume.perform("stat", at: path) { (files) throws(Errno) in try files.space(at: path) })
+      ?? DiskSpace(bytes: .max, hasNoFiles: false)
+  }
+
+  package init(bytes: UInt64, hasNoFiles: Bool) {
+    (self.bytes, self.hasNoFiles) = (bytes, hasNoFiles)
   }
 
   /// Whether hardly anything can be written in a directory. It is tried, since the free space of a
@@ -152,11 +149,11 @@ package struct DiskSpace: Sendable {
   package static func isFull(_ directory: String) -> Bool {
     let space = DiskSpace(of: directory)
     if space.bytes < 1 << 20 || space.hasNoFiles { return true }
-    var name = Array("\(directory)/probe-XXXXXX".utf8CString)
-    let descriptor = unsafe mkstemp(&name)
-    guard descriptor >= 0 else { return errno == ENOSPC || errno == EDQUOT }
-    defer { _ = close(descriptor) }
-    _ = unsafe unlink(name)
-    return [ENOSPC, EDQUOT].contains(posix_fallocate(descriptor, 0, 1 << 20))
+    do {
+      let file = try DiskFile(creating: "\(directory)/probe-\(Files.uniqueSuffix)")
+      Files.discard(file.path)
+      try file.reserve(1 << 20)
+      return false
+    } catch { return error.isDiskFull }
   }
 }

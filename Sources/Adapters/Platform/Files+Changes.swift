@@ -1,12 +1,11 @@
 internal import Synchronization
 internal import Glibc
 
-/// Only the operations that say so are durable when they return.
+/// Every change is durable when it returns.
 extension Files {
-  /// Durably writes a file that must not exist yet.
+  /// Writes a file that must not exist yet.
   package static func create(_ path: String, _ bytes: [UInt8], mode: UInt32 = 0o644) throws {
     try writeNew(path, bytes, mode: mode)
-    try syncDirectory(parent(of: path))
   }
 
   /// Replaces a file atomically and durably, also while other processes do the same.
@@ -32,31 +31,48 @@ extension Files {
     if try file.status().isRegular { try file.sync() }
   }
 
-  /// Durably renames a file or directory, replacing any file of the new name.
+  /// Renames a file or directory, replacing any file of the new name.
   package static func move(_ path: String, to target: String) throws(IOError) {
-    guard rename(path, target) == 0 else { throw failure("rename", path) }
-    try syncDirectory(parent(of: target))
+    try apply(.rename(to: target), to: path)
+    try syncName(target)
+    if parent(of: path) != parent(of: target) { try syncName(path) }
   }
 
-  /// Renames a file if it exists, replacing any file of the new name.
+  /// The same if it exists.
   package static func moveIfPresent(_ path: String, to target: String) throws(IOError) {
-    guard rename(path, target) == 0 || errno == ENOENT else { throw failure("rename", path) }
+    do { try move(path, to: target) } catch  where error.code == ENOENT {}
+  }
+
+  /// Gives a file a second name.
+  package static func link(_ path: String, to target: String) throws(IOError) {
+    try apply(.link(to: target), to: path)
+    try syncName(target)
   }
 
   private static let renamesBegun = Atomic(0)
   private static let renamesEnded = Atomic(0)
 
-  static func rename(_ path: String, _ target: String) -> Int32 {
-    renamesBegun.add(1, ordering: .sequentiallyConsistent)
-    defer { renamesEnded.add(1, ordering: .sequentiallyConsistent) }
-    return unsafe Glibc.rename(path, target)
-  }
-
-  /// Gives a file a second name. It counts as a rename, since the first may be removed next.
-  package static func link(_ path: String, to target: String) throws(IOError) {
-    renamesBegun.add(1, ordering: .sequentiallyConsistent)
-    defer { renamesEnded.add(1, ordering: .sequentiallyConsistent) }
-    guard unsafe Glibc.link(path, target) == 0 else { throw failure("link", path) }
+  /// Changes a name without a sync; false if that fails with the ignored error number.
+  @discardableResult static func apply(
+    _ change: NameChange, to path: String, ignoring code: Int32 = 0
+  ) throws(IOError) -> Bool {
+    // A link counts as a rename, since the first name may be removed next.
+    let (verb, renames) =
+      switch change {
+      case .makeDirectory: ("create the directory", 0)
+      case .rename: ("rename", 1)
+      case .link: ("link", 1)
+      case .unlink: ("remove", 0)
+      case .removeDirectory: ("remove the directory", 0)
+      }
+    renamesBegun.add(renames, ordering: .sequentiallyConsistent)
+    defer { renamesEnded.add(renames, ordering: .sequentiallyConsistent) }
+    do {
+      try Volume.perform(verb, at: path) { (files) throws(Errno) in
+        try files.apply(change, to: path)
+      }
+    } catch  where error.code == code { return false }
+    return true
   }
 
   /// Runs `body`; `nil` if this process renamed anything meanwhile, so that a listing may lack it.
@@ -66,31 +82,35 @@ extension Files {
     return renamesBegun.load(ordering: .sequentiallyConsistent) == ended ? value : nil
   }
 
-  /// Durably removes a file.
+  /// Removes a file.
   package static func remove(_ path: String) throws(IOError) {
-    guard unlink(path) == 0 else { throw failure("remove", path) }
-    try syncDirectory(parent(of: path))
+    try apply(.unlink, to: path)
+    try syncName(path)
   }
 
   /// Removes a file if it exists.
   package static func removeIfPresent(_ path: String) throws(IOError) {
-    guard unlink(path) == 0 || errno == ENOENT else { throw failure("remove", path) }
+    if try apply(.unlink, to: path, ignoring: ENOENT) { try syncName(path) }
   }
 
   /// Removes an empty directory if it exists.
   package static func removeDirectory(_ path: String) throws(IOError) {
-    guard rmdir(path) == 0 || errno == ENOENT else { throw failure("remove the directory", path) }
+    if try apply(.removeDirectory, to: path, ignoring: ENOENT) { try syncName(path) }
   }
 
   /// Removes a file, or a directory with all that is in it; links are removed, not followed.
   package static func removeTree(_ path: String) throws {
-    if unlink(path) == 0 || errno == ENOENT { return }
-    guard errno == EISDIR else { throw failure("remove", path) }
-    for name in try names(in: path) { try removeTree(resolve(name, in: path)) }
-    try removeDirectory(path)
+    func remove(_ path: String) throws(IOError) {
+      do { try apply(.unlink, to: path, ignoring: ENOENT) } catch  where error.code == EISDIR {
+        for name in try names(in: path) { try remove(resolve(name, in: path)) }
+        try apply(.removeDirectory, to: path, ignoring: ENOENT)
+      }
+    }
+    try remove(path)
+    try syncName(path)
   }
 
-  /// Durably copies a file or a directory tree to a free path. Only its owner may read the copy.
+  /// Copies a file or a directory tree to a free path. Only its owner may read the copy.
   package static func copyTree(_ path: String, to target: String) throws(IOError) {
     guard isDirectory(path) else {
       let (source, copy) = (try DiskFile(reading: path), try DiskFile(creating: target))
@@ -101,45 +121,74 @@ extension Files {
     for name in try names(in: path) {
       try copyTree(resolve(name, in: path), to: resolve(name, in: target))
     }
-    try syncDirectory(target)
   }
 
   /// Creates a directory and the missing ones above it.
   package static func makeDirectory(_ path: String, mode: UInt32 = 0o755) throws(IOError) {
-    if mkdir(path, mode) == 0 { return }
-    if errno == ENOENT, parent(of: path) != path {
+    do { try apply(.makeDirectory(mode: mode), to: path) } catch {
+      if error.code == EEXIST, isDirectory(path) { return }
+      guard error.code == ENOENT, parent(of: path) != path else { throw error }
       try makeDirectory(parent(of: path), mode: mode)
-      if mkdir(path, mode) == 0 { return }
+      try apply(.makeDirectory(mode: mode), to: path, ignoring: EEXIST)
     }
-    let failure = failure("create the directory", path)
-    guard failure.code == EEXIST, isDirectory(path) else { throw failure }
+    try syncName(path)
   }
 
   /// Creates a private directory whose name begins with `prefix`, and returns its path.
   package static func makeUniqueDirectory(_ prefix: String, in parent: String) throws -> String {
-    var template = Array(resolve("\(prefix)-XXXXXX", in: parent).utf8CString)
-    guard mkdtemp(&template) != nil else { throw failure("write to", parent) }
-    return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    while true {
+      let path = resolve("\(prefix)-\(uniqueSuffix)", in: parent)
+      do { try apply(.makeDirectory(mode: 0o700), to: path) } catch {
+        if error.code == EEXIST { continue }
+        throw IOError("write to", parent, code: error.code)
+      }
+      try syncName(path)
+      return path
+    }
+  }
+
+  /// Six random letters and digits.
+  static var uniqueSuffix: String {
+    String(Int.random(in: 1 << 26..<1 << 31), radix: 36)
   }
 
   /// Makes the names in a directory durable.
   package static func syncDirectory(_ path: String) throws(IOError) {
-    let descriptor = unsafe open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("open", path) }
-    defer { _ = close(descriptor) }
-    guard fsync(descriptor) == 0 else { throw failure("sync", path) }
+    try DiskFile(path, name: path, flags: O_RDONLY | O_DIRECTORY).sync()
+  }
+
+  /// Makes the presence or absence of one name durable, if its directory is there and can be
+  /// synced.
+  package static func syncName(_ path: String) throws(IOError) {
+    do { try syncDirectory(parent(of: path)) } catch
+      where [ENOENT, EACCES, EINVAL, EROFS].contains(error.code)
+    {}
+  }
+
+  /// Makes all names below a directory durable, which a killed process may not have done.
+  package static func syncNames(below path: String) throws(IOError) {
+    guard isDirectory(path) else { return }
+    try syncDirectory(path)
+    for name in try names(in: path) where name != "lost+found" {
+      try syncNames(below: resolve(name, in: path))
+    }
   }
 
   private static func replace(
     _ path: String, with bytes: [UInt8], mode: UInt32, through temporary: String
   ) throws(IOError) {
-    unlink(temporary)
+    discard(temporary)
     try writeNew(temporary, bytes, mode: mode)
-    guard rename(temporary, path) == 0 else {
-      defer { unlink(temporary) }
-      throw failure("replace", path)
+    do { try move(temporary, to: path) } catch {
+      discard(temporary)
+      throw IOError("replace", path, code: error.code)
     }
-    try syncDirectory(parent(of: path))
+  }
+
+  /// Removes a file that may as well stay or come back.
+  static func discard(_ path: String) {
+    // Whatever is wrong shows where the name is used.
+    _ = try? apply(.unlink, to: path)
   }
 
   private static func writeNew(_ path: String, _ bytes: [UInt8], mode: UInt32) throws(IOError) {
@@ -149,7 +198,7 @@ extension Files {
       try file.sync()
     } catch {
       // A partial file would be in the way of the next attempt.
-      unlink(path)
+      discard(path)
       throw error
     }
   }

@@ -3,24 +3,25 @@ internal import Glibc
 /// File operations by path.
 package enum Files {
   /// Whether something has this path.
-  package static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
+  package static func exists(_ path: String) -> Bool { (try? status(of: path)) != nil }
 
-  /// The metadata of a file, behind any links.
-  package static func status(of path: String) throws(IOError) -> FileStatus {
-    var status = stat()
-    guard unsafe stat(path, &status) == 0 else { throw failure("stat", path) }
-    return FileStatus(raw: status)
+  /// The metadata of a file.
+  package static func status(of path: String, followsLinks: Bool = true) throws(IOError)
+    -> FileStatus
+  {
+    try Volume.perform("stat", at: path) { (files) throws(Errno) in
+      try files.status(of: path, followsLinks: followsLinks)
+    }
   }
 
   /// Whether `path` is a directory; false when that cannot be found out.
   package static func isDirectory(_ path: String) -> Bool {
-    (try? status(of: path))?.isDirectory ?? false
+    (try? status(of: path))?.kind == .directory
   }
 
   /// Whether `path` is a symbolic link.
   package static func isLink(_ path: String) -> Bool {
-    var status = stat()
-    return unsafe lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    (try? status(of: path, followsLinks: false))?.kind == .link
   }
 
   /// The size of a file; zero when that cannot be found out.
@@ -30,9 +31,8 @@ package enum Files {
 
   /// Whether two paths lead to one file or directory, whatever they are called.
   package static func areSame(_ path: String, _ other: String) -> Bool {
-    var (first, second) = (stat(), stat())
-    guard stat(path, &first) == 0, stat(other, &second) == 0 else { return false }
-    return first.st_dev == second.st_dev && first.st_ino == second.st_ino
+    guard let first = try? status(of: path) else { return false }
+    return first.identity == (try? status(of: other))?.identity
   }
 
   /// Throws when a directory exists in which this process cannot write.
@@ -95,23 +95,4 @@ package enum Files {
   static func failure(_ verb: String, _ path: String) -> IOError {
     IOError(verb, path, code: errno)
   }
-}
-
-/// The metadata of a file.
-package struct FileStatus: Sendable {
-  let raw: stat
-
-  /// The size.
-  package var byteCount: Int { raw.st_size }
-  /// The permission bits.
-  package var mode: UInt32 { raw.st_mode & 0o7777 }
-  /// The user and the group that own the file.
-  package var owner: (user: UInt32, group: UInt32) { (raw.st_uid, raw.st_gid) }
-  /// The file's number in its file system.
-  package var inode: UInt { raw.st_ino }
-  /// The device and the inode, which identify the file for as long as it is open.
-  package var identity: [UInt] { [raw.st_dev, raw.st_ino] }
-  /// Whether it is neither a directory nor a pipe, socket or device.
-  package var isRegular: Bool { raw.st_mode & S_IFMT == S_IFREG }
-  var isDirectory: Bool { raw.st_mode & S_IFMT == S_IFDIR }
 }

@@ -24,12 +24,13 @@ struct SigningMarker: Sendable {
     self.path = path
     self.owner = owner
     self.interception = interception
-    guard unsafe access(path, F_OK) == 0 else {
-      guard errno == ENOENT else { throw IOError("look for", path, code: errno) }
-      return
-    }
-    let bytes = try directory.read(name)
-    isSet = SigningMarker.says(bytes, of: owner)
+    do { isSet = SigningMarker.says(try directory.read(name), of: owner) } catch
+      where error.code == ENOENT
+    { return }
+    // Its sync may have failed. Once it is set, the directory of the key may be read-only.
+    do { try DiskFile(updating: path).rewrite() } catch  where [EROFS, EACCES].contains(error.code)
+    {}
+    try Files.syncName(path)
   }
 
   /// Whether a file with these bytes says that the owner has signed.

@@ -14,10 +14,6 @@ internal import Platform
 struct VoteDisk: GroupLog {
   typealias Shared = VoteJournalStatistics
 
-  /// The time for which frames are without their mark, in nanoseconds. A mark behind each would
-  /// double the syncs of a block, and the next vote would wait for it.
-  private static let markDelay: UInt64 = 100_000_000
-
   static var closed: IOError { IOError("use", "a closed journal", code: 0) }
 
   private let owner: VoteOwner
@@ -29,7 +25,7 @@ struct VoteDisk: GroupLog {
   private var current: Int
   private var header: VoteFileHeader
   private var chain: FrameChain<VoteRecords>
-  private var markedFrame: UInt64
+  private var mark: JournalMark?
 
   /// Opens what was found, or begins with generation 1.
   init(
@@ -51,8 +47,11 @@ struct VoteDisk: GroupLog {
         owner: owner, generation: 1, salt: Entropy.identifier(), isAmnesiac: marker.isSet,
         checkpointFrames: 0)
     chain = scan?.chain ?? FrameChain(at: VoteScan.framesStart, salt: header.salt)
-    markedFrame = scan?.markedFrame ?? 0
+
+    if scan == nil { try JournalMark.remove(of: directory.path) }
     try settle(directory, found)
+    mark = try JournalMark(of: directory.path)
+    try mark?.write([header.generation, chain.lastFrame])
   }
 
   /// Makes the files what they should be before the first step: of full size, without a torn write
@@ -60,8 +59,9 @@ struct VoteDisk: GroupLog {
   private mutating func settle(
     _ directory: Directory, _ found: VoteFiles
   ) throws(IOError) {
-    // A killed process may have left what was found in the kernel's memory.
-    for file in files { try file.sync() }
+    for flaw in chain.flaws { try flaw.repair(in: directory) }
+    sizes[current] = max(sizes[current], chain.lastRange.upperBound)
+    for range in [chain.lastRange, 0..<DiskBlock.byteCount] { try files[current].rewrite(range) }
     for place in files.indices {
       if sizes[place] < options.fileBytes { try grow(place, to: options.fileBytes) }
     }
@@ -116,6 +116,7 @@ struct VoteDisk: GroupLog {
     } else {
       for part in VoteRecords.split(records) { try append(part) }
     }
+    try mark?.write([header.generation, chain.lastFrame])
     writer.acknowledge(through: last.sequence, stepCount: steps.count) { statistics in
       if checkpoint != nil { statistics.checkpoints += 1 }
       observe(into: &statistics)
@@ -144,21 +145,20 @@ struct VoteDisk: GroupLog {
       isAmnesiac: header.isAmnesiac && !endsAmnesia, checkpointFrames: UInt32(parts.count))
     current = 1 - old
     chain = FrameChain(at: VoteScan.framesStart, salt: header.salt)
-    markedFrame = 0
+
     for part in parts { try append(part) }
     try blocks.commit(header.encoded, to: files[current], at: 0)
     try wipeHeader(of: old)
   }
 
-  var idleDelay: UInt64? { chain.lastFrame > markedFrame ? VoteDisk.markDelay : nil }
+  var idleDelay: UInt64? { mark?.idleDelay }
 
-  /// Writes the mark if it is behind.
-  mutating func idle() throws(IOError) {
-    guard chain.lastFrame > markedFrame else { return }
-    let mark = VoteMark.encoded(lastFrame: chain.lastFrame, salt: header.salt)
-    try blocks.commit(mark, to: files[current], at: VoteMark.offset)
-    markedFrame = chain.lastFrame
+  mutating func idle() throws(IOError) { try mark?.sync() }
+
+  mutating func finish(for writer: GroupWriter<Self>) throws(IOError) {
+    try idle()
+    guard chain.lastFrame > 0 else { return }
+    let block = VoteMark.encoded(lastFrame: chain.lastFrame, salt: header.salt)
+    try blocks.commit(block, to: files[current], at: VoteMark.offset)
   }
-
-  mutating func finish(for writer: GroupWriter<Self>) throws(IOError) { try idle() }
 }

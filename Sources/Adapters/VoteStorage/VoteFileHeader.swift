@@ -52,8 +52,8 @@ struct VoteFileHeader: Hashable, Sendable {
   }
 }
 
-/// The second block of a file: how far it went, written when nothing else is to be done. So the
-/// last frame going bad shows too, which would look like a torn write.
+/// The second block of a file: how far it went, as of the last close. Up to format 9 it took the
+/// place of the `JournalMark`.
 enum VoteMark {
   static let offset = DiskBlock.byteCount
   private static let format = BlockFormat(magic: "SOVOTEM1", .voteRecord)

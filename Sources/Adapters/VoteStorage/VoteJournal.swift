@@ -109,14 +109,15 @@ extension VoteJournal {
     VoteFiles.names.contains(name) ? VoteScan.framesStart / DiskBlock.byteCount : nil
   }
 
-  /// The damage to a journal that nobody has open; `nil` when it is whole or was never begun.
-  package static func finding(in path: String) throws(IOError) -> String? {
-    let bytes = try VoteFiles.read(Directory(path))
-    do throws(JournalDamage) {
-      _ = try VoteFiles(bytes)
-      return nil
-    } catch {
-      return "\(error.file) at \(error.offset): \(error.finding)"
+  /// Checks a journal without changing it; returns its loss, if any, and its restorable blocks.
+  package static func inspect(_ path: String) throws -> (loss: String?, flaws: [JournalFlaw]) {
+    let missing = JournalMark.read(of: path).map { _ in "the journal is missing" }
+    guard Files.exists(path) else { return (missing, []) }
+    do {
+      let files = try VoteFiles(Directory(path))
+      return (files.current == nil ? missing : nil, files.flaws)
+    } catch let damage as JournalDamage {
+      return ("\(damage.file) at \(damage.offset): \(damage.finding)", [])
     }
   }
 
@@ -125,7 +126,7 @@ extension VoteJournal {
   ) throws -> (VoteDisk, VoteRecovery) {
     let marker = try SigningMarker(
       path: markerPath, owner: owner, interception: options.interception)
-    let found = try VoteFiles(VoteFiles.read(directory))
+    let found = try VoteFiles(directory)
     let scan = found.current?.scan
     if let other = scan?.header.owner, other != owner {
       throw OpenJournalError.Reason.foreign(

@@ -22,7 +22,7 @@ struct VoteScan: Sendable {
         throw JournalDamage(name, at: chain.end, "frame \(frame.number) follows \(chain.lastFrame)")
       }
       records += frame.payload.records
-      chain.advance(past: frame)
+      chain.advance(past: frame, in: name)
     }
     let known = max(markedFrame, UInt64(header.checkpointFrames))
     guard chain.lastFrame >= known else {
@@ -43,8 +43,24 @@ struct VoteFiles: Sendable {
   /// The one that counts, or `nil` when no vote was ever recorded.
   let current: (place: Int, scan: VoteScan)?
 
-  /// Reads the bytes of both files.
-  static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
+  /// The restored blocks of frames that were acknowledged.
+  private(set) var flaws: [JournalFlaw] = []
+
+  /// Reads a directory, and compares it with its mark.
+  init(_ directory: Directory) throws {
+    let mark = JournalMark.read(of: directory.path)
+    try self.init(VoteFiles.read(directory))
+    guard let mark, let (place, scan) = current else { return }
+    let reached = (scan.header.generation, scan.chain.lastFrame)
+    guard reached >= (mark[0], mark[1]) else {
+      throw JournalDamage(
+        VoteFiles.names[place], at: scan.chain.end,
+        "frame \(mark[1]) of generation \(mark[0]) was durable, but is missing")
+    }
+    flaws = scan.chain.flaws.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
+  }
+
+  private static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
     let present = try directory.names()
     return try names.map { (name) throws(IOError) in
       present.contains(name) ? try JournalFile.read(name, in: directory) : []

@@ -232,11 +232,12 @@ package final class APIClient {
     var timeouts: [Int: Int] = [:]
     // What went wrong since the last pause, node after node.
     var round: [any Error] = []
-    var readOnlyNodes: Set<Int> = []
+    var unfitNodes: Set<Int> = []
     while true {
       guard !isCancelled() else { throw Interruption() }
       let timeout = persistence.attemptMilliseconds(
         afterTimeouts: timeouts[preferred, default: 0], left: patience.left)
+      var isStalled = false
       let error: any Error
       do {
         let response = try connection.value.send(
@@ -245,20 +246,21 @@ package final class APIClient {
           body: body, timeoutMilliseconds: timeout)
         if (200..<300).contains(response.status) { return response.body }
         error = APIRefusal(response)
+        isStalled = Self.reportsStalledDisk(response.body)
       } catch let failure {
         guard failure.reason != .cancelled else { throw Interruption() }
         if failure.reason == .timedOut { timeouts[preferred, default: 0] += 1 }
         error = failure
       }
       if forgetPosition(after: error) { continue }
-      if (error as? APIRefusal)?.kind == "read-only" {
+      let consequence = persistence.consequence(of: error)
+      if (error as? APIRefusal)?.kind == "read-only" || isStalled && consequence == .final {
         // Nothing was done, and waiting does not help.
-        readOnlyNodes.insert(preferred)
-        guard readOnlyNodes.count < endpoints.count else { throw error }
+        unfitNodes.insert(preferred)
+        guard unfitNodes.count < endpoints.count else { throw error }
         turn()
         continue
       }
-      let consequence = persistence.consequence(of: error)
       guard consequence != .final else { throw error }
       note(error, consequence)
       round.append(error)
@@ -266,6 +268,12 @@ package final class APIClient {
       guard patience.pause() else { throw round[0] }
       round = []
     }
+  }
+
+  private static func reportsStalledDisk(_ problem: [UInt8]) -> Bool {
+    // A proxy's response need not be JSON.
+    (try? JSONValue.parse(problem))?["troubles"]?.array?.contains { $0["name"] == "disk-stalled" }
+      ?? false
   }
 
   private func note(_ error: any Error, _ consequence: RetryPolicy.Consequence) {

@@ -11,6 +11,8 @@ package struct NodeConfiguration: Sendable {
   package static let joinedFileName = "joined"
   /// The file's name by which a founder knows that its control log was begun once.
   package static let foundedFileName = "founded"
+  /// The members that the node knew last, one per line.
+  package static let peersFileName = "peers"
   /// The file's name by which a node knows for which chains its key has voted, apart from the
   /// votes themselves.
   package static let votedFileName = "voted"

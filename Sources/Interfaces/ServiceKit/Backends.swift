@@ -16,6 +16,8 @@ package protocol ClockBackend: AnyObject {
   var now: Instant { get }
   /// Requests that wait for what the service finds out.
   var requestWaits: PendingRequests { get }
+  /// The age of the oldest outstanding file operation; `nil` without a disk.
+  var diskStall: TimeSpan? { get }
   /// Does something in the next turn of the loop.
   func later(_ work: @escaping () -> Void)
   /// Completes with what `found` gives, which is asked whenever something may have come, or with
@@ -28,6 +30,8 @@ package protocol ClockBackend: AnyObject {
 }
 
 extension ClockBackend {
+  package var diskStall: TimeSpan? { nil }
+
   /// Refuses a feature until a protocol version is in force.
   package func requireRules(_ rules: UInt16, _ feature: String) throws(APIProblem) {
     if self.rules < rules { throw APIProblem(needingRules: rules, feature) }

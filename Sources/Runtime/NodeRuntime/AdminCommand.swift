@@ -24,6 +24,8 @@ package enum AdminCommand: Equatable, Sendable {
   case rotateKeys(swarm: String?, waits: Bool)
   /// Read both databases through now.
   case scrub
+  /// End the health condition `data-lost`.
+  case acknowledgeLoss
   /// Say how the node is.
   case status
   /// Hand leadership over, to this node or to whoever is best.
@@ -87,6 +89,9 @@ package enum AdminCommand: Equatable, Sendable {
     case "scrub":
       try object.expect(["command"])
       self = .scrub
+    case "acknowledge-loss":
+      try object.expect(["command"])
+      self = .acknowledgeLoss
     case "status":
       try object.expect(["command"])
       self = .status
@@ -96,8 +101,8 @@ package enum AdminCommand: Equatable, Sendable {
         object.has("node") ? NodeID(key: try AdminCommand.digest(object, "node")) : nil)
     default:
       throw AdminCommandError(
-        "unknown command '\(name)'; expected backup, consent, faults, heal, purge, restore, "
-          + "resume-voting, rotate-keys, scrub, status or transfer")
+        "unknown command '\(name)'; expected acknowledge-loss, backup, consent, faults, heal, "
+          + "purge, restore, resume-voting, rotate-keys, scrub, status or transfer")
     }
   }
 

@@ -55,6 +55,7 @@ extension NodeHost {
         } completion: {
           reply(NodeHost.line("rotated", $0))
         }
+      case .acknowledgeLoss: acknowledgeLoss(reply)
       case .resumeVoting: reply(try resumeVoting(in: swarm(named: name)))
       case .backup(let order): backUp(try swarm(named: name), order, reply: reply)
       case .consent(let added, let removed):
@@ -65,6 +66,19 @@ extension NodeHost {
       }
     } catch {
       reply(NodeHost.refusal(error))
+    }
+  }
+
+  private func acknowledgeLoss(_ reply: @escaping (String) -> Void) {
+    let (missing, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
+    logger.log(
+      .warning, "the operator acknowledged a loss", ["lost": missing.joined(separator: ", ")])
+    lookForTroubles(atOnce: true)
+    fleet.offload {
+      for step in steps { try step() }
+      return missing.count
+    } completion: {
+      reply(NodeHost.line("acknowledged", $0))
     }
   }
 
@@ -97,7 +111,7 @@ extension NodeHost {
 
   private func answer(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
-    case .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
+    case .acknowledgeLoss, .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
       let all = isAddition ? PeerFault.joined(links.injected.local, faults) : faults

@@ -32,6 +32,8 @@ package final class NodeProcess {
   private let admin: AdminServer?
   private var isSuspended = false
   private let reserve: DiskReserve
+  /// The data directory, mounted so that its I/O is watched.
+  private let volume: Volume
 
   /// Opens a node on this thread.
   package convenience init(_ configuration: NodeConfiguration, _ logger: Logger) throws {
@@ -41,6 +43,7 @@ package final class NodeProcess {
   init(_ configuration: NodeConfiguration, _ logger: Logger, _ places: ClientPlaces) throws {
     self.configuration = configuration
     self.logger = logger
+    volume = Volume.mount(at: configuration.dataDirectory)
     // Refused now, and not when the first archive is due.
     _ = try BackupRun.recipients(configuration)
     // A running node holds this lock also during a repair, when it has released its swarm's.
@@ -48,6 +51,7 @@ package final class NodeProcess {
     if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
     let encryption = NodeEncryption(configuration.directory, configuration.settings)
     try configuration.masterKey.map(encryption.prepare)
+    if Files.isDirectory(control) { try NodeStart.repairControl(configuration, logger) }
     loop = try EventLoop()
     reserve = try NodeStart.makeReserve(configuration, logger)
     node = try NodeProcess.open(configuration, logger, reserve, on: loop)

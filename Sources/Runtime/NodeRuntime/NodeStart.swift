@@ -36,6 +36,18 @@ enum NodeStart {
     }
   }
 
+  /// Repairs a Raft log that has lost durable data, where that needs no operator.
+  static func repairControl(_ configuration: NodeConfiguration, _ logger: Logger) throws {
+    let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
+    guard let damage = repair.report.damages.first, let aside = try repair.run(isForced: false)
+    else { return }
+    logger.log(
+      .error, "the Raft log was corrupt",
+      ["found": "\(damage)", "repair": repair.plan, "setAside": aside])
+    try NodeEncryption.prepare(
+      "\(configuration.dataDirectory)/control", under: configuration.masterKey)
+  }
+
   /// Opens the control log. A founder begins in life 0, once: a mark beside its key says that it
   /// did, so that one whose data is gone comes back as somebody who has promised nothing. Where the
   /// cluster goes on with the state of another one, the log was begun with the rest of the data.
@@ -59,7 +71,11 @@ enum NodeStart {
         .warning,
         "the Raft log is missing; rejoining as a learner with a new incarnation")
     }
-    if !Files.exists(mark) { try Files.create(mark, Array("yes\n".utf8)) }
+    if Files.exists(mark) {
+      try Files.syncName(mark)
+    } else {
+      try Files.create(mark, Array("yes\n".utf8))
+    }
     return opened
   }
 

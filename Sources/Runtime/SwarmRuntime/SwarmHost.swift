@@ -59,6 +59,7 @@ package final class SwarmHost {
   var pulls: [RequestID: (pull: PullID, peer: PeerIndex, byteCount: Int)] = [:]
   /// Bundles that a repair found behind damage, until all of them are held.
   var rescue: Rescue?
+  var losses: [LossLog.Loss] = []
   var counters = SwarmCounters()
   var retention = RetentionDuties()
   var arrivals = BundleArrivals()
@@ -107,7 +108,7 @@ package final class SwarmHost {
   /// Runs opened stores, whose core the node has by now.
   package func start(_ opened: OpenedSwarm) throws {
     precondition(stores == nil, "the swarm \(setup.name) is open")
-    stores = opened.stores
+    (stores, losses) = (opened.stores, opened.losses)
     (durableHeads, durableRowSet) = (SortedMap(), ask { $0.tables.rowSet.bytes })
     for head in ask({ $0.gossip.heads }) { durableHeads[head.lane] = head }
     (batchesInFlight, stepsHeld, rowCache, durableBatch) = ([], [], RowCache(), 0)

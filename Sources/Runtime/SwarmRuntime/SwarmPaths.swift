@@ -61,6 +61,14 @@ struct SwarmPaths {
   /// Whether something of lanes, rows and ledger is not there.
   var isIncomplete: Bool { !hasLanesAndRows || !Files.exists(ledger.own) }
 
+  /// Makes the names durable that a killed process has left in the page cache.
+  func syncNames() throws(IOError) {
+    for directory in [swarm.own, finality, incoming, joining] {
+      try Files.syncNames(below: directory)
+    }
+    for name in [swarm.own, root] { try Files.syncName(name) }
+  }
+
   /// Removes what is there of snapshots of some heights. What cannot be removed stays; the first
   /// reason is thrown in the end.
   func removeServed(where isObsolete: (UInt64) -> Bool) throws {

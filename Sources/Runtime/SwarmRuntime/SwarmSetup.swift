@@ -20,6 +20,7 @@ package struct SwarmSetup: Sendable {
   let logger: Logger
   /// Where writes wait when the disk is full.
   let reserve: DiskReserve?
+  let volume: Volume
 
   package init(
     _ configuration: NodeConfiguration, logger: Logger = .silent,
@@ -29,6 +30,7 @@ package struct SwarmSetup: Sendable {
     self.configuration = configuration
     self.logger = logger
     self.reserve = reserve
+    volume = Volume.containing(configuration.dataDirectory)
   }
 
   var isMain: Bool { configuration.genesis.swarm == nil }

@@ -17,13 +17,15 @@ package final class OpenedSwarm: Sendable {
   let stores: SwarmStores
   /// The repair of the memory databases that preceded the opening.
   let memoryRepair: String?
+  let losses: [LossLog.Loss]
   private let configuration: SwarmConfiguration
   private let recovery: Monitor<SwarmRecovery?>
 
   fileprivate init(
     _ stores: SwarmStores, _ configuration: SwarmConfiguration, _ recovery: consuming SwarmRecovery,
-    memoryRepair: String?
+    memoryRepair: String?, losses: [LossLog.Loss]
   ) {
+    self.losses = losses
     self.stores = stores
     self.configuration = configuration
     self.recovery = Monitor(recovery)
@@ -53,8 +55,10 @@ package enum SwarmStart {
     while true {
       do {
         try Files.makeDirectory(setup.paths.root)
+        try setup.paths.syncNames()
         try SwarmRepair.carryOut(setup)
         let isRejoining = try Rejoin.begin(setup)
+        if !Files.exists(setup.paths.swarm.own) { try LaneMark.retire(of: setup.paths.swarm.own) }
         var state = SnapshotState.none
         let join = try SnapshotDownload.bootstrap(
           setup, isNeeded: isRejoining, &state, fetch: fetch)
@@ -110,7 +114,9 @@ package enum SwarmStart {
       try? stores.close()
       throw error
     }
-    return OpenedSwarm(stores, swarm, restored, memoryRepair: memoryRepair)
+    return OpenedSwarm(
+      stores, swarm, restored, memoryRepair: memoryRepair,
+      losses: LossLog(in: setup.paths.root).losses)
   }
 
   private static func storageOptions(_ setup: SwarmSetup) -> StorageOptions {
@@ -118,6 +124,7 @@ package enum SwarmStart {
     options.scrubSeconds = setup.configuration.settings.scrubSeconds
     options.longReaderCount = DecisionQueue.worksMax
     options.reserve = setup.reserve
+    options.owner = (setup.configuration.node, NodeConfiguration.epochKey)
     // A backup reads these from the file, also that of a node that has crashed.
     options.promptTables = LiveTables.memoryTables + [LiveTables.memberSchema.number]
     options.stateCacheBytes = min(options.stateCacheBytes, setup.cacheBytesMax)

@@ -25,16 +25,6 @@ static inline int csqlite_disable_memory_statistics(void) {
   return sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 }
 
-/* Has SQLite write by a function that takes what pwrite takes. Before the first connection only. */
-static inline int csqlite_set_write(
-    sqlite3_int64 (*write)(int, const void *, size_t, sqlite3_int64)) {
-  sqlite3_vfs *files = sqlite3_vfs_find(0);
-  if (files == 0 || files->iVersion < 3) return SQLITE_NOTFOUND;
-  /* It uses one of the two, by how it was built. */
-  int status = files->xSetSystemCall(files, "pwrite", (sqlite3_syscall_ptr)write);
-  return status | files->xSetSystemCall(files, "pwrite64", (sqlite3_syscall_ptr)write);
-}
-
 /* sqlite3_db_config is variadic. The last connection to close must not move the log into the
  * database behind our back: after a failed sync nothing more may be written. */
 static inline int csqlite_disable_checkpoint_on_close(sqlite3 *database) {

@@ -52,6 +52,7 @@ final class LocalMemories: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
+    guard node.diskStall == nil else { return }
     var view = engine.replication.view
     // Otherwise the engine leaves recalls to `ask`.
     view.isCaughtUp = recallsAlone

@@ -32,6 +32,7 @@ final class TestNode {
   // MARK: Clocks
 
   var wallMilliseconds: UInt64 = 1_900_000_000_000
+  var diskStall: TimeSpan?
   var now = Instant(nanoseconds: 1_000_000_000)
 
   // MARK: Faults

@@ -36,8 +36,7 @@ final class EncryptedLog: VirtualFile {
     if !isReadOnly || Files.exists(path) { file = try keyring.open(path, isReadOnly: isReadOnly) }
   }
 
-  /// Drops the frames of a transaction that did not commit: the next writer takes their place.
-  func endTransaction() {
+  override func endTransaction() {
     pending.removeAll(keepingCapacity: true)
     wholeUnit = nil
   }

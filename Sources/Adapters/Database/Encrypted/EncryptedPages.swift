@@ -4,36 +4,24 @@ internal import Platform
 internal import Encryption
 
 /// One connection's database file. A page is a unit, whose trailer takes SQLite's reserved bytes.
-final class EncryptedPages: VirtualFile {
+final class EncryptedPages: PagesFile {
   private static let pageBytes = DiskBlock.byteCount
 
-  let index: SharedIndex
   private let file: EncryptedFile
   private let keyring: Keyring
-  private let isReadOnly: Bool
-  private var held = SharedIndex.Held()
-  private weak var log: EncryptedLog?
 
   init(_ path: String, isReadOnly: Bool) throws(IOError) {
     guard let keyring = try Keyring.covering(path) else {
       throw IOError("open", path, code: ENOKEY)
     }
-    (self.keyring, self.isReadOnly) = (keyring, isReadOnly)
-    file = try keyring.open(path, isReadOnly: isReadOnly)
-    index = try SharedIndex.join(file.file, asWriter: !isReadOnly)
-    super.init()
+    let file = try keyring.open(path, isReadOnly: isReadOnly)
+    (self.keyring, self.file) = (keyring, file)
+    super.init(try ProcessLocks(file.file, isReadOnly: isReadOnly), isReadOnly: isReadOnly)
     if !isReadOnly { try discardTornCreation() }
   }
 
-  deinit {
-    _ = index.set(0..<SharedIndex.slotCount, .unlocked, &held)
-    index.leave()
-  }
-
-  func openLog() throws(IOError) -> EncryptedLog {
-    let opened = try EncryptedLog(file.file.path + "-wal", keyring, isReadOnly: isReadOnly)
-    log = opened
-    return opened
+  override func openLog(_ path: String) throws(IOError) -> VirtualFile {
+    try EncryptedLog(path, keyring, isReadOnly: isReadOnly)
   }
 
   override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError)
@@ -76,21 +64,6 @@ final class EncryptedPages: VirtualFile {
   override func sync() throws(IOError) { try file.file.sync() }
 
   override func byteCount() throws(IOError) -> Int { try file.file.byteCount() }
-
-  /// Sets the lock on the whole file, which matters only until write-ahead logging is on.
-  func setLock(_ level: Int32) -> Int32 {
-    let kind: DiskFile.ByteLock =
-      level == SQLITE_LOCK_NONE ? .unlocked : level == SQLITE_LOCK_SHARED ? .shared : .exclusive
-    return index.set(SharedIndex.fileSlots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
-  }
-
-  func lockIndex(_ slots: Range<Int>, flags: Int32) -> Int32 {
-    let kind: DiskFile.ByteLock =
-      flags & SQLITE_SHM_UNLOCK != 0
-      ? .unlocked : flags & SQLITE_SHM_SHARED != 0 ? .shared : .exclusive
-    if kind == .unlocked, slots.contains(SharedIndex.writerSlot) { log?.endTransaction() }
-    return index.set(slots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
-  }
 
   /// The first page is written before there is a log, and says only that there will be one.
   private func discardTornCreation() throws(IOError) {

@@ -24,14 +24,13 @@ extension SQLiteFile {
       // Pages get smaller, so they must be rebuilt. Unlike VACUUM, VACUUM INTO keeps row IDs.
       try source.prepareForEncryption()
       let escaped = copy.utf8.map { "%" + Hexadecimal.text([$0]) }.joined()
-      try source.run("VACUUM INTO ?", [.text("file:\(escaped)?vfs=\(EncryptingVFS.name)")])
+      try source.run("VACUUM INTO ?", [.text("file:\(escaped)?vfs=\(PlatformVFS.encrypted)")])
       let target = try SQLiteFile(path: copy).open(.writer)
       if let finding = try target.quickCheck().first { throw target.corruption(finding) }
       try target.syncDatabase()
     }
     try SQLiteFile(path: copy).removeLog()
     try removeLog()
-    try Files.syncDirectory(Files.parent(of: path))
     try Files.move(copy, to: path)
   }
 }
@@ -48,6 +47,14 @@ package struct PageSource {
 
   /// The bytes of a page without the reserved ones.
   var usableBytes: Int { encrypted?.layout.contentBytes ?? DiskBlock.byteCount }
+
+  /// The whole frames of a log.
+  var frameCount: Int {
+    let (bytes, layout) = (
+      Int(Files.byteCount(of: file.path)) - UnitLayout.log.start, UnitLayout.log
+    )
+    return max(0, encrypted == nil ? bytes / layout.contentBytes : bytes / layout.unitBytes - 1)
+  }
 
   /// Reads one page, frame or log header; `nil` if it is missing, unreadable or not authentic.
   package func read(at offset: Int, count: Int) -> [UInt8]? {

@@ -122,6 +122,19 @@ package final class AgentService {
   package func run(
     _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Output> {
+
+    // The control plane keeps its own deadlines, and needs no disk of a follower.
+    if endpoint.use == .command || endpoint.use == .control {
+      return try admit(endpoint, call, values)
+    }
+    return try DiskDeadline(call, isWrite: endpoint.takesKey, on: backend).run {
+      () throws(APIProblem) in try admit(endpoint, call, values)
+    }
+  }
+
+  private func admit(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+    throws(APIProblem) -> Deferred<Output>
+  {
     guard let budget else { return try serve(endpoint, call, values) }
     guard !ServiceEndpoint.ofCluster.contains(endpoint.name) else {
       throw APIProblem(

@@ -7,6 +7,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case stopping
   case removed
   case diskFull = "disk-full"
+  case diskStalled = "disk-stalled"
   case joining
   case repairing
   case restoring
@@ -25,6 +26,7 @@ package enum Trouble: String, CaseIterable, Sendable {
   case memoriesBehind = "memories-behind"
   case memoriesUnavailable = "memories-unavailable"
   case memoriesLost = "memories-lost"
+  case dataLost = "data-lost"
   case swarmsBehind = "swarms-behind"
   case ledgerBehind = "ledger-behind"
   case finalityHalted = "finality-halted"
@@ -92,6 +94,9 @@ package enum Trouble: String, CaseIterable, Sendable {
       "the disk is full",
       "free some disk space; the node rejects writes until then and resumes automatically", .lost,
       pause: 10...600),
+    .diskStalled: Row(
+      "the disk is not responding",
+      "check the disk or volume of this host; the node resumes automatically", .lost),
     .joining: Row(
       "the node is fetching data from its peers before it serves requests",
       "wait, and make sure that other nodes are running and reachable", .unanswered),
@@ -157,6 +162,10 @@ package enum Trouble: String, CaseIterable, Sendable {
     .memoriesLost: Row(
       "no node has the content or key of some memories",
       "their agents can list them with GET /v1/spaces/{spaceId}, then import or delete them"),
+    .dataLost: Row(
+      "writes that this node acknowledged are lost, and no reachable peer has them",
+      "start the nodes that are down; if it persists, restore a backup, "
+        + "or accept the loss with 'swarmoracle node acknowledge-loss'"),
     .ledgerBehind: Row(
       "execution is lagging behind the final blocks",
       "wait; if it persists, check the disk and CPU of this host"),

@@ -24,6 +24,8 @@ package enum WaitReason: String, CaseIterable, Sendable {
   case event
   /// Room in the byte budget.
   case memory
+  /// The response, beside one of the other reasons; see `DiskDeadline`.
+  case response
 }
 
 /// The name of a wait, by which it is ended with a value of one type. Other threads may carry it.
@@ -138,13 +140,13 @@ package final class PendingRequests {
   package func writeMetrics(into text: inout MetricsText) {
     text.family(
       "swarmoracle_http_waiting", .gauge, "Requests currently waiting, by reason.")
-    for (reason, count) in zip(WaitReason.allCases, counts) {
+    for (reason, count) in zip(WaitReason.allCases, counts) where reason != .response {
       text.sample(UInt64(count.now), [("for", reason.rawValue)])
     }
     text.family(
       "swarmoracle_http_waits_total", .counter,
       "Completed request waits, by reason and whether they timed out.")
-    for (reason, count) in zip(WaitReason.allCases, counts) {
+    for (reason, count) in zip(WaitReason.allCases, counts) where reason != .response {
       text.sample(count.met, [("for", reason.rawValue), ("outcome", "met")])
       text.sample(count.late, [("for", reason.rawValue), ("outcome", "late")])
     }
@@ -166,6 +168,7 @@ extension WaitReason {
     case .reading: 7
     case .outcome: 8
     case .memory: 10
+    case .response: 11
     case .event: 9
     }
   }

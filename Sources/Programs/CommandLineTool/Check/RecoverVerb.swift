@@ -15,8 +15,7 @@ enum RecoverVerb {
       node with a corrupt Raft log loses its votes and rejoins as a new incarnation, first
       as a learner.
 
-      A running node repairs its databases automatically. Use this command for a node that
-      does not start, or for a corrupt Raft log.
+      A node repairs its files automatically. Use this command for one that does not start.
 
       Use --new-lane only when all nodes of a cluster are restored from copies. It keeps
       the copy's Raft log and votes, so a node whose peers kept running could undo

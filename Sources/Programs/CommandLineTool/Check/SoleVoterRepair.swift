@@ -1,3 +1,5 @@
+internal import Journal
+internal import SwarmRuntime
 internal import Configuration
 internal import ControlStorage
 internal import NodeCore
@@ -13,7 +15,7 @@ struct SoleVoterRepair {
   private let place: String
   private let report: ControlStorageReport
 
-  /// Looks at the node's control log, which must be sound.
+  /// Looks at the node's control log.
   init(_ directory: String) throws {
     configuration = try NodeConfiguration(loading: directory)
     place = Files.resolve(ControlLogCheck.name, in: configuration.dataDirectory)
@@ -21,7 +23,7 @@ struct SoleVoterRepair {
       throw ConfigurationError(source: directory, reason: "the node has no Raft log yet")
     }
     report = try ControlStorage.inspect(place)
-    if let damage = report.damages.first {
+    if let damage = report.damages.first, report.entries == nil, report.snapshot == nil {
       throw ConfigurationError(
         source: place, reason: "\(damage): choose a node with a valid Raft log")
     }
@@ -41,6 +43,10 @@ struct SoleVoterRepair {
     console.line(console.colored(place, .bold))
     let last = max(report.entries?.upperBound ?? 0, report.snapshot?.index ?? 0)
     console.line("  entries up to \(last) of term \(report.hardState.term)")
+    if let damage = report.damages.first {
+      console.line(
+        console.colored("  later entries are lost, so prefer another node: \(damage)", .red))
+    }
     let names = others.map(\.key.short)
     console.line("  other voters: \(names.isEmpty ? "none" : names.joined(separator: ", "))")
     console.line("  repair: make this node the only voter, keeping its whole log")
@@ -57,6 +63,13 @@ struct SoleVoterRepair {
 
   /// Does it; the node must not run.
   func apply() throws {
+    if let damage = report.damages.first,
+      try ControlRepair(node: configuration.directory, data: configuration.dataDirectory).truncate()
+        == nil
+    {
+      throw ConfigurationError(
+        source: place, reason: "\(damage): choose a node with a valid Raft log")
+    }
     let opened = try ControlStorage.open(
       directory: place, newLife: 0, onDurable: { _ in }, onFailure: { _ in })
     let step = try SoleVoter.step(

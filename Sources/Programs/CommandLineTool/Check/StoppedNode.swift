@@ -8,7 +8,6 @@ internal import LedgerStorage
 internal import Platform
 internal import SwarmRuntime
 internal import SwarmState
-internal import VoteStorage
 
 /// What a node that does not run has stored, part by part, with the way to repair each.
 struct StoppedNode {
@@ -68,7 +67,8 @@ struct StoppedNode {
 
   /// Checks everything.
   func parts(wantsNewLane: Bool) throws -> [Part] {
-    var parts = try databaseParts(wantsNewLane: wantsNewLane)
+    // Blocks are restored first, while their files are in place.
+    var parts = try StoppedNode.journalParts(in: data) + databaseParts(wantsNewLane: wantsNewLane)
     parts += MemoryFilesCheck(swarm: databases)?.parts ?? []
     if Files.isDirectory(control) { parts.append(try controlPart()) }
     for (path, keyring) in try StoppedNode.damagedKeyFiles(in: data) {
@@ -80,16 +80,7 @@ struct StoppedNode {
           return ["rewritten"]
         })
     }
-    let votes = Files.resolve("finality/votes", in: data)
-    if Files.isDirectory(votes) {
-      let finding = try VoteJournal.finding(in: votes)
-      parts.append(
-        Part(
-          path: votes, findings: finding.map { [$0] } ?? [],
-          repair:
-            "set it aside; the node learns the consensus state from its peers before it votes again"
-        ) { try setAside(votes) })
-    }
+
     let ledger = Files.resolve("finality/ledger", in: data)
     if Files.isDirectory(ledger) {
       parts.append(
@@ -97,16 +88,7 @@ struct StoppedNode {
           path: ledger, findings: LedgerDatabase.findings(ledger),
           repair: "set it aside; the node fetches the blocks from its peers and executes them again"
         ) { ["set aside as \(try LedgerDatabase.setAside(ledger))"] })
-      if let finding = TreeFile.finding(in: ledger) {
-        parts.append(
-          Part(
-            path: TreeFile.path(in: ledger), findings: [finding],
-            repair: "remove it; the node rebuilds it from the rows"
-          ) {
-            try TreeFile.remove(from: ledger)
-            return ["removed"]
-          })
-      }
+
     }
     return try parts + swarms.flatMap { try $0.parts(wantsNewLane: wantsNewLane) }
   }
@@ -150,7 +132,7 @@ struct StoppedNode {
       repair: joinsAgain
         ?? "set the file aside; the rows are rebuilt from the lanes at the next start"
     ) { try repair(.state) }
-    if Files.exists(state.path) && Files.exists(log.path) {
+    if Files.exists(log.path) {
       do {
         let reports = try Verification.runEach(
           directory: databases, tables: LiveTables.storedSchemas)
@@ -171,6 +153,8 @@ struct StoppedNode {
       }
     } else if Files.exists(state.path) {
       log.findings = ["the lanes are missing, but the rows exist"]
+    } else if JournalMark.read(of: databases) != nil {
+      log.findings = ["the lanes are missing"]
     }
     if wantsNewLane { log.findings.append(StoppedNode.newLaneFinding) }
     // Lanes that cannot be read, or an interrupted repair of them, come first; it makes the rows.
@@ -203,6 +187,9 @@ struct StoppedNode {
         StorageDamage(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
     }
     if needsSnapshot { return ["the node rejoins from a snapshot at the next start"] }
+    // An empty file is set aside for a missing one, to show that the loss was dealt with.
+    let rows = DatabaseFile.state.file(in: databases)
+    if rows.isLost, !rows.exists { try Files.create(rows.path, []) }
     let report = try DirectoryRepair(
       directory: databases, droppedMeta: [NodeConfiguration.epochKey]
     ).run()
@@ -211,7 +198,8 @@ struct StoppedNode {
     if let salvage = report.salvage {
       lines.append(
         "\(salvage.kept) bundles kept, \(salvage.rescued) waiting for missing predecessors, "
-          + "\(salvage.rejected) lost")
+          + "\(salvage.rejected) lost"
+          + (salvage.gaps > 0 ? ", besides those on unreadable pages" : ""))
     }
     return lines + report.setAside.map { "set aside as \($0)" }
   }
@@ -219,27 +207,11 @@ struct StoppedNode {
   // MARK: The control log
 
   private func controlPart() throws -> Part {
-    let report = try ControlStorage.inspect(control)
+    let repair = try ControlRepair(node: directory, data: data)
     return Part(
-      path: control, findings: report.damages.map(\.description),
-      repair: """
-        set it aside: the node loses its votes and rejoins as a new incarnation, first as a \
-        learner; a majority of the voters must be running
-        """
+      path: control, findings: repair.report.damages.map(\.description), repair: repair.plan
     ) {
-      let mark = Files.resolve(NodeConfiguration.foundedFileName, in: directory)
-      // Without it a founder would begin in its first life again and could vote twice.
-      if !Files.exists(mark) { try Files.create(mark, Array("yes\n".utf8)) }
-      return try setAside(control)
+      try repair.run(isForced: true).map { ["set aside as \($0)"] } ?? []
     }
-  }
-
-  private func setAside(_ path: String) throws -> [String] {
-    let name = Files.name(of: path)
-    let parent = String(path.dropLast(name.utf8.count + 1))
-    let aside = SetAside(directory: parent, files: [name]).path(of: name)
-    try Files.moveIfPresent(path, to: aside)
-    try Files.syncDirectory(parent)
-    return ["set aside as \(aside)"]
   }
 }

@@ -62,8 +62,12 @@ enum VerifyVerb {
     let keyFindings = try places.flatMap {
       try StoppedNode.damagedKeyFiles(in: Files.parent(of: $0))
     }.map { "\($0.path): \(StoppedNode.keyFinding)" }
-    isSound = isSound && ledgerFindings.isEmpty && keyFindings.isEmpty
-    for finding in ledgerFindings + keyFindings where !arguments.wantsJSON {
+    let journalFindings = try places.flatMap {
+      try StoppedNode.journalFindings(in: Files.parent(of: $0))
+    }
+    let others = ledgerFindings + keyFindings + journalFindings
+    isSound = isSound && others.isEmpty
+    for finding in others where !arguments.wantsJSON {
       console.line(console.colored(finding, .red))
     }
     if arguments.wantsJSON {
@@ -73,6 +77,7 @@ enum VerifyVerb {
           "directories": .array(entries),
           "memories": .array(memories.map(\.json)),
           "controlLogs": .array(logs), "keyFindings": .strings(keyFindings),
+          "journalFindings": .strings(journalFindings),
           "ledgerFindings": .array(ledgerFindings.map { .string($0) }),
         ] as JSONValue
       console.write(all)

@@ -155,12 +155,16 @@ struct NodeDoctor {
       let findings =
         reports.flatMap(\.findings).map(\.description)
         + places.compactMap(MemoryFilesCheck.init(swarm:)).flatMap(\.findings)
+      let journals = try places.flatMap {
+        try StoppedNode.journalFindings(in: Files.parent(of: $0))
+      }
       let control = Files.resolve(ControlLogCheck.name, in: data)
       let isSound = Files.isDirectory(control) ? try ControlLogCheck(control).isSound : true
       return Examination(
         "data", "\(reports.reduce(0) { $0 + $1.bundles }) bundles",
         findings.map { "\($0); a running node repairs this automatically" }
-          + (isSound ? [] : ["the Raft log is corrupt: stop the node, then run recover"]))
+          + (isSound ? [] : ["the Raft log is corrupt: stop the node, then run recover"])
+          + journals.map { "\($0); restart the node to repair this" })
     } catch {
       return Examination("data", "could not be checked", ["\(error)"])
     }

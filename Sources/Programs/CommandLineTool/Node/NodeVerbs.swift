@@ -12,7 +12,7 @@ enum NodeVerbs {
   static func all(_ runNode: @escaping Tool.NodeProgram) -> [Subcommand] {
     [
       initialize, start(runNode), HealthVerb.verb, TopVerb.verb, ticket, SettingsVerb.verb,
-      ValidatorVerbs.list, ValidatorVerbs.change, ValidatorVerbs.resume,
+      ValidatorVerbs.list, ValidatorVerbs.change, ValidatorVerbs.resume, AcknowledgeLossVerb.verb,
     ]
   }
 

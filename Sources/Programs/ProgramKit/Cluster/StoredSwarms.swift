@@ -33,8 +33,9 @@ package enum StoredSwarms {
       "\(data)/swarms/\($0)/\(Genesis.swarmName)"
     }
     // What was set aside counts no more.
-    return ([data] + folders + others).filter {
-      Files.exists(Files.resolve(marker, in: $0)) && !$0.contains(SetAside.infix)
+    return ([data] + folders + others).filter { place in
+      DatabaseFile.allCases.contains { $0.file(in: place).exists }
+        && !place.contains(SetAside.infix)
     }
   }
 }

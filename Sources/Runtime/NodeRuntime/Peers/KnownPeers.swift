@@ -8,7 +8,7 @@ internal import Records
 /// The file is beside the node's key and outlives the data directory: a node without data must find
 /// its cluster also when every founder has left it.
 enum KnownPeers {
-  private static let fileName = "peers"
+  private static let fileName = NodeConfiguration.peersFileName
 
   /// A line for each member: its key, its address, and its name if that is known.
   static func contents(_ addresses: SortedMap<NodeID, String>, names: [NodeID: String]) -> [UInt8] {

@@ -144,6 +144,9 @@ final class HostedSwarm {
       if let lag, !isExplained { found.append((.catchingUp, NodeHost.reason(for: lag))) }
       found += swarm.memoryTroubles
     }
+    if let writes = swarm.missingWrites.first {
+      found.append((.dataLost, "this node has lost \(writes)"))
+    }
     if node.isDiskFull { found.append((.diskFull, nil)) }
     NodeHost.log(debouncer.note(found, at: now, milliseconds: wallMilliseconds), to: logger)
   }

@@ -39,16 +39,13 @@ struct SwarmFiles: Sendable {
     }
   }
 
-  /// Moves a directory to the trash. The record that the node's key has voted stays while the swarm
-  /// exists, since the node may host it again.
-  func discard(_ name: String, isTerminated: Bool, at milliseconds: UInt64) throws {
+  /// Moves a directory to the trash. The record that the node's key has voted stays forever, so
+  /// that its genesis cannot get a second history.
+  func discard(_ name: String, at milliseconds: UInt64) throws {
     try Files.makeDirectory(trash)
     try Files.moveIfPresent(
       "\(configuration.swarmsDirectory)/\(name)", to: "\(trash)/\(name).\(milliseconds)")
-    if isTerminated {
-      try Files.removeIfPresent(
-        Files.resolve("\(NodeConfiguration.votedFileName).\(name)", in: configuration.directory))
-    }
+
   }
 
   /// Deletes the entries of the trash that a test selects, and returns their number.

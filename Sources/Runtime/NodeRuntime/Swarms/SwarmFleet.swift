@@ -176,9 +176,9 @@ final class SwarmFleet {
 
   private func discard(_ name: String) {
     stored[name] = nil
-    let isTerminated = !controlState.swarms.contains { $0.genesis.directoryName == name }
+
     work(on: name, "a swarm's files are in the trash") { [files, now = node.wallMilliseconds] in
-      try files.discard(name, isTerminated: isTerminated, at: now)
+      try files.discard(name, at: now)
     }
   }
 

@@ -96,6 +96,10 @@ extension NodeHost {
     } else if let reason = watch.lowDisk {
       found.append((.diskLow, reason))
     }
+    let missing = swarms.flatMap(\.missingWrites)
+    if !missing.isEmpty {
+      found.append((.dataLost, "this node has lost " + NodeHost.list(missing)))
+    }
     if core.time.isHostOff { found.append((.clockWrong, clockOffset)) }
     if !links.faults.isEmpty {
       found.append((.networkDisturbed, "the operator has injected \(links.faults.count) faults"))
@@ -149,7 +153,8 @@ extension NodeHost {
     let isFounder = configuration.genesis.voters.contains { $0.node == configuration.node }
     guard isFounder, voters.isEmpty, members.count <= 2 else { return nil }
     return "this node has lost its Raft log and knows no leader: a cluster of one or two nodes "
-      + "cannot replace a disk, and must be restored from a backup"
+      + "cannot replace a disk, and must be restored from a backup; if only the Raft log is "
+      + "lost, run 'recover --sole-voter' at the other node"
   }
 
   private var brokenLinks: String? {

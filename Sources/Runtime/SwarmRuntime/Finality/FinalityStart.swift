@@ -1,3 +1,4 @@
+internal import Database
 internal import BFTCore
 internal import Configuration
 internal import ExecutionCore
@@ -101,6 +102,10 @@ enum FinalityStart {
   private static func openVotes(_ setup: SwarmSetup, _ inbox: SwarmInbox) throws -> (
     VoteJournal, VoteRecovery
   ) {
+    if Files.exists(setup.paths.votes), let loss = try VoteJournal.inspect(setup.paths.votes).loss {
+      let aside = try SetAside.move(directory: setup.paths.votes)
+      setup.logger.log(.error, "the vote journal was corrupt", ["found": loss, "setAside": aside])
+    }
     var options = VoteJournalOptions()
     options.reserve = setup.reserve
     let (journal, votes) = try VoteJournal.open(

@@ -16,8 +16,8 @@ package typealias TroubleFinding = (trouble: Trouble, reason: String?)
 extension SwarmHost {
   /// Finds the present troubles; those that depend on peers only if the node `isMember`.
   package func troubles(isMember: Bool) -> [TroubleFinding] {
-    guard isOpen else { return [(.repairing, nil)] }
-    var found = loadTroubles
+    guard isOpen else { return diskTroubles + [(.repairing, nil)] }
+    var found = diskTroubles + loadTroubles
     if rescue != nil { found.append((.rescueAwaited, nil)) }
     if let reason = memoryStore.lookAtDamage(at: now, isComplete: memories?.isComplete == true) {
       found.append((.memoriesDamaged, reason))

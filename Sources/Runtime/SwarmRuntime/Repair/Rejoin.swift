@@ -54,7 +54,7 @@ package enum Rejoin {
     _ needed: RejoinNeeded, _ setup: SwarmSetup
   ) throws {
     setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(needed)"])
-    var book = try book(setup)
+    var book = try book(at: setup.paths.rejoin)
     if book.stage == .none, needed.isFault { book.times.append(SystemClock.wallMilliseconds) }
     if book.stage == .none || book.stage == .wanted {
       book.stage = .wanted
@@ -67,7 +67,7 @@ package enum Rejoin {
   /// Sets aside what leads no further; true while a snapshot is to be fetched or was just made.
   static func begin(_ setup: SwarmSetup) throws -> Bool {
     let paths = setup.paths
-    var book = try book(setup)
+    var book = try book(at: setup.paths.rejoin)
     if book.stage == .none { return false }
     if book.stage == .wanted {
       let start =
@@ -94,14 +94,12 @@ package enum Rejoin {
     try book.scope.setAside(paths, mark: mark)
     setup.logger.log(
       .warning, "set aside the data to be replaced", ["what": book.scope.rawValue, "mark": mark])
-    try Files.syncDirectory(setup.paths.root)
-    try Files.syncDirectory(paths.finality)
     return true
   }
 
   /// Takes what the lanes that were set aside hold beyond the snapshot, and ends.
   static func finish(_ setup: SwarmSetup) throws {
-    var book = try book(setup)
+    var book = try book(at: setup.paths.rejoin)
     guard case .aside(let mark) = book.stage else { return }
     let directory = setup.paths.swarm.own
     let aside = "\(directory)\(SetAside.infix)\(mark)"
@@ -120,6 +118,13 @@ package enum Rejoin {
     try write(book, setup)
   }
 
+  /// The progress file of a data directory, if it keeps the node from starting.
+  package static func unreadableFile(data: String) -> String? {
+    let path = SwarmPaths(data: data).rejoin
+    // The only error is that it cannot be read.
+    return (try? book(at: path)) == nil ? path : nil
+  }
+
   /// Whether the lanes of a closed data directory begin after a base, so that rows and ledger
   /// cannot be made from them. If they cannot be read, any node with a snapshot may have some.
   package static func hasBases(data: String) -> Bool { hasBases(SwarmPaths(data: data)) }
@@ -130,8 +135,7 @@ package enum Rejoin {
 
   // MARK: The book
 
-  private static func book(_ setup: SwarmSetup) throws -> Book {
-    let path = setup.paths.rejoin
+  private static func book(at path: String) throws -> Book {
     guard Files.exists(path) else { return Book() }
     // An unreadable file is refused below, with the remedy.
     let lines = String(decoding: (try? StoredFile.read(path)) ?? [], as: UTF8.self)

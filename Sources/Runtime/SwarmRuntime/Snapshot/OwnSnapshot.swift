@@ -40,6 +40,8 @@ enum OwnSnapshot {
     try Files.makeDirectory(incoming)
     let copy = try SnapshotFile(path: "\(incoming)/\(SwarmPaths.partsName)", isNew: true)
     for index in stored.indexes { try copy.append(index, stored.part(index)) }
+    // The repair sets the old data aside next, and no peer may have this snapshot.
+    try copy.sync()
     try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: stored.manifestBytes)
   }
 }

@@ -150,6 +150,7 @@ package final class SnapshotDownload {
       stored.check(
         chain: chain, genesis: genesis, checkpoint: checkpoint) == nil
     else { return }
+    if Files.exists(partsPath) { try StoredFile.rewrite(partsPath) }
     let file = try SnapshotFile(path: partsPath, isNew: false)
     let form = SnapshotRows(Ledger.schemas)
     let whole = file.indexes.filter { index in

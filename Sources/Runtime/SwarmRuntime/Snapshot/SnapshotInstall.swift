@@ -96,9 +96,7 @@ enum SnapshotInstall {
     where Files.exists(made) && !Files.exists(own) {
       try Files.moveIfPresent(made, to: own)
     }
-    if Files.exists(paths.swarm.own) { try Files.syncDirectory(paths.swarm.own) }
-    try Files.syncDirectory(paths.finality)
-    try Files.syncDirectory(paths.root)
+
     try serveIncoming(paths)
     try discard(paths)
     try SnapshotExport.remove(paths.incoming)

@@ -137,13 +137,6 @@ void cplatform_run_gently(int32_t niceness);
 // pwrite, with that.
 int64_t cplatform_write(int descriptor, const void *data, size_t length, int64_t offset);
 
-// Lets frames of a write-ahead log that this thread writes wait in some memory, for one commit.
-void cplatform_frames_begin(void *bytes, size_t capacity);
-// Ends that, and says how many bytes were never written: none after a commit that went well.
-size_t cplatform_frames_end(void);
-// What SQLite writes by: `cplatform_write`, with that.
-int64_t cplatform_frames_write(int descriptor, const void *data, size_t length, int64_t offset);
-
 // The flag of open(2) for reads and writes past the kernel's cache (O_DIRECT).
 int cplatform_direct_flag(void);
 // Reserves room for a file's first `byte_count` bytes and makes it that long (fallocate).

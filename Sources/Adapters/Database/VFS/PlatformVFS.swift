@@ -3,37 +3,55 @@ internal import Glibc
 internal import Platform
 internal import Synchronization
 
-/// The SQLite VFS for databases in an encrypted directory (sqlite.org/vfs.html).
+/// The SQLite VFS of all databases, which does its I/O through `Platform` (sqlite.org/vfs.html).
 ///
-/// Only the database (`EncryptedPages`) and its write-ahead log (`EncryptedLog`) reach the disk.
-/// The WAL index is in memory (`SharedIndex`), and temporary files are refused.
-enum EncryptingVFS {
-  /// The name under which it is registered.
-  static let name: String = {
+/// Only a database and its write-ahead log reach the disk; temporary files are refused.
+enum PlatformVFS {
+  /// The names under which it is registered.
+  static let plaintext = register("plaintext")
+  static let encrypted = register("encrypted")
+
+  /// SQLite's own VFS.
+  static var system: UnsafeMutablePointer<sqlite3_vfs> {
     guard let system = unsafe sqlite3_vfs_find(nil) else {
       preconditionFailure("SQLite has no VFS")
     }
-    let name = "encrypted"
+    return system
+  }
+
+  private static func register(_ name: String) -> String {
     var vfs = system.pointee
     vfs.zName = UnsafePointer(strdup(name))
     vfs.szOsFile = Int32(MemoryLayout<Handle>.size)
-    vfs.xOpen = { EncryptingVFS.open($1, $2, flags: $3, $4) }
+    vfs.xOpen = { PlatformVFS.open($1, $2, flags: $3, $4, isEncrypted: PlatformVFS.encrypts($0)) }
     vfs.xDelete = { _, path, _ in
       VirtualFile.status(or: .writeFailed) { () throws(IOError) in
         try Files.removeIfPresent(path.map { String(cString: $0) } ?? "")
         return SQLITE_OK
       }
     }
-    // Resolving links could lead out of the directory that has the keys.
-    vfs.xFullPathname = { _, path, capacity, result in
+    vfs.xAccess = { _, path, _, result in
+      result?.pointee = Files.byteCount(of: path.map { String(cString: $0) } ?? "") > 0 ? 1 : 0
+      return SQLITE_OK
+    }
+    // Resolving links could lead out of the volume, or of the directory that has the keys.
+    vfs.xFullPathname = { vfs, path, capacity, result in
       guard let path, let result, strlen(path) < capacity else { return SQLITE_CANTOPEN }
+      // Other programs look for the log of a linked database beside the target.
+      if !PlatformVFS.encrypts(vfs), Files.isLink(String(cString: path)) {
+        return PlatformVFS.system.pointee.xFullPathname(PlatformVFS.system, path, capacity, result)
+      }
       strcpy(result, path)
       return SQLITE_OK
     }
     let status = unsafe sqlite3_vfs_register(permanent(vfs), 0)
     precondition(status == SQLITE_OK, "SQLite refused a VFS: \(status)")
     return name
-  }()
+  }
+
+  private static func encrypts(_ vfs: UnsafeMutablePointer<sqlite3_vfs>?) -> Bool {
+    vfs.map { String(cString: $0.pointee.zName) } == encrypted
+  }
 
   /// The memory that SQLite allocates for an open file.
   private typealias Handle = (base: sqlite3_file, object: Unmanaged<VirtualFile>)
@@ -73,7 +91,7 @@ enum EncryptingVFS {
           return SQLITE_OK
         }
       },
-      xLock: { pages($0).setLock($1) }, xUnlock: { pages($0).setLock($1) },
+      xLock: { pages($0).locks.raise(to: $1) }, xUnlock: { pages($0).locks.lower(to: $1) },
       xCheckReservedLock: { _, result in
         result?.pointee = 0
         return SQLITE_OK
@@ -81,30 +99,34 @@ enum EncryptingVFS {
       xFileControl: { _, _, _ in SQLITE_NOTFOUND },
       xSectorSize: { _ in Int32(DiskBlock.byteCount) },
       xDeviceCharacteristics: { _ in SQLITE_IOCAP_POWERSAFE_OVERWRITE },
-      xShmMap: { file, region, size, _, result in
-        result?.pointee = pages(file).index.region(Int(region), byteCount: Int(size))
-        return SQLITE_OK
+      xShmMap: { pages($0).locks.map(region: $1, byteCount: $2, extends: $3, into: $4) },
+      xShmLock: { file, first, count, flags in
+        if first == SharedIndex.writerSlot, flags & SQLITE_SHM_UNLOCK != 0 {
+          pages(file).log?.endTransaction()
+        }
+        return pages(file).locks.lockIndex(Int(first)..<Int(first + count), flags: flags)
       },
-      xShmLock: { pages($0).lockIndex(Int($1)..<Int($1 + $2), flags: $3) },
       xShmBarrier: { _ in atomicMemoryFence(ordering: .sequentiallyConsistent) },
-      xShmUnmap: { file, isDeleted in
-        if isDeleted != 0 { pages(file).index.invalidate() }
-        return pages(file).lockIndex(0..<Int(SQLITE_SHM_NLOCK), flags: SQLITE_SHM_UNLOCK)
-      }, xFetch: nil, xUnfetch: nil))
+      xShmUnmap: { pages($0).locks.unmap(deletes: $1) },
+      xFetch: nil, xUnfetch: nil))
 
   private static func open(
     _ name: UnsafePointer<CChar>?, _ file: Pointer, flags: Int32,
-    _ granted: UnsafeMutablePointer<Int32>?
+    _ granted: UnsafeMutablePointer<Int32>?, isEncrypted: Bool
   ) -> Int32 {
     file?.pointee.pMethods = nil
     guard let name else { return SQLITE_CANTOPEN }
     return VirtualFile.status(or: SQLITE_CANTOPEN) { () throws(IOError) in
       let opened: VirtualFile
       if flags & SQLITE_OPEN_MAIN_DB != 0 {
-        opened = try EncryptedPages(
-          String(cString: name), isReadOnly: flags & SQLITE_OPEN_READONLY != 0)
+        opened =
+          try isEncrypted
+          ? EncryptedPages(String(cString: name), isReadOnly: flags & SQLITE_OPEN_READONLY != 0)
+          : PlaintextPages(name, flags: flags)
       } else if flags & SQLITE_OPEN_WAL != 0 {
-        opened = try pages(sqlite3_database_file_object(name)).openLog()
+        let database = pages(sqlite3_database_file_object(name))
+        opened = try database.openLog(String(cString: name))
+        database.log = opened
       } else if flags & SQLITE_OPEN_MAIN_JOURNAL != 0 {
         opened = VirtualFile()
       } else {
@@ -126,8 +148,8 @@ enum EncryptingVFS {
   }
 
   /// SQLite locks and maps only the database itself.
-  private static func pages(_ file: Pointer) -> EncryptedPages {
-    unsafeDowncast(object(file), to: EncryptedPages.self)
+  private static func pages(_ file: Pointer) -> PagesFile {
+    unsafeDowncast(object(file), to: PagesFile.self)
   }
 
   private static func permanent<Value>(_ value: Value) -> UnsafeMutablePointer<Value> {
@@ -135,37 +157,4 @@ enum EncryptingVFS {
     pointer.initialize(to: value)
     return pointer
   }
-}
-
-/// A file of the VFS. The base class stores nothing, and serves as the rollback journal: only a
-/// database that is being created has one, and has nothing to roll back to.
-class VirtualFile {
-  func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError) -> Int32 {
-    bytes.initializeMemory(as: UInt8.self, repeating: 0)
-    return .shortRead
-  }
-
-  func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(IOError) -> Int32 { SQLITE_OK }
-  func truncate(to byteCount: Int) throws(IOError) {}
-  func sync() throws(IOError) {}
-  func byteCount() throws(IOError) -> Int { 0 }
-
-  /// Runs `body`, and turns its error into a result code.
-  static func status(or failure: Int32, _ body: () throws(IOError) -> Int32) -> Int32 {
-    do { return try body() } catch {
-      if error.code == EBUSY { return SQLITE_BUSY }
-      if error.isDiskFull { return SQLITE_FULL }
-      // A failed read counts as damage, which a lack of descriptors or memory is not.
-      return failure == .readFailed && error.code != EIO ? SQLITE_IOERR : failure
-    }
-  }
-}
-
-/// SQLite's extended result codes, whose macros Swift does not import.
-extension Int32 {
-  static let readFailed = SQLITE_IOERR | 1 << 8
-  static let shortRead = SQLITE_IOERR | 2 << 8
-  static let writeFailed = SQLITE_IOERR | 3 << 8
-  static let syncFailed = SQLITE_IOERR | 4 << 8
-  static let notAuthentic = SQLITE_IOERR | 32 << 8
 }

@@ -2,7 +2,7 @@ internal import Glibc
 internal import Platform
 internal import Synchronization
 
-/// The WAL index and the locks that the connections of one process to one encrypted database share
+/// The WAL index and the locks that the connections of one process to one database share
 /// (sqlite.org/walformat.html). A `-shm` file would show page numbers and checksums.
 ///
 /// One process, the *owner*, may write. Any other builds its own index from the log, and sees the

@@ -1,0 +1,37 @@
+internal import Journal
+package import Platform
+internal import Records
+
+extension ControlStorage {
+  /// Cuts a closed log off where its damage begins. That loses acknowledged entries, so it is only
+  /// for a node without peers. Returns false if no usable prefix is left; otherwise `prepare` runs
+  /// before the first change, with the last index that stays if later ones may be lost.
+  package static func truncate(_ directory: Directory, prepare: (UInt64?) throws -> Void) throws
+    -> Bool
+  {
+    let scan = try DirectoryScan(directory)
+    guard let slots = scan.slots, let log = scan.log, let active = log.activeIndex,
+      scan.damages.allSatisfy({ SnapshotFile.index(of: $0.file) == nil })
+    else { return false }
+    let reflected = scan.snapshot?.index ?? 0
+    let (last, segment) = (log.entries.last?.index ?? reflected, log.segments[active])
+    guard last >= reflected, log.entries.first?.index ?? 0 <= reflected + 1,
+      scan.snapshot?.voidFrames ?? 0 <= log.chain.lastFrame
+    else { return false }
+    try prepare(scan.marked != nil && log.chain.lastFrame >= scan.durableFrames ? nil : last)
+    for name in try directory.names().reversed()
+    where SegmentHeader.number(of: name) ?? 0 > segment.header.number { try directory.remove(name) }
+    let file = try directory.openExisting(segment.file)
+    try file.truncate(to: segment.end)
+    try file.sync()
+    var slot = slots.newest
+    slot.counter = max(slot.counter, log.hardCounter)
+    slot.state = RaftHardState(
+      term: max(slot.state.term, log.entries.last?.term ?? 0) + 1, vote: nil,
+      commit: min(slot.state.commit, last))
+    slot.durableFrame = log.chain.lastFrame
+    try HardStateFile.create(directory, BlockWriter(), after: slot)
+    try JournalMark.remove(of: directory.path)
+    return true
+  }
+}

@@ -1,0 +1,43 @@
+package import Platform
+
+/// The block behind a frame, which is the XOR of the frame's blocks and so can replace any one.
+enum Parity {
+  /// The bit of a frame's length that says that it has one; frames up to format 9 do not.
+  static let flag: UInt32 = 1 << 30
+
+  /// The XOR of some blocks.
+  static func of(_ file: [UInt8], _ range: Range<Int>) -> [UInt8] {
+    var sum = [UInt8](repeating: 0, count: DiskBlock.byteCount)
+    for start in stride(from: range.lowerBound, to: range.upperBound, by: DiskBlock.byteCount) {
+      add(file.dropFirst(start).prefix(sum.count), to: &sum)
+    }
+    return sum
+  }
+
+  static func add(_ bytes: ArraySlice<UInt8>, to sum: inout [UInt8]) {
+    precondition(bytes.count <= sum.count, "\(bytes.count) bytes for \(sum.count)")
+    bytes.withUnsafeBufferPointer { bytes in
+      sum.withUnsafeMutableBufferPointer { sum in
+        for index in bytes.indices { sum[index] ^= bytes[index] }
+      }
+    }
+  }
+}
+
+/// A torn or corrupt block whose content parity has restored.
+package struct JournalFlaw: Hashable, Sendable, CustomStringConvertible {
+  /// The number of its frame.
+  package let frame: UInt64
+  let file: String
+  let offset: Int
+  let block: [UInt8]
+
+  package var description: String {
+    "\(file) at byte \(offset): a block of frame \(frame) is corrupt, but can be restored"
+  }
+
+  /// Writes the restored block durably.
+  package func repair(in directory: Directory) throws(IOError) {
+    try BlockWriter().commit(block, to: JournalFile(file, in: directory, .durable), at: offset)
+  }
+}

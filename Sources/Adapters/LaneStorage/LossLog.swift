@@ -1,0 +1,55 @@
+internal import Journal
+package import Platform
+internal import Primitives
+package import Records
+
+/// The acknowledged writes that repairs may have lost, until the operator acknowledges that.
+package struct LossLog: Sendable {
+  /// One line of the file.
+  package enum Loss: Hashable, Sendable {
+    /// An own lane went this far. Nothing is lost once it does again.
+    case bundles(LanePosition)
+    /// A loss that no peer can undo.
+    case permanent(String)
+  }
+
+  /// The file's name in the root of a swarm.
+  package static let name = "losses"
+  private static let linesMax = 64
+
+  private let path: String
+
+  package init(in directory: String) { path = "\(directory)/\(Self.name)" }
+
+  package var losses: [Loss] {
+    lines.map { line in
+      let words = line.split(separator: " ").map(String.init)
+      guard words.count == 2, let lane = Digest(hexadecimal: words[0]),
+        let number = UInt64(words[1])
+      else { return .permanent(line) }
+      return .bundles(LanePosition(lane: LaneID(digest: lane), number: number))
+    }
+  }
+
+  /// Adds a loss durably, once.
+  package func add(_ loss: Loss) throws(IOError) {
+    let line =
+      switch loss {
+      case .bundles(let head): "\(head.lane.digest.hexadecimal) \(head.number)"
+      case .permanent(let text): text
+      }
+    let all = (lines.filter { $0 != line } + [line]).suffix(Self.linesMax)
+    try StoredFile.replace(path, with: all.flatMap { "\($0)\n".utf8 })
+  }
+
+  /// Forgets all losses.
+  package func clear() throws(IOError) { try Files.removeIfPresent(path) }
+
+  private var lines: [String] {
+    guard Files.exists(path) else { return [] }
+    do {
+      return String(decoding: try StoredFile.read(path), as: UTF8.self).split(separator: "\n").map(
+        String.init)
+    } catch { return ["\(error)"] }
+  }
+}

@@ -1,0 +1,81 @@
+internal import Glibc
+internal import Platform
+internal import Synchronization
+
+/// An open file of a `ModelDisk`.
+final class ModelFile: OpenFile {
+  private let files: ModelFileSystem
+  private let inode: Int
+  private let path: String
+  private let flags: Int32
+  private let position = Atomic(0)
+
+  init(_ inode: Int, path: String, flags: Int32, of files: ModelFileSystem) {
+    (self.inode, self.path, self.flags, self.files) = (inode, path, flags, files)
+  }
+
+  deinit {
+    let holder = ObjectIdentifier(self)
+    files.locks.update { $0.removeAll { $0.holder == holder } }
+  }
+
+  var stablePath: String { "\(files.root)/#\(inode)" }
+
+  func status() -> FileStatus { files.status(of: inode) }
+
+  func read(into bytes: UnsafeMutableRawBufferPointer, at offset: Int?) -> Int {
+    let start = offset ?? position.load(ordering: .relaxed)
+    let found = files.image.withLock {
+      $0.inodes[inode].content.cached.read(start..<start + bytes.count)
+    }
+    found.withUnsafeBytes { bytes.copyMemory(from: $0) }
+    if offset == nil { position.add(found.count, ordering: .relaxed) }
+    return found.count
+  }
+
+  func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int {
+    try apply(
+      .write(Array(bytes), at: offset ?? position.add(bytes.count, ordering: .relaxed).oldValue))
+    if flags & O_DSYNC != 0 { try sync() }
+    return bytes.count
+  }
+
+  func truncate(to byteCount: Int) throws(Errno) { try apply(.resize(byteCount)) }
+
+  func reserve(_ byteCount: Int) throws(Errno) {
+    if status().byteCount < byteCount { try truncate(to: byteCount) }
+  }
+
+  func sync() throws(Errno) {
+    switch files.hook.withLock({ $0 }).decide?(path) ?? .perform {
+    case .perform: files.image.withLock { $0.sync(inode) }
+    case .ignore: break
+    case .fail:
+      files.image.withLock {
+        $0.inodes[inode].dirty.removeAll { if case .write = $0 { true } else { false } }
+      }
+      throw Errno(EIO)
+    }
+  }
+
+  func lock(byte: Int?, _ kind: DiskFile.ByteLock, waiting: Bool) -> Bool {
+    let own = ModelFileSystem.Lock(
+      holder: ObjectIdentifier(self), inode: inode, byte: byte, isExclusive: kind == .exclusive)
+    // Wakes those who wait for what this releases.
+    defer { files.locks.update { _ in } }
+    return files.locks.wait { locks -> Bool? in
+      let others = locks.filter { $0.inode == inode && $0.byte == byte && $0.holder != own.holder }
+      if kind != .unlocked, others.contains(where: { $0.isExclusive || own.isExclusive }) {
+        return waiting ? nil : false
+      }
+      locks.removeAll { $0.holder == own.holder && $0.byte == byte }
+      if kind != .unlocked { locks.append(own) }
+      return true
+    }
+  }
+
+  private func apply(_ change: ContentChange) throws(Errno) {
+    guard flags & O_ACCMODE != O_RDONLY else { throw Errno(EBADF) }
+    files.image.withLock { $0.apply(change, to: inode) }
+  }
+}

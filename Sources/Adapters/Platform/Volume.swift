@@ -1,0 +1,72 @@
+internal import Synchronization
+
+/// A directory tree with its `FileSystem` and a watchdog over its I/O. It serves the paths that
+/// begin with its root for as long as it is retained; all others are the host's.
+package final class Volume: Sendable {
+  private struct Mount {
+    weak var volume: Volume?
+  }
+
+  /// The start of an outstanding operation, or 0.
+  private final class Slot: Sendable {
+    let start = Atomic<UInt64>(0)
+  }
+
+  static let host = Volume(root: "", HostFileSystem(), slotCount: 0)
+  private static let mounts = Mutex<[Mount]>([])
+
+  let fileSystem: any FileSystem
+  private let root: String
+  private let slots: [Slot]
+
+  private init(root: String, _ fileSystem: any FileSystem, slotCount: Int) {
+    (self.root, self.fileSystem) = (root, fileSystem)
+    slots = (0..<slotCount).map { _ in Slot() }
+  }
+
+  /// Mounts a file system, by default the one that is there already.
+  package static func mount(_ fileSystem: (any FileSystem)? = nil, at root: String) -> Volume {
+    let volume = Volume(
+      root: Files.resolve("", in: root), fileSystem ?? containing(root).fileSystem, slotCount: 64)
+    mounts.withLock { $0 = $0.filter { $0.volume != nil } + [Mount(volume: volume)] }
+    return volume
+  }
+
+  /// Returns the latest mount that covers a path.
+  package static func containing(_ path: String) -> Volume {
+    let path = path + "/"
+    return mounts.withLock { $0.compactMap(\.volume) }.last { path.utf8.starts(with: $0.root.utf8) }
+      ?? host
+  }
+
+  /// Whether other processes can see the files.
+  package var isOfHost: Bool { fileSystem is HostFileSystem }
+
+  /// The age of the oldest outstanding operation; 0 without one.
+  package var stallNanoseconds: UInt64 {
+    let oldest = slots.lazy.map { $0.start.load(ordering: .relaxed) }.filter { $0 > 0 }.reduce(
+      UInt64.max, min)
+    let now = SystemClock.nanoseconds
+    return now - min(now, oldest)
+  }
+
+  /// Runs an operation under the watchdog. Without a free slot, older ones are being watched.
+  func perform<Value>(_ verb: String, _ name: String, _ body: () throws(Errno) -> Value)
+    throws(IOError) -> Value
+  {
+    let now = slots.isEmpty ? 0 : SystemClock.nanoseconds
+    let slot = slots.first {
+      $0.start.compareExchange(expected: 0, desired: now, ordering: .relaxed).exchanged
+    }
+    defer { slot?.start.store(0, ordering: .relaxed) }
+    do { return try body() } catch { throw IOError(verb, name, code: error.code) }
+  }
+
+  /// The same on the file system of a path.
+  static func perform<Value>(
+    _ verb: String, at path: String, _ body: (any FileSystem) throws(Errno) -> Value
+  ) throws(IOError) -> Value {
+    let volume = containing(path)
+    return try volume.perform(verb, path) { () throws(Errno) in try body(volume.fileSystem) }
+  }
+}

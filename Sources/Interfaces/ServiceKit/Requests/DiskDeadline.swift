@@ -1,0 +1,64 @@
+package import Primitives
+
+/// The timeout of a request whose work is stuck on a thread that waits for the disk.
+package struct DiskDeadline {
+  /// The age of a file operation from which the disk counts as stalled.
+  package static let stallMax = TimeSpan.seconds(10)
+  /// The head start of waits with a deadline of their own, whose responses say more.
+  private static let grace = TimeSpan.milliseconds(100)
+
+  private unowned let backend: any ClockBackend
+  private let deadline: Instant
+  /// A shorter stall does not explain why the request is late: it may be a long poll.
+  private let stallMin: TimeSpan
+  private let isWrite: Bool
+
+  package init(_ call: RequestContext, isWrite: Bool, on backend: any ClockBackend) {
+    (self.backend, deadline, self.isWrite) = (backend, call.deadline, isWrite)
+    stallMin = .milliseconds(UInt64(max(call.options.timeoutMilliseconds / 2, 500)))
+  }
+
+  /// Runs a request. On a stalled disk a write is rejected at once, so that its client fails over.
+  package func run<Value>(_ body: () throws(APIProblem) -> Deferred<Value>) throws(APIProblem)
+    -> Deferred<Value>
+  {
+    guard let stall = backend.diskStall else { return try body() }
+    if isWrite, stall >= Self.stallMax { throw refusal }
+    let result = try body()
+    guard case .later(let begin) = result else { return result }
+    return .later { done in
+      let race = Race(done)
+      watch(race, at: deadline + Self.grace)
+      begin { [waits = backend.requestWaits] result in
+        if let wait = race.wait { waits.end(wait, with: false) }
+        race.done.take()?(result)
+      }
+    }
+  }
+
+  private final class Race<Value> {
+    var done: ((Result<Value, APIProblem>) -> Void)?
+    var wait: WaitID<Bool>?
+
+    init(_ done: @escaping (Result<Value, APIProblem>) -> Void) { self.done = done }
+  }
+
+  private var refusal: APIProblem {
+    let now = backend.wallMilliseconds
+    let since = now - min(now, (backend.diskStall?.nanoseconds ?? 0) / 1_000_000)
+    return APIProblem(
+      notReady: [TroubleReport(.diskStalled, nil, sinceMilliseconds: since)], atMilliseconds: now)
+  }
+
+  private func watch<Value>(_ race: Race<Value>, at instant: Instant) {
+    race.wait = backend.requestWaits.begin(.response, until: instant, late: true) { isLate in
+      guard isLate, let stall = backend.diskStall, isWrite || stall >= Self.grace else { return }
+      guard stall >= stallMin else {
+        return watch(race, at: backend.now + (stall >= Self.grace ? Self.grace : stallMin))
+      }
+      let unknown = APIProblem(
+        .outcomeUnknown, "\(Trouble.diskStalled.meaning), and the write may still complete")
+      race.done.take()?(.failure(isWrite ? unknown : refusal))
+    }
+  }
+}

@@ -1,0 +1,104 @@
+internal import SwarmRuntime
+internal import ControlStorage
+internal import Database
+internal import Journal
+internal import LaneStorage
+internal import LedgerStorage
+internal import Platform
+internal import VoteStorage
+
+/// The checks of journals and missing files that `verify`, `doctor` and `recover` share.
+extension StoppedNode {
+  /// Checks the root of a swarm without changing it.
+  static func journalParts(in data: String) throws -> [Part] {
+    let (lanes, control, votes) = ("\(data)/main", "\(data)/control", "\(data)/finality/votes")
+    let hadRaft = JournalMark.read(of: control) != nil
+    let raft = Files.isDirectory(control) ? try ControlStorage.inspect(control) : nil
+    let journal = try VoteJournal.inspect(votes)
+    let flaws = [
+      (lanes, try TailJournal.flaws(in: lanes)), (control, raft?.flaws ?? []),
+      (votes, journal.flaws),
+    ]
+    var parts = flaws.filter { !$0.1.isEmpty }.map { path, flaws in
+      Part(path: path, findings: flaws.map(\.description), repair: "restore the blocks from parity")
+      {
+        for flaw in flaws { try flaw.repair(in: Directory(path)) }
+        return ["restored"]
+      }
+    }
+    if hadRaft, raft?.isNew ?? true {
+      parts.append(
+        Part(
+          path: control, findings: ["the Raft log is missing"],
+          repair: "the node rejoins as a new incarnation, first as a learner"
+        ) {
+          try JournalMark.remove(of: control)
+          return []
+        })
+    }
+    if Files.isDirectory(votes) || journal.loss != nil {
+      parts.append(
+        Part(
+          path: votes, findings: journal.loss.map { [$0] } ?? [],
+          repair:
+            "set it aside; the node learns the consensus state from its peers before it votes again"
+        ) {
+          let aside = try SetAside.move(directory: votes)
+          try JournalMark.remove(of: votes)
+          return Files.exists(aside) ? ["set aside as \(aside)"] : []
+        })
+    }
+    return parts + progressParts(in: data) + ledgerFileParts(in: "\(data)/finality/ledger")
+  }
+
+  /// The same beside a node that may be running: its writes can overtake one read, but not two at
+  /// the same place.
+  static func journalFindings(in data: String) throws -> [String] {
+    let read = {
+      try journalParts(in: data).flatMap { part in part.findings.map { "\(part.path): \($0)" } }
+    }
+    // A file may have been removed meanwhile; a lasting error is thrown by the second read.
+    guard let first = try? read() else { return try read() }
+    return first.isEmpty ? [] : try read().filter(first.contains)
+  }
+
+  /// The unreadable records of repairs. What they were about is found again.
+  private static func progressParts(in data: String) -> [Part] {
+    var paths = Rejoin.unreadableFile(data: data).map { [$0] } ?? []
+    let log = RepairLog(directory: "\(data)/main")
+    do { _ = try log.marker() } catch { paths.append("\(log.directory)/\(RepairLog.markerName)") }
+    do { _ = try log.history() } catch { paths.append("\(log.directory)/\(RepairLog.historyName)") }
+    return paths.map { path in
+      Part(path: path, findings: ["the file cannot be read"], repair: "remove it") {
+        try Files.remove(path)
+        return ["removed"]
+      }
+    }
+  }
+
+  private static func ledgerFileParts(in ledger: String) -> [Part] {
+    guard Files.isDirectory(ledger) else { return [] }
+    let file = SQLiteFile(path: "\(ledger)/\(RepairLog.ledgerName)")
+    if file.isLost {
+      return [
+        Part(
+          path: file.path, findings: ["the file is missing or empty"],
+          repair: "the node fetches the blocks from its peers and executes them again"
+        ) {
+          if !file.exists { try Files.create(file.path, []) }
+          return ["set aside as \(try LedgerDatabase.setAside(ledger))"]
+        }
+      ]
+    }
+    guard let finding = TreeFile.finding(in: ledger) else { return [] }
+    return [
+      Part(
+        path: TreeFile.path(in: ledger), findings: [finding],
+        repair: "remove it; the node rebuilds it from the rows"
+      ) {
+        try TreeFile.remove(from: ledger)
+        return ["removed"]
+      }
+    ]
+  }
+}

@@ -1,0 +1,42 @@
+internal import LaneStorage
+internal import Platform
+package import Primitives
+internal import Records
+internal import ServiceKit
+
+/// The health conditions of a swarm's disk: stalls, and losses that peers have not made up for.
+extension SwarmHost {
+  package var diskStall: TimeSpan? { TimeSpan(nanoseconds: setup.volume.stallNanoseconds) }
+
+  var diskTroubles: [TroubleFinding] {
+    var found: [TroubleFinding] = []
+    if let stall = diskStall, stall >= DiskDeadline.stallMax {
+      found.append(
+        (
+          .diskStalled,
+          "a file operation has been outstanding for \(stall.nanoseconds / 1_000_000_000) s"
+        ))
+    }
+    return found
+  }
+
+  /// The acknowledged writes that are missing, in words.
+  package var missingWrites: [String] {
+    losses.compactMap { loss in
+      switch loss {
+      case .permanent(let text): return text
+      case .bundles(let end):
+        let held = durableHeads[end.lane]?.number ?? 0
+        return held < end.number
+          ? "bundles \(held + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"
+          : nil
+      }
+    }
+  }
+
+  /// Ends the condition `data-lost`, and returns the function that makes that durable.
+  package func acknowledgeLosses() -> @Sendable () throws -> Void {
+    losses = []
+    return { [log = LossLog(in: setup.paths.root)] in try log.clear() }
+  }
+}

@@ -1,0 +1,64 @@
+internal import Configuration
+package import ControlStorage
+internal import Database
+internal import Journal
+internal import LaneStorage
+internal import Platform
+internal import Records
+
+/// The repair of a closed Raft log that has lost durable data, for startup and `recover`.
+package struct ControlRepair {
+  package let report: ControlStorageReport
+  private let node: String
+  private let path: String
+  private let memberCount: Int
+
+  /// Inspects the log in the data directory of a node.
+  package init(node: String, data: String) throws {
+    (self.node, path) = (node, "\(data)/control")
+    report = try ControlStorage.inspect(path)
+    // What remains of the log may predate other members.
+    let peers = Files.contents(of: Files.resolve(NodeConfiguration.peersFileName, in: node)) ?? []
+    memberCount = max(
+      peers.count { $0 == UInt8(ascii: "\n") }, report.configuration?.members.count ?? 0)
+  }
+
+  /// The repair in words.
+  package var plan: String {
+    memberCount == 1
+      ? "keep a copy, and cut the log off before the damage if possible; later changes are lost"
+      : "set it aside: the node loses its votes and rejoins as a new incarnation, first as a "
+        + "learner; a majority of the voters must be running, or another node be made "
+        + "the --sole-voter"
+  }
+
+  /// Repairs the log and returns where the damaged one is. Unless `isForced`, it returns `nil`
+  /// rather than give up a log that no majority can replace.
+  package func run(isForced: Bool) throws -> String? {
+    if memberCount == 1, let copy = try truncate() { return copy }
+    guard isForced || report.configuration?.voters.count ?? memberCount >= 3 else { return nil }
+    let founded = Files.resolve(NodeConfiguration.foundedFileName, in: node)
+    // Without it a founder would begin in its first life again and could vote twice.
+    if !Files.exists(founded) { try Files.create(founded, Array("yes\n".utf8)) }
+    let aside = try SetAside.move(directory: path)
+    try JournalMark.remove(of: path)
+    return aside
+  }
+
+  /// Cuts the log off before the damage, and returns where a copy is; `nil` without a usable
+  /// prefix.
+  package func truncate() throws -> String? {
+    let data = Files.parent(of: path)
+    let copy = SetAside(directory: data, files: ["control"]).path(of: "control")
+    let isTruncated = try ControlStorage.truncate(Directory(path)) { last in
+      do { try Files.copyTree(path, to: copy) } catch {
+        try Files.removeTree(copy)
+        throw error
+      }
+      guard let last else { return }
+      try LossLog(in: data).add(
+        .permanent("changes of keys, leases, locks and settings after Raft entry \(last)"))
+    }
+    return isTruncated ? copy : nil
+  }
+}

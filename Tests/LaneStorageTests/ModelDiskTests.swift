@@ -1,0 +1,59 @@
+import Crypto
+import LaneStorage
+import Platform
+import Primitives
+import Records
+import StorageTestKit
+import Telemetry
+import Testing
+
+struct ModelDiskTests {
+  private func trial(_ isEncrypted: Bool) -> DiskTrial {
+    var (maker, options) = (StepMaker(seed: 1), StorageOptions())
+    let batches = (1...6).map { _ in maker.next() }
+    options.owner = (NodeID(key: maker.authors[0].key.publicKey), "lane")
+    options.rowDelayNanoseconds = { _ in 1 << 50 }
+    return DiskTrial(isEncrypted: isEncrypted) { root, acknowledge in
+      let durable = Monitor<UInt64>(0)
+      let (storage, _) = try SwarmStorage.open(
+        directory: "\(root)/main", tables: TestTables.all, options: options, logger: .silent,
+        onDurable: { sequence in durable.update { $0 = max($0, sequence) } },
+        onFailure: { _ in durable.update { $0 = .max } })
+      // After a failure, closing only releases the directory.
+      defer { try? storage.close() }
+      try storage.setMeta("lane", [1])
+      for batch in batches {
+        _ = storage.submit(batch)
+        guard durable.wait({ $0 >= batch.sequence ? $0 : nil }) != .max else { return }
+        if batch.sequence == 3 { try storage.flush() }
+        acknowledge()
+      }
+    } recover: { root in
+      let (storage, found) = try Reports().open("\(root)/main", options: options)
+      try storage.close()
+      #expect(
+        try Verification.run(directory: "\(root)/main", tables: TestTables.all).findings == [])
+      return maker.frontiers.firstIndex(of: found.content.heads).map { $0 + 1 } ?? 0
+    }
+  }
+
+  @Test(arguments: [false, true]) func `power losses and failed syncs lose nothing`(
+    isEncrypted: Bool
+  ) throws {
+    #expect(try trial(isEncrypted).powerLosses() + trial(isEncrypted).failedSyncs() == [])
+    #expect(try trial(isEncrypted).powerLosses(ignoringSyncs: true) != [])
+  }
+
+  @Test(arguments: [false, true]) func `a flipped bit in any frame loses nothing`(isEncrypted: Bool)
+    throws
+  {
+    for name in ["main/log.tail", "main/state.db-wal", "main/log.db-wal"] {
+      let failures = try trial(isEncrypted).flips(in: name, from: 0, keepingPercent: 100)
+      // A flip in the number of a key is reported as corruption, which a repair handles.
+      #expect(
+        failures.count > 5 && failures.allSatisfy { $0?.contains("is corrupt") ?? true },
+        "\(name): \(failures)")
+      #expect(name != "main/log.tail" || failures.allSatisfy { $0 == nil })
+    }
+  }
+}
