@@ -68,6 +68,7 @@ PHASES = [
         Stage("swarms", f"{SUITE} swarms"),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),
+        Stage("disks", f"{SUITE} disks"),
         Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),
         Stage("spelling", 'configs/install-packages --for spelling; "$PROGRAM" demo --spelling --questions 30'),
     ]),

@@ -1,0 +1,124 @@
+"""Missing, truncated, rolled back and overwritten files on real nodes.
+
+    python disks.py EXECUTABLE [TEST...]
+"""
+
+import random
+import subprocess
+import unittest
+
+from local_cluster import HTTP, PROGRAM, ClusterCase
+
+# The faults that lose acknowledged data, so that the offline checks must report them.
+LOSSES = {
+    ("control/log-*1", "remove"), ("control/log-*1", "truncate"), ("control/log-*1", "roll back"),
+    ("control/hard-state", "remove"), ("main/log.db", "remove"), ("finality/votes/votes-*", "remove"),
+    ("finality/votes/votes-*", "truncate"), ("finality/votes/votes-*", "roll back"),
+}
+FILES = [
+    "main/log.tail", "main/log.db", "main/log.db-wal", "main/state.db", "main/memories/texts.db-wal", "main.mark",
+    "control/log-*1", "control/hard-state", "finality/votes/votes-*", "finality/ledger/ledger.db",
+    "finality/ledger/ledger.db-wal",
+]
+
+
+def damage(path, fault, older):
+    if fault == "remove":
+        path.unlink()
+    elif fault == "truncate":
+        path.write_bytes(path.read_bytes()[:5000])
+    elif fault == "roll back":
+        path.write_bytes(older)
+    else:
+        path.write_bytes(path.read_bytes() + random.Random(1).randbytes(9000))
+
+
+class DiskCase(ClusterCase):
+    def write(self):
+        """Writes to every store of node 1, and returns the paths that must stay readable."""
+        key = f"/v1/kv/{random.getrandbits(64)}"
+        self.send("PUT", key, {"value": "kept"})
+        memory = self.send("POST", "/v1/memories?consistency=final", {"text": key})
+        question = self.send("POST", "/v1/questions?consistency=final", {"text": "Is this one kept?"})
+        return [key, f"/v1/memories/{memory['id']}", f"/v1/questions/{question['id']}"]
+
+    def troubles(self):
+        return [trouble["name"] for trouble in HTTP.get(self.apis[0] + "/ready").json().get("troubles", [])]
+
+    def check(self):
+        """Returns whether `verify` and `recover` find a fault, about which they must agree."""
+        runs = [subprocess.run([PROGRAM, verb, self.node], capture_output=True) for verb in ("verify", "recover")]
+        self.assertEqual(runs[0].returncode, runs[1].returncode, runs)
+        return runs[0].returncode != 0
+
+
+class WithPeers(DiskCase):
+    def survive(self, pattern, fault):
+        data = self.node / "data"
+        paths = self.write()
+        older = {path: path.read_bytes() for path in data.glob(pattern)}
+        paths += self.write()
+        self.tool("cluster kill 1")
+        for path, content in older.items():
+            damage(path, fault, content)
+        # So many repairs would count as broken hardware.
+        for name in ("main/repairs", "rejoin"):
+            (data / name).unlink(missing_ok=True)
+        is_reported, before = self.check(), set(data.rglob("*.damaged-*"))
+        self.tool("cluster start 1")
+        self.until(lambda: not self.troubles() and all(self.send("GET", path) for path in paths))
+        if (pattern, fault) in LOSSES or set(data.rglob("*.damaged-*")) - before:
+            self.assertTrue(is_reported)
+
+    def survive_all(self, options):
+        self.up(options)
+        for pattern in FILES:
+            for fault in ("remove", "truncate", "roll back", "append garbage"):
+                with self.subTest(file=pattern, fault=fault):
+                    self.survive(pattern, fault)
+        validators = self.send("GET", "/v1/ledger/validators")["validators"]
+        self.assertEqual({validator["status"] for validator in validators}, {"active"})
+
+    def test_plaintext(self):
+        self.survive_all("4")
+
+    def test_encrypted(self):
+        self.survive_all("4 --encrypt")
+
+
+class Alone(DiskCase):
+    def test_a_loss_stays_a_condition_until_it_is_acknowledged(self):
+        self.up("1")
+        for patterns in (["control/log-*1"], ["main/log.tail", "main/log.db-wal"]):
+            kept = self.write()
+            older = {path: path.read_bytes() for name in patterns for path in (self.node / "data").glob(name)}
+            self.write()
+            self.tool("cluster kill 1")
+            for path, content in older.items():
+                damage(path, "roll back", content)
+            self.assertTrue(self.check())
+            for step in ("start", "stop", "start"):
+                self.tool(f"cluster {step} 1")
+            self.until(lambda kept=kept: all(self.send("GET", path) for path in kept))
+            self.assertIn("data-lost", self.troubles())
+            self.tool("node acknowledge-loss --dir swarm/node-1")
+            for step in ("stop", "start"):
+                self.assertTrue(step == "start" or "data-lost" not in self.troubles())
+                self.tool(f"cluster {step} 1")
+            self.assertNotIn("data-lost", self.troubles())
+            self.until(self.write)
+
+    def test_a_signing_marker_outlives_its_swarm(self):
+        self.up("1")
+        operator = f"--token-file swarm/operator.token --api {self.apis[0]}"
+        self.tool(f"swarm create brief --save brief.token {operator}")
+        self.tool(f"agent register --swarm brief --name one --save one.token --consistency final "
+                  f"--token-file brief.token --api {self.apis[0]}")
+        self.tool(f"swarm terminate brief --force {operator}")
+        self.until(lambda: list(self.node.glob("data/trash/*")))
+        self.tool("cluster stop 1")
+        self.assertEqual(len(list(self.node.glob("voted.brief-*"))), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
