@@ -47,7 +47,7 @@ blackhole() {
 cat >"$work/split.txt" <<'SCENARIO'
 nodes 4
 duration 10s
-clients 4 rate 20/s quorum 40% final 20%
+clients 4 rate 20/s quorum 40% final 20% patient
 commands 2 rate 10/s keys 3
 questions every 1s deadline 2s
 at 2s partition 1,2/3,4
