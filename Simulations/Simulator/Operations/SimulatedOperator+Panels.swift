@@ -36,7 +36,7 @@ extension SimulatedOperator {
     let (ask, name) = ([SwarmOperation.panel(.consult(request))], "a fault while \(phase.rawValue)")
     try write(ask, .final, "a question to a panel")
     var (dead, starts) = (AgentID?.none, [UInt64]())
-    while let open = try nextStep(of: request.id, after: starts.last ?? 0) {
+    while let open = try nextStep(of: request.id, after: starts.count) {
       starts.append(open.step.start)
       let isTarget = open.step.phase == phase
       if isTarget, killsMember {
@@ -53,6 +53,8 @@ extension SimulatedOperator {
       }
       for reply in replies { try write([reply], .quorum, "a contribution") }
     }
+    let first = roster.members.compactMap { world.nodes[$0].outcome(of: request.id) }.first
+
     try write(ask, .final, "a late retry")
     try wait(for: "the crashed node") {
       roster.members.first { !world.nodes[$0].isAlive }.map { ($0, "it is down") }
@@ -64,7 +66,7 @@ extension SimulatedOperator {
     for node in roster.members {
       let outcome = world.nodes[node].outcome(of: request.id)
       let isOpen = world.nodes[node].chain?.ledger.summary.panels.open[request.id] != nil
-      if isOpen || outcome?.steps.map(\.start) != starts {
+      if isOpen || !Self.ranOnce(first, seenAt: starts) || outcome != first {
         world.report(.panelsDecideOnce, node, "with \(name), the members were asked again")
       } else if outcome?.basis != expected
         || outcome?.steps.flatMap(\.missing) != (dead.map { [$0] } ?? [])
@@ -75,14 +77,21 @@ extension SimulatedOperator {
     try pass(.zero)
   }
 
-  /// Waits until any node shows a step that began after a time; `nil` once one shows the outcome.
-  private func nextStep(of id: ConsultationID, after start: UInt64) throws(Stopped) -> Consultation?
-  {
+  /// Whether an outcome has the steps that were seen. A stall may postpone one, but not beyond the
+  /// start of the next.
+  private static func ranOnce(_ outcome: Consultation?, seenAt starts: [UInt64]) -> Bool {
+    let final = outcome?.steps.map(\.start) ?? []
+    return final.count == starts.count && zip(starts, final).allSatisfy(<=)
+      && zip(final, starts.dropFirst()).allSatisfy(<)
+  }
+
+  /// Waits until any node shows more than a number of steps; `nil` once one shows the outcome.
+  private func nextStep(of id: ConsultationID, after count: Int) throws(Stopped) -> Consultation? {
     var next: Consultation?
     try wait(.panelsDecideOnce, for: "a consultation") {
       let nodes = roster.members.map { world.nodes[$0] }
       next = nodes.compactMap { $0.chain?.ledger.summary.panels.open[id] }.first {
-        $0.step.start > start
+        $0.steps.count > count
       }
       return next != nil || nodes.contains { $0.outcome(of: id) != nil }
         ? nil : (nil, "its step does not end")
