@@ -1,7 +1,7 @@
 internal import Histories
 internal import Primitives
 
-/// What of a run is drawn: when nodes were down, stood still or led, and what was
+/// The timeline of a run: when nodes were down, paused or leading, and what was
 /// done to them.
 struct RunPicture {
   private struct Span {

@@ -165,7 +165,7 @@ extension World {
       && !removed.contains(index)
   }
 
-  /// What questions ask for, where the rules know forms from the start.
+  /// The answer format, if the initial protocol version supports one.
   private var form: AnswerFormat? {
     scenario.rules < AnswerFormat.rules ? nil : AnswerFormat(.boolean)
   }

@@ -44,7 +44,7 @@ package final class JournalMark: Sendable {
     }
   }
 
-  /// Withdraws the mark of a store that begins anew.
+  /// Withdraws the mark of a store that is recreated.
   package static func remove(of directory: String) throws(IOError) {
     try Files.removeIfPresent(directory + suffix)
   }

@@ -32,7 +32,7 @@ struct BlockSalvage {
   /// Stores those that continue a ledger. Only a block's successor shows whether it ends an epoch,
   /// so the last one is left to the vote journal and the peers.
   func restore(into database: LedgerDatabase) throws(LedgerError) {
-    // A ledger that has lost its first epoch has lost its first state too, and begins anew.
+    // A ledger that has lost its first epoch has lost its first state too, and is rebuilt.
     guard !blocks.isEmpty, let known = try database.reads.epochs().last?.epoch else { return }
     let tip = try database.reads.tip()
     var (height, hash) = (tip?.height ?? 0, tip?.block.hash ?? database.reads.chain.digest)
