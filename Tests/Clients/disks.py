@@ -4,6 +4,7 @@
 """
 
 import random
+import shutil
 import subprocess
 import unittest
 
@@ -14,6 +15,9 @@ LOSSES = {
     ("control/log-*1", "remove"), ("control/log-*1", "truncate"), ("control/log-*1", "roll back"),
     ("control/hard-state", "remove"), ("main/log.db", "remove"), ("finality/votes/votes-*", "remove"),
     ("finality/votes/votes-*", "truncate"), ("finality/votes/votes-*", "roll back"),
+} | {
+    (log, fault) for log in ("main/memories/texts.db-wal", "finality/ledger/ledger.db-wal")
+    for fault in ("remove", "truncate", "roll back")
 }
 FILES = [
     "main/log.tail", "main/log.db", "main/log.db-wal", "main/state.db", "main/memories/texts.db-wal", "main.mark",
@@ -107,6 +111,37 @@ class Alone(DiskCase):
                 self.tool(f"cluster {step} 1")
             self.assertNotIn("data-lost", self.troubles())
             self.until(self.write)
+
+    def lose(self, name, condition):
+        self.up("1")
+        self.write()
+        self.tool("cluster kill 1")
+        self.assertFalse(self.check())
+        path = self.node / "data" / name
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.write_bytes(b"")
+        self.assertTrue(self.check())
+        self.tool("recover swarm/node-1 --apply")
+        self.assertFalse(self.check())
+        subprocess.run([PROGRAM, "cluster", "start", "1", "--dir", self.node.parent], capture_output=True)
+        self.until(lambda: condition in self.troubles())
+
+    def test_lost_texts_are_reported(self):
+        self.lose("main/memories/texts.db-wal", "memories-lost")
+
+    def test_lost_keys_are_reported(self):
+        self.lose("main/memories/keys.db-wal", "memories-lost")
+
+    def test_a_lost_memory_directory_is_reported(self):
+        self.lose("main/memories", "memories-lost")
+
+    def test_lost_blocks_are_reported(self):
+        self.lose("finality/ledger/ledger.db-wal", "data-lost")
+
+    def test_a_lost_raft_log_is_reported(self):
+        self.lose("control", "data-lost")
 
     def test_a_signing_marker_outlives_its_swarm(self):
         self.up("1")

@@ -5,7 +5,7 @@ import StorageTestKit
 import Testing
 
 struct ModelDiskTests {
-  private func trial(_ isEncrypted: Bool) -> DiskTrial {
+  private func trial(_ isEncrypted: Bool, expectsDamage: Bool = false) -> DiskTrial {
     let texts = Sample.texts(0..<4)
     return DiskTrial(isEncrypted: isEncrypted) { root, acknowledge in
       let store = try MemoryStore(directory: root, secret: .zero, reserve: nil)
@@ -19,7 +19,10 @@ struct ModelDiskTests {
     } recover: { root in
       let repair = MemoryRepair(directory: root)
       for file in MemoryFile.allCases {
-        if try repair.findingAtOpening(file) != nil { try repair.setAside(file) }
+        if let finding = try repair.findingAtOpening(file) {
+          #expect(expectsDamage, "\(finding)")
+          try repair.setAside(file)
+        }
         _ = try repair.salvage(file)
       }
       let found = try MemoryStore(directory: root, secret: .zero, reserve: nil).holding(texts)
@@ -32,13 +35,13 @@ struct ModelDiskTests {
     isEncrypted: Bool
   ) throws {
     #expect(try trial(isEncrypted).powerLosses() + trial(isEncrypted).failedSyncs() == [])
-    #expect(try trial(isEncrypted).powerLosses(ignoringSyncs: true) != [])
+    #expect(try trial(isEncrypted, expectsDamage: true).powerLosses(ignoringSyncs: true) != [])
   }
 
   @Test(arguments: [false, true]) func `a flipped bit in any frame costs at most the text in it`(
     isEncrypted: Bool
   ) throws {
-    let failures = try trial(isEncrypted).flips(in: "texts.db-wal", from: 0)
+    let failures = try trial(isEncrypted, expectsDamage: true).flips(in: "texts.db-wal", from: 0)
     #expect(
       failures.count > 10 && failures.compactMap(\.self).allSatisfy { $0 == "lost 1 of 4 steps" },
       "\(failures)")

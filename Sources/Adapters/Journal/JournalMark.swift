@@ -74,6 +74,15 @@ package final class JournalMark: Sendable {
   /// The `idleDelay` after which the store calls `sync`.
   package var idleDelay: UInt64? { dirtySince.load(ordering: .relaxed) > 0 ? Self.syncDelay : nil }
 
+  /// Syncs a write that is a second old, or returns when it will be, on the monotonic clock.
+  package func syncIfDue() throws(IOError) -> UInt64? {
+    let since = dirtySince.load(ordering: .relaxed)
+    guard since > 0 else { return nil }
+    guard SystemClock.nanoseconds - since >= Self.syncDelay else { return since + Self.syncDelay }
+    try sync()
+    return nil
+  }
+
   /// Makes the last write durable.
   package func sync() throws(IOError) {
     if dirtySince.exchange(0, ordering: .relaxed) > 0 { try file.sync() }

@@ -9,6 +9,8 @@ package struct LossLog: Sendable {
   package enum Loss: Hashable, Sendable {
     /// An own lane went this far. Nothing is lost once it does again.
     case bundles(LanePosition)
+    /// The ledger reached this height. Nothing is lost once it does again.
+    case blocks(through: UInt64)
     /// A loss that no peer can undo.
     case permanent(String)
   }
@@ -24,6 +26,9 @@ package struct LossLog: Sendable {
   package var losses: [Loss] {
     lines.map { line in
       let words = line.split(separator: " ").map(String.init)
+      if words.count == 2, words[0] == "blocks", let height = UInt64(words[1]) {
+        return .blocks(through: height)
+      }
       guard words.count == 2, let lane = Digest(hexadecimal: words[0]),
         let number = UInt64(words[1])
       else { return .permanent(line) }
@@ -36,6 +41,7 @@ package struct LossLog: Sendable {
     let line =
       switch loss {
       case .bundles(let head): "\(head.lane.digest.hexadecimal) \(head.number)"
+      case .blocks(let height): "blocks \(height)"
       case .permanent(let text): text
       }
     let all = (lines.filter { $0 != line } + [line]).suffix(Self.linesMax)

@@ -65,6 +65,14 @@ extension LedgerDatabase {
     }
   }
 
+  /// Reads the height of the last block; `nil` if the file is missing or unreadable.
+  package static func storedHeight(in directory: String) -> UInt64? {
+    // `findings` reports the error.
+    try? UInt64(
+      clamping: LedgerSchema.database(in: directory).open(.reader).integer(
+        "SELECT coalesce(max(height), 0) FROM blocks") ?? 0)
+  }
+
   /// The findings of SQLite's integrity check; none when the file is intact or missing.
   /// `LedgerVerification` checks its content.
   package static func findings(_ directory: String) -> [String] {

@@ -1,3 +1,4 @@
+internal import Journal
 internal import Records
 internal import Database
 package import Platform
@@ -49,6 +50,7 @@ package final class LedgerDatabase {
   private let checkpointer: Checkpointer
   private let reserve: DiskReserve?
   private var isDurable = true
+  private var mark: JournalMark?
   private var isStopped = false
 
   /// Takes what opening has checked.
@@ -98,7 +100,15 @@ package final class LedgerDatabase {
       throw LedgerError(error, directory: directory)
     }
     writer.advance(past: transaction)
+    guard durable, let height = transaction.blocks.last?.height else { return }
+    try LedgerError.wrapping(in: directory) { try mark?.write([height]) }
   }
+
+  /// Records the durable height in a `JournalMark` from now on.
+  package func startMarking() throws(IOError) { mark = try JournalMark(of: directory) }
+
+  /// Syncs the mark if that is due, and returns the next such time.
+  package func syncMarkIfDue() throws(IOError) -> UInt64? { try mark?.syncIfDue() }
 
   /// Makes every commit durable and lets the directory go. Without it the next opening checks all
   /// pages, or the file `isUnchecked` when it is large.

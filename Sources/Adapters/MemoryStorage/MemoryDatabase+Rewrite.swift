@@ -58,6 +58,8 @@ extension MemoryDatabase {
   }
 
   private func replaceByRewrite() throws {
+    try commit()
+    if let copy = rewrite?.copy, let mark { try CommitMark.store(mark.count, in: copy) }
     // Both logs are empty from here on, so either file is complete by itself.
     try rewrite?.copy.checkpointAndTruncate()
     try truncateLog()

@@ -26,6 +26,8 @@ final class MemoryDatabase {
   let version: Int64
   let reserve: DiskReserve?
   var connection: SQLiteConnection
+  /// `nil` in a read-only database.
+  var mark: CommitMark?
   /// The first sign of damage; the file has to be repaired before it is used again.
   private(set) var damage: SQLiteError?
   /// The copy that is to replace a file without auto-vacuum, while it is being made.
@@ -60,6 +62,7 @@ final class MemoryDatabase {
     removeRewrite()
     // What a killed process wrote but did not sync is visible again, so it has to be durable.
     try connection.syncLog()
+    mark = try CommitMark(connection)
     do throws(SQLiteError) {
       try truncateLog()
     } catch  where error.isDiskFull || error.isBusy {
@@ -117,8 +120,14 @@ final class MemoryDatabase {
         if let damage { throw damage }
         try beginWrite()
       }
+      // The count wraps.
+      let count = transaction == .writing ? mark.map { $0.count &+ 1 } : nil
+      if let count { try CommitMark.store(count, in: connection) }
       if transaction != nil { try connection.commit() }
+      if let count { mark?.count = count }
       (transaction, deferred) = (nil, [])
+      // Each commit of keys is synced.
+      if file == .keys, count != nil { try mark?.write() }
     }
   }
 
@@ -212,6 +221,7 @@ final class MemoryDatabase {
       throw error
     }
     withRewrite { (copy) throws(SQLiteError) in try copy.checkpointAndTruncate() }
+    try mark?.write()
     hasLog = false
   }
 

@@ -47,12 +47,23 @@ package struct MemoryRepair: Sendable {
     }
   }
 
-  /// The finding that a database is absent or empty although the other one is not.
+  /// Describes the loss of a database or of its last commits.
   func findingOfLoss(_ file: MemoryFile) -> String? {
-    let present = MemoryFile.allCases.filter {
-      Files.byteCount(of: $0.path(in: directory)) > 0
-    }
-    return present.isEmpty || present.contains(file) ? nil : "the file is missing or empty"
+    let path = file.path(in: directory)
+    guard Files.byteCount(of: path) == 0 else { return CommitMark.loss(at: path) }
+    // A crash can separate the creation of the two. Files before format 10 have no marks.
+    let wasUsed =
+      JournalMark.read(of: path) != nil || MemoryFile.allCases.contains(where: hasContent)
+    return wasUsed ? "the file is missing or empty" : nil
+  }
+
+  private func hasContent(_ file: MemoryFile) -> Bool {
+    guard Files.byteCount(of: file.path(in: directory)) > 0 else { return false }
+    do {
+      let connection = try SQLiteFile(path: file.path(in: directory)).open(.reader)
+      return try !connection.isEmpty()
+        && connection.integer("SELECT 1 FROM \(file.content.name) LIMIT 1") != nil
+    } catch { return true }
   }
 
   /// The damage that keeps a database from being opened, if any. It reads only header, schema and
@@ -63,16 +74,17 @@ package struct MemoryRepair: Sendable {
       // A repair that a crash interrupted is no new damage: `salvage` completes it.
       let isInterrupted =
         !SetAside.paths(of: file.rawValue, in: directory).isEmpty
-        && Files.byteCount(of: path + "-wal") == 0
+        && Files.byteCount(of: path + "-wal") == 0 && JournalMark.read(of: path) == nil
       return isInterrupted ? nil : findingOfLoss(file)
     }
     var batch = try rowsBehindInvalidFrame(file)
+    let loss = CommitMark.loss(at: path)
     do throws(SQLiteError) {
       let database = try MemoryDatabase(file, in: directory, reserve: nil)
-      guard !batch.rows.isEmpty else { return nil }
+      guard !batch.rows.isEmpty else { return loss }
       try MemoryRepair.flush(&batch, to: database)
       try database.connection.syncLog()
-      return nil
+      return loss
     } catch {
       guard error.isDamage else { throw error }
       return "\(error)"
@@ -103,6 +115,7 @@ package struct MemoryRepair: Sendable {
       // Its write-ahead log may still be there, and is salvaged under this name.
       try Files.replacePrivate(path, with: [])
     }
+    try JournalMark.remove(of: path)
     if Files.exists(path) {
       try SetAside(directory: directory, files: [file.rawValue]).move(file.rawValue)
     }

@@ -67,6 +67,7 @@ package final class MemoryStore {
     try texts.reserve.whenRoom(\.isDiskFull) { () throws(SQLiteError) in try commit() }
     do throws(SQLiteError) {
       try texts.connection.syncLog()
+      try texts.mark?.write()
     } catch {
       failure = error
       throw error

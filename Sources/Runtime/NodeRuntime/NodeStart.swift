@@ -39,6 +39,7 @@ enum NodeStart {
   /// Repairs a Raft log that has lost durable data, where that needs no operator.
   static func repairControl(_ configuration: NodeConfiguration, _ logger: Logger) throws {
     let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
+    try repair.recordIfMissing()
     guard let damage = repair.report.damages.first, let aside = try repair.run(isForced: false)
     else { return }
     logger.log(

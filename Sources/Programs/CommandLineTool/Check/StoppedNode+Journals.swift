@@ -1,3 +1,4 @@
+internal import MemoryStorage
 internal import SwarmRuntime
 internal import ControlStorage
 internal import Database
@@ -48,7 +49,8 @@ extension StoppedNode {
           return Files.exists(aside) ? ["set aside as \(aside)"] : []
         })
     }
-    return parts + progressParts(in: data) + ledgerFileParts(in: "\(data)/finality/ledger")
+    return parts + progressParts(in: data) + markedParts(in: data)
+      + ledgerFileParts(in: "\(data)/finality/ledger")
   }
 
   /// The same beside a node that may be running: its writes can overtake one read, but not two at
@@ -74,6 +76,29 @@ extension StoppedNode {
         return ["removed"]
       }
     }
+  }
+
+  /// The losses that the ledger's mark exposes.
+  private static func markedParts(in data: String) -> [Part] {
+    guard let mark = LedgerMark(root: data) else { return [] }
+    let (ledger, memories) = ("\(data)/finality/ledger", "\(data)/main/\(MemoryFile.directoryName)")
+    let missing = "the directory is missing"
+    var parts: [Part] = []
+    if let loss = Files.isDirectory(ledger) ? mark.loss : missing {
+      parts.append(
+        Part(path: ledger, findings: [loss], repair: "the node fetches the blocks from its peers") {
+          try mark.retireIfAhead()
+          return []
+        })
+    }
+    if Files.isDirectory("\(data)/main"), !Files.isDirectory(memories) {
+      parts.append(
+        Part(path: memories, findings: [missing], repair: "other replicas supply the memories") {
+          try Files.makeDirectory(memories)
+          return []
+        })
+    }
+    return parts
   }
 
   private static func ledgerFileParts(in ledger: String) -> [Part] {

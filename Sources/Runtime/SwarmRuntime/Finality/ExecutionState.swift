@@ -373,7 +373,8 @@ struct ExecutionState {
       eviction.dueNanoseconds = nil
       ledger.trie.evictCaches()
     }
-    return [unflushed.dueNanoseconds, eviction.dueNanoseconds].compactMap(\.self).min()
+    return [unflushed.dueNanoseconds, eviction.dueNanoseconds, try database.syncMarkIfDue()]
+      .compactMap(\.self).min()
   }
 
   /// Commits the buffered rows, if there are any.

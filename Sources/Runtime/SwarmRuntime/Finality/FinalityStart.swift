@@ -66,6 +66,8 @@ enum FinalityStart {
     let gate = FinalityVerifierWorker(chain: chain)
     let recovery: FinalityRecovery
     do {
+      try LedgerMark(root: paths.root)?.retireIfAhead()
+      try state.database.startMarking()
       try state.resume()
       try snapshots.findCuts(in: state.database.reads)
       recovery = try self.recovery(state, votes)
@@ -76,9 +78,7 @@ enum FinalityStart {
       throw error
     }
     if let end = recovery.engine.unconfirmed { gate.lack(end.validators, epoch: end.epoch) }
-    let readers = try (0..<3).map { _ in
-      try LedgerReader(directory: paths.ledger.own, chain: chain, tables: Ledger.schemas)
-    }
+    let readers = try (0..<3).map { _ in try makeReader(setup) }
     isOpen = true
     return Opened(
       configuration: FinalityPlaneConfiguration(engine: engine), recovery: recovery,
@@ -90,6 +90,10 @@ enum FinalityStart {
         roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
         logger: logger),
       worker: ExecutionWorker(state, onDamage: inbox.report))
+  }
+
+  private static func makeReader(_ setup: SwarmSetup) throws -> LedgerReader {
+    try LedgerReader(directory: setup.paths.ledger.own, chain: setup.chain, tables: Ledger.schemas)
   }
 
   private static func loadEpochs(

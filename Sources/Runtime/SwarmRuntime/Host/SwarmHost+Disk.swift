@@ -1,3 +1,5 @@
+internal import BFTCore
+internal import NodeCore
 internal import LaneStorage
 internal import Platform
 package import Primitives
@@ -25,6 +27,12 @@ extension SwarmHost {
     losses.compactMap { loss in
       switch loss {
       case .permanent(let text): return text
+      case .blocks(let end):
+        // While finality advances, the blocks are arriving from peers.
+        guard isOpen, let held = machine.finality?.engine.finalized.height, held < end,
+          finalityHindrance != nil
+        else { return nil }
+        return "blocks \(held + 1) to \(end) of \(setup.name)"
       case .bundles(let end):
         let held = durableHeads[end.lane]?.number ?? 0
         return held < end.number

@@ -23,6 +23,15 @@ package struct ControlRepair {
       peers.count { $0 == UInt8(ascii: "\n") }, report.configuration?.members.count ?? 0)
   }
 
+  /// Records the loss of a single node's whole log, before an empty one replaces it.
+  package func recordIfMissing() throws {
+    guard report.isNew, memberCount == 1,
+      Files.exists(Files.resolve(NodeConfiguration.foundedFileName, in: node))
+    else { return }
+    try LossLog(in: Files.parent(of: path)).add(
+      .permanent("its Raft log, with all keys, leases, locks and settings"))
+  }
+
   /// The repair in words.
   package var plan: String {
     memberCount == 1
