@@ -112,9 +112,11 @@ class Alone(DiskCase):
             self.assertNotIn("data-lost", self.troubles())
             self.until(self.write)
 
-    def lose(self, name, condition):
+    def lose(self, name, condition, blocks=0):
         self.up("1")
         self.write()
+        for _ in range(blocks):
+            self.send("POST", "/v1/questions?consistency=final", {"text": "Is this one kept?"})
         self.tool("cluster kill 1")
         self.assertFalse(self.check())
         path = self.node / "data" / name
@@ -138,7 +140,8 @@ class Alone(DiskCase):
         self.lose("main/memories", "memories-lost")
 
     def test_lost_blocks_are_reported(self):
-        self.lose("finality/ledger/ledger.db-wal", "data-lost")
+        # The vote journal would restore the last few.
+        self.lose("finality/ledger/ledger.db-wal", "data-lost", blocks=700)
 
     def test_a_lost_raft_log_is_reported(self):
         self.lose("control", "data-lost")

@@ -79,6 +79,8 @@ package struct MemoryRepair: Sendable {
     }
     var batch = try rowsBehindInvalidFrame(file)
     let loss = CommitMark.loss(at: path)
+    // Opening lowers the mark.
+    if let loss { try mark(file, finding: loss) }
     do throws(SQLiteError) {
       let database = try MemoryDatabase(file, in: directory, reserve: nil)
       guard !batch.rows.isEmpty else { return loss }

@@ -51,7 +51,9 @@ package final class NodeProcess {
     if Files.isDirectory(control) { try DirectoryRepair.checkIsFree(control) }
     let encryption = NodeEncryption(configuration.directory, configuration.settings)
     try configuration.masterKey.map(encryption.prepare)
-    if Files.isDirectory(control) { try NodeStart.repairControl(configuration, logger) }
+    try Files.makeDirectory(configuration.dataDirectory)
+    try Files.makeDirectory(control)
+    try NodeStart.repairControl(configuration, logger)
     loop = try EventLoop()
     reserve = try NodeStart.makeReserve(configuration, logger)
     node = try NodeProcess.open(configuration, logger, reserve, on: loop)

@@ -31,7 +31,8 @@ extension StoppedNode {
       parts.append(
         Part(
           path: control, findings: ["the Raft log is missing"],
-          repair: "the node rejoins as a new incarnation, first as a learner"
+          repair: "the node rejoins as a new incarnation, first as a learner; "
+            + "a single node needs a backup"
         ) {
           try JournalMark.remove(of: control)
           return []
@@ -86,7 +87,10 @@ extension StoppedNode {
     var parts: [Part] = []
     if let loss = Files.isDirectory(ledger) ? mark.loss : missing {
       parts.append(
-        Part(path: ledger, findings: [loss], repair: "the node fetches the blocks from its peers") {
+        Part(
+          path: ledger, findings: [loss],
+          repair: "the node fetches the blocks from its peers; a single node may need a backup"
+        ) {
           try mark.retireIfAhead()
           return []
         })

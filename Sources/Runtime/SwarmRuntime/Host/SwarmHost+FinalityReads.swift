@@ -72,7 +72,13 @@ extension SwarmHost: LedgerBackend {
       )
     }
     guard waited >= SwarmHost.finalityPatience else { return nil }
-    return (.finalityStalled, "no block was finalized for \(waited.nanoseconds / 1_000_000_000) s")
+    let advice =
+      validators.members.count == 1
+      ? "; a sole validator that has lost blocks must be restored from a backup" : ""
+    return (
+      .finalityStalled,
+      "no block was finalized for \(waited.nanoseconds / 1_000_000_000) s\(advice)"
+    )
   }
 
   // MARK: Stored records
