@@ -17,8 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import httpx2
-from local_cluster import HTTP
-from sinks import ExportCase, JetStream, Postgres, free_port
+import tested_swarm
+from local_cluster import HTTP, PROGRAM
+from sinks import SINK_NAME, ExportCase, JetStream, Postgres, free_port
 from swarmoracle import SwarmOracle
 
 # The number of key columns of each table.
@@ -52,7 +53,7 @@ class Export(ExportCase):
 
     def post(self, path, body, node=0, token=None, key=None):
         headers = {"Authorization": f"Bearer {token or self.token}"} | ({"Idempotency-Key": key} if key else {})
-        return HTTP.post(f"{self.apis[node]}/v1/questions{path}?consistency=final", json=body, headers=headers)
+        return HTTP.post(self.url(f"/v1/questions{path}?consistency=final", node), json=body, headers=headers)
 
     def ask(self, node=0, **fields):
         body = {"text": "Which city is meant?", "minimumAnswers": 1} | fields
@@ -72,6 +73,9 @@ class Export(ExportCase):
             changes, after, nodes = changes + page["changes"], page["next"], nodes[1:] + nodes[:1]
             if not page["more"]:
                 return changes
+
+    def data(self, node):
+        return tested_swarm.data(self.home / f"swarm/node-{node + 1}")
 
     def replace_disk(self, node):
         def has_pruned(peer):
@@ -104,7 +108,7 @@ class Export(ExportCase):
         self.send("POST", "/v1/memories?consistency=final", {"kind": "fact", "text": "a remembered canary"})
         self.post(f"/{self.ask(mode='bft')}/answers", {"value": "a hidden canary"}).raise_for_status()
         self.send("GET", "/v1/agents")
-        with contextlib.closing(sqlite3.connect(f"file:{self.node}/data/main/state.db?mode=ro", uri=True)) as rows:
+        with contextlib.closing(sqlite3.connect(f"file:{self.data(0)}/main/state.db?mode=ro", uri=True)) as rows:
             return ["canary", *(digest.hex() for (digest,) in rows.execute("SELECT token_digest FROM agent"))]
 
     def test_sinks_equal_the_ledger_after_kills_and_the_replacement_of_every_node(self):
@@ -136,7 +140,7 @@ class Export(ExportCase):
             self.assertEqual(ledger["outcomes", question]["phase"], "VERIFIED")
         self.assertEqual(database.query("SELECT sum(answers) FROM field_1min"), [{"sum": database.count("answers")}])
         self.tool("cluster stop 4")  # Flushes its buffered rows.
-        with contextlib.closing(sqlite3.connect(self.home / "swarm/node-4/data/finality/ledger/ledger.db")) as file:
+        with contextlib.closing(sqlite3.connect(self.data(3) / "finality/ledger/ledger.db")) as file:
             counts = dict(file.execute("SELECT table_number, count(*) FROM rows GROUP BY 1"))
         for table, number in dict(agents=1, questions=2, truths=4, outcomes=33).items():
             self.assertEqual(database.count(table), counts[number], table)
@@ -164,7 +168,7 @@ class Export(ExportCase):
         self.assertIn("empty sink", self.tool(f"export {database.flags} --once --no-text --after 0", 1))
         dashboard = Path(__file__).parents[2] / "configs/monitoring/grafana-history.json"
         for panel in json.loads(dashboard.read_text())["panels"]:
-            query = panel["targets"][0]["rawSql"].replace("${schema:raw}", "swarmoracle_main")
+            query = panel["targets"][0]["rawSql"].replace("${schema:raw}", SINK_NAME)
             query = re.sub(r"\$__timeFilter\((\w+)\)", r"\1 >= $__timeFrom()", query)
             self.assertTrue(database.query(query.replace("$__timeFrom()", "'2020-01-01T00:00:00Z'")), panel["title"])
         partition = database.query("SELECT tableoid::regclass::text AS name FROM answers")[0]["name"]
@@ -199,7 +203,7 @@ class Export(ExportCase):
         with ThreadPoolExecutor() as threads:
             waiting = threads.submit(ledger.changes, after=ledger.changes().next, wait_seconds=30, tables="questions")
             self.assertEqual(self.ask(), waiting.result().changes[0].row["id"])
-        self.assertEqual(HTTP.get(f"{self.apis[0]}/v1/ledger/changes?after=1.1.0.0").status_code, 409)
+        self.assertEqual(HTTP.get(self.url("/v1/ledger/changes?after=1.1.0.0")).status_code, 409)
 
     def test_a_program_inherits_no_connection(self):
         (self.home / "sink").write_text("#!/bin/sh\ncat >rows\nls -l /proc/self/fd/ >open\ncat /proc/net/tcp >tcp\n")
@@ -245,7 +249,7 @@ class Export(ExportCase):
             self.until(lambda: self.retention(node)["expiredQuestions"] == 1)
             self.assertEqual(record(node), before)
             paths = [*levels, "/answers", "/consensus", "/explanation", "/rounds"]
-            responses = [HTTP.get(f"{self.apis[node]}/v1/questions/{question}{path}") for path in paths]
+            responses = [HTTP.get(self.url(f"/v1/questions/{question}{path}", node)) for path in paths]
             responses += [self.post(f"/{question}/{verb}", {"value": "Rome"}, node) for verb in ["answers", "resolve"]]
             for response in [*responses, self.post("", body, node, key="once")]:
                 self.assertEqual(response.json().get("type"), "/problems/question-expired", response.url)
@@ -264,19 +268,19 @@ class Export(ExportCase):
         self.replace_disk(2)
         check(2)
         self.tool("cluster stop 4")
-        (self.home / "swarm/node-4/data/main/state.db").write_bytes(b"damaged" * 1000)
+        (self.data(3) / "main/state.db").write_bytes(b"damaged" * 1000)
         self.tool("cluster start 4")
         check(3)
-        self.tool("verify-proof proof.json --genesis swarm/node-1/genesis.json")
+        self.tool(f"verify-proof proof.json --genesis {tested_swarm.genesis(self.node)}")
         self.tool("backup create swarm/node-1 --to backups")
         self.tool("verify swarm")
         self.tool("cluster down")
         (self.home / "swarm").rename(self.home / "old")
-        self.tool("cluster up 1 --from backups --genesis old/node-1/genesis.json --detach")
+        tested_swarm.restore(PROGRAM, self.home / "swarm", self.home / "backups", self.home / "old/node-1")
         self.apis = [json.loads((self.home / "swarm/cluster.json").read_text())["nodes"][0]["api"]]
         check(0)
-        self.assertRegex(self.tool(f"settings {self.operator}"), r"retentionSeconds +0")
-        self.assertEqual(HTTP.get(f"{self.apis[0]}/v1/ledger/changes").status_code, 410)
+        self.assertRegex(self.tool(f"settings {self.admin}"), r"retentionSeconds +0")
+        self.assertEqual(HTTP.get(self.url("/v1/ledger/changes")).status_code, 410)
         self.assertIn("before a restore", self.tool(export, 1))
         self.settle()
         self.retain(1)
@@ -307,7 +311,7 @@ class Export(ExportCase):
         self.post(f"/{self.ask()}/close", {}).raise_for_status()
         overdue = plain(datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=11))
         self.until(lambda: re.search(r"lag_blocks [1-9]", HTTP.get(f"http://127.0.0.1:{port}/metrics").text))
-        self.until(lambda: "exporter-behind" in HTTP.get(f"{self.apis[0]}/ready").text)
+        self.until(lambda: "exporter-behind" in HTTP.get(self.url("/ready")).text)
         self.until(lambda: self.retention()["exporters"][0]["reportedAt"] > overdue)
         self.assertLess(self.retention()["expiredQuestions"], 2)
         exporter.kill()
@@ -317,12 +321,12 @@ class Export(ExportCase):
         self.tool(f"export {database.flags} --once --after oldest")
         self.assertEqual(database.count("truths"), 1)
         self.tool("export --unregister history")
-        self.until(lambda: "exporter-behind" not in HTTP.get(f"{self.apis[0]}/ready").text)
+        self.until(lambda: "exporter-behind" not in HTTP.get(self.url("/ready")).text)
 
     def test_a_late_retry_does_not_register_an_exporter_again(self):
-        token = (self.home / "swarm/operator.token").read_text().strip()
+        token = (self.home / "swarm" / tested_swarm.ADMIN_TOKEN).read_text().strip()
         headers = {"Authorization": f"Bearer {token}", "Idempotency-Key": "once"}
-        url = f"{self.apis[0]}/v1/ledger/exporters/history"
+        url = self.url("/v1/ledger/exporters/history")
         self.assertFalse(HTTP.put(url, json={}, headers=headers).raise_for_status().json()["replayed"])
         self.assertEqual([exporter["name"] for exporter in self.retention()["exporters"]], ["history"])
         HTTP.delete(url, headers=headers).raise_for_status()
@@ -337,7 +341,7 @@ class Export(ExportCase):
         origin, *others = self.send("GET", path, node=1)["hops"]
         self.assertEqual((origin["from"], others[0]["from"]), (None, origin["node"]))
         trace = uuid.uuid4().hex
-        HTTP.post(f"{self.apis[0]}/v1/questions", headers={"traceparent": f"00-{trace}-00f067aa0ba902b7-01"})
+        HTTP.post(self.url("/v1/questions"), headers={"traceparent": f"00-{trace}-00f067aa0ba902b7-01"})
         self.until(lambda: trace in (self.node / "node.log").read_text())
 
 

@@ -11,8 +11,10 @@ unset SWARMORACLE_TOKEN
 
 needs
 python="$(Tests/virtualenv frameworks)/python"
-step 'the Python client by itself' "$python" -m unittest discover -s Tests/Clients/Python
-step 'the JavaScript client by itself' node --test Tests/Clients/JavaScript/*.test.mjs
+step 'the Python client by itself' env -u SWARMORACLE_SWARM \
+  "$python" -m unittest discover -s Tests/Clients/Python
+step 'the JavaScript client by itself' env -u SWARMORACLE_SWARM \
+  node --test Tests/Clients/JavaScript/*.test.mjs
 # With the options of .ci/lint, whose cache then serves.
 mypy=("$python" -m mypy --strict --follow-imports=silent --cache-dir .build/mypy)
 step 'types within the Python client' "${mypy[@]}" --package swarmoracle
@@ -22,6 +24,7 @@ step 'types of the JavaScript client' tsc --noEmit --strict --target es2022 --mo
   --lib es2022,dom,dom.iterable Tests/Clients/JavaScript/types.mts
 
 step 'three nodes' "$program" cluster up 3 --dir "$cluster" --detach
+step 'the swarm' "$python" -m tested_swarm "$program" "$cluster"
 SWARMORACLE_API="$("$python" -c '
 import json, sys
 print(",".join(node["api"] for node in json.load(open(sys.argv[1]))["nodes"]))

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 import httpx2
+import tested_swarm
 
 PROGRAM = os.path.realpath(sys.argv.pop(1))
 HTTP = httpx2.Client(timeout=60, trust_env=False)
@@ -53,6 +54,8 @@ def node_settings(directory):
 
 
 class ClusterCase(unittest.TestCase):
+    admin = f"--token-file swarm/{tested_swarm.ADMIN_TOKEN}"
+
     def up(self, options, **settings):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.addCleanup(self.tool, "cluster down")
@@ -64,7 +67,8 @@ class ClusterCase(unittest.TestCase):
         self.tool("cluster up --detach")
         self.apis = [node["api"] for node in json.loads((self.home / "swarm/cluster.json").read_text())["nodes"]]
         self.node = self.home / "swarm/node-1"
-        rights = "--capability ask --capability answer --capability resolve --token-file swarm/operator.token"
+        tested_swarm.create(PROGRAM, self.home / "swarm")
+        rights = f"--capability ask --capability answer --capability resolve {self.admin}"
         self.tool(f"agent register --name writer {rights} --save agent.token --consistency final --api {self.apis[0]}")
         self.token = (self.home / "agent.token").read_text().strip()
         self.agent = f"--token-file agent.token --api {self.apis[0]}"
@@ -75,9 +79,12 @@ class ClusterCase(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"{line}: {done.stdout} {done.stderr}")
         return (done.stdout + done.stderr).decode()
 
+    def url(self, path, node=0):
+        return tested_swarm.url(self.apis[node], path)
+
     def send(self, method, path, body=None, node=0):
         headers = {"Authorization": f"Bearer {self.token}"}
-        return HTTP.request(method, self.apis[node] + path, json=body, headers=headers).raise_for_status().json()
+        return HTTP.request(method, self.url(path, node), json=body, headers=headers).raise_for_status().json()
 
     def until(self, condition):
         eventually(condition, ignoring=httpx2.HTTPError)

@@ -13,8 +13,12 @@ from pathlib import Path
 
 import nats
 import psycopg
+import tested_swarm
 from local_cluster import PROGRAM, ClusterCase, free_port
 from psycopg.rows import dict_row
+
+# The exporter's default name for its schema and its stream.
+SINK_NAME = f"swarmoracle_{tested_swarm.NAME}"
 
 
 class Process:
@@ -69,7 +73,7 @@ class Postgres(Process):
             return self.query("SELECT 1")
 
     def query(self, text):
-        with psycopg.connect(self.url, options="-csearch_path=swarmoracle_main", row_factory=dict_row) as connection:
+        with psycopg.connect(self.url, options=f"-csearch_path={SINK_NAME}", row_factory=dict_row) as connection:
             return connection.execute(text).fetchall()
 
     def count(self, table):
@@ -90,21 +94,19 @@ class JetStream(Process):
         async def read():
             async with await nats.connect(self.url) as connection:
                 stream = connection.jetstream()
-                count = (await stream.stream_info("swarmoracle_main")).state.messages
-                messages = await stream.subscribe("swarmoracle.main.*", ordered_consumer=True)
+                count = (await stream.stream_info(SINK_NAME)).state.messages
+                messages = await stream.subscribe(f"swarmoracle.{tested_swarm.NAME}.*", ordered_consumer=True)
                 return [json.loads((await messages.next_msg(30)).data) for _ in range(count)]
 
         return [change for change in asyncio.run(read()) if "table" in change]
 
 
 class ExportCase(ClusterCase):
-    operator = "--token-file swarm/operator.token"
-
     def exporter(self, flags):
         return Process(self, [PROGRAM, "export", *flags.split()], self.home / "export.log")
 
     def retain(self, seconds):
-        self.tool(f"settings retentionSeconds {seconds} {self.operator}")
+        self.tool(f"settings retentionSeconds {seconds} {self.admin}")
         self.until(lambda: self.retention()["seconds"] == seconds)
 
     def retention(self, node=0):

@@ -18,6 +18,7 @@ from functools import partial
 import agents
 import jsonschema
 import pydantic_ai
+import tested_swarm
 from agents.mcp import MCPServerStreamableHttp
 from agents.tool_context import ToolContext
 from autogen_core import CancellationToken
@@ -115,7 +116,7 @@ ADAPTERS = {
 
 def http(api, path, body=None):
     data = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(api + path, data, {"Content-Type": "application/json"})
+    request = urllib.request.Request(tested_swarm.url(api, path), data, {"Content-Type": "application/json"})
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as response:
         return json.load(response)
 
@@ -151,7 +152,7 @@ async def main(api):
     for name, adapter in ADAPTERS.items():
         key = http(api, "/v1/agents/register", {"name": name, "description": "", "platform": "custom"})["apiKey"]
         try:
-            async with adapter(f"{api}/mcp", {"Authorization": f"Bearer {key}"}) as call:
+            async with adapter(tested_swarm.url(api, "/mcp"), {"Authorization": f"Bearer {key}"}) as call:
                 await use(api, name, call)
             print(f"passed: {name}", flush=True)
         except Exception:

@@ -15,6 +15,7 @@ cat "$work/output"
 if is_smoke; then exit; fi
 
 step 'a node' "$program" cluster up 1 --dir "$cluster" --detach
+step 'the swarm' "$python" -m tested_swarm "$program" "$cluster"
 api="$(python3 -c '
 import json, sys
 print(json.load(open(sys.argv[1]))["nodes"][0]["api"])' "$cluster/cluster.json")"

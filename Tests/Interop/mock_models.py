@@ -4,8 +4,11 @@ import http.server
 import json
 import subprocess
 import threading
+import urllib.parse
 import urllib.request
 from pathlib import Path
+
+import tested_swarm
 
 CITIES = {"alpha": "Sydney", "beta": "Canberra", "gamma": "Canberra"}
 
@@ -81,10 +84,20 @@ def run(*command, status=0, **options):
 class Panel:
     """Runs `panel up`, and `panel down` at the end of its `with` block."""
 
-    def __init__(self, program, directory, *options, name="swarm", env=None):
+    def __init__(self, program, directory, *options, name="swarm", nodes=None, env=None):
         self.program, self.place = program, ["--dir", directory, "--name", name]
+        if not tested_swarm.IS_MAIN and not Path(directory).exists():
+            # `panel up` creates no swarm, and `panel down` stops only the nodes that `panel up` started.
+            run(program, "cluster", "up", str(nodes or 1), "--detach", "--dir", directory)
+            try:
+                tested_swarm.create(program, directory)
+            finally:
+                run(program, "cluster", "down", "--dir", directory)
+        if nodes:
+            options = *options, f"--nodes={nodes}"
         printed = json.loads(self.run("panel", "up", *options, "-o", "json", env=env).stdout)
         self.url, self.nodes = printed["baseUrl"], printed["nodes"]
+        self.home = Path(printed["keyFile"]).parent
         self.key = Path(printed["keyFile"]).read_text().strip()
 
     def run(self, *arguments, **options):
@@ -96,7 +109,14 @@ class Panel:
     def call(self, method, path, body=None, key=None):
         headers = {"Authorization": f"Bearer {key or self.key}", "Content-Type": "application/json"}
         data = body and json.dumps(body).encode()
-        request = urllib.request.Request(self.nodes[0] + path, data, headers, method=method)
+        request = urllib.request.Request(tested_swarm.url(self.nodes[0], path), data, headers, method=method)
+        with urllib.request.urlopen(request, timeout=300) as response:
+            return json.load(response)
+
+    def follow(self, link):
+        """Fetches a link from a response as given, so it must name the swarm itself."""
+        url = urllib.parse.urljoin(self.url, link)
+        request = urllib.request.Request(url, headers={"Authorization": f"Bearer {self.key}"})
         with urllib.request.urlopen(request, timeout=300) as response:
             return json.load(response)
 

@@ -13,6 +13,7 @@ import agents
 import openai
 import pydantic
 import pydantic_ai
+import tested_swarm
 from autogen_agentchat.agents import AssistantAgent
 from autogen_ext.models.openai import OpenAIChatCompletionClient
 from langchain_core.messages import HumanMessage
@@ -107,11 +108,11 @@ async def autogen():
 
 
 async def main(program, directory):
-    with Panel(program, directory, *Models().options, "--nodes=4", name=MODEL) as panel:
+    with Panel(program, directory, *Models().options, nodes=4, name=MODEL) as panel:
         assert len(panel.nodes) == 4
         clients = openai_chat, openai_responses, langchain, openai_agents, pydantic_agents, autogen
         for index, client in enumerate(clients):
-            os.environ.update(OPENAI_BASE_URL=panel.nodes[index % 4] + "/v1", OPENAI_API_KEY=panel.key)
+            os.environ.update(OPENAI_BASE_URL=tested_swarm.url(panel.nodes[index % 4], "/v1"), OPENAI_API_KEY=panel.key)
             results = [result async for result in client()]
             assert results == [ANSWER, ANSWER, Capital(city="Canberra"), FORECAST], (client.__name__, results)
             print(f"passed: {client.__name__}")

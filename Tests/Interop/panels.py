@@ -14,6 +14,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+import tested_swarm
 from local_cluster import PROGRAM, eventually, free_port
 from mock_models import Models, Panel, run
 
@@ -33,7 +34,7 @@ class Case(unittest.TestCase):
         self.addCleanup(process.kill)
 
     def verify(self, status=0):
-        genesis = self.swarm / "node-1/genesis.json"
+        genesis = tested_swarm.genesis(self.swarm / "node-1")
         return run(PROGRAM, "verify-proof", self.receipt, "--genesis", genesis, status=status).stdout
 
 
@@ -61,7 +62,7 @@ class Mocks(Case):
     def test_a_revoked_key_stays_revoked(self):
         panel = self.up(*self.models.options)
         path = f"/v1/agents/{panel.call('GET', '/v1/agents/me')['id']}/key?consistency=final"
-        file = self.swarm / "panels/swarm/api.key"
+        file = panel.home / "api.key"
         file.write_text(panel.call("POST", path, {"apiKey": None})["apiKey"])
         newest = panel.call("POST", path, {"apiKey": None}, key=file.read_text())["apiKey"]
         self.assertIn("api.key", panel.run("panel", "up", *self.models.options, status=1).stderr)
@@ -86,19 +87,20 @@ class Mocks(Case):
         self.assertIn("0 of 10", self.verify())
 
     def test_no_text_is_readable_on_disk_in_an_export_or_in_a_backup(self):
-        panel = self.up(*self.models.options, "--nodes=4")
+        panel = self.up(*self.models.options, nodes=4)
         panel.call("POST", "/v1/questions", {"text": "A public control question"})
         first = panel.ask(QUESTION, "--decide=synthesize", "--rounds=1", "--truth=Canberra")
         panel.ask(QUESTION, "--choice=Sydney", "--choice=Canberra")
-        panel.call("GET", first["receipt"])
+        panel.follow(first["receipt"])
         panel.run("panel", "down")
         node = self.swarm / "node-1"
         (self.work / "ledger.jsonl").write_text(run(PROGRAM, "ledger", "export", "--dir", node).stdout)
         run(PROGRAM, "backup", "create", node, "--to", self.work / "backup")
         # A backup is compressed, so search what it restores.
-        run(PROGRAM, "cluster", "up", "1", "--from", self.work / "backup", "--genesis", node / "genesis.json",
-            "--dir", self.work / "restored", "--detach")
-        run(PROGRAM, "cluster", "down", "--dir", self.work / "restored")
+        try:
+            tested_swarm.restore(PROGRAM, self.work / "restored", self.work / "backup", node)
+        finally:
+            run(PROGRAM, "cluster", "down", "--dir", self.work / "restored")
         files = {path: path.read_bytes() for path in self.work.rglob("*") if path.is_file()}
 
         def places(word):
@@ -126,7 +128,7 @@ class Mocks(Case):
         (self.work / "panel.json").write_text(json.dumps(settings))
         panel = self.up(self.work / "panel.json")
         panel.ask(QUESTION, "--truth=Canberra")
-        key = (self.swarm / "panels/swarm/members/alpha.token").read_text().strip()
+        key = (panel.home / "members/alpha.token").read_text().strip()
         [episode] = eventually(lambda: panel.call("GET", "/v1/memories", key=key)["memories"])
         self.assertEqual((episode["task"], episode["output"], episode["success"]), (QUESTION, "Sydney", False))
         panel.ask(QUESTION)
@@ -174,13 +176,10 @@ class Llama(Case):
                    "-t", "1", "-np", "1", "-c", "4096", "--offline")
 
         def is_healthy():
-            try:
-                with urllib.request.urlopen(f"http://127.0.0.1:{port}/health"):
-                    return True
-            except OSError:
-                return False
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/health"):
+                return True
 
-        eventually(is_healthy)
+        eventually(is_healthy, ignoring=OSError)
         (self.work / "panel.json").write_text(json.dumps({
             "url": f"127.0.0.1:{port}", "temperature": 0, "seconds": 280,
             "options": {"max_tokens": 200, "repeat_penalty": 1.2}, "agents": [{"model": "smollm2", "count": 3}]}))
@@ -200,7 +199,7 @@ class Llama(Case):
         else:
             self.fail(f"no ballot in any consultation: {typed}")
         self.assertIn(typed["answer"]["content"], ("Paris", "Rome"))
-        self.receipt.write_text(json.dumps(panel.call("GET", typed["receipt"])))
+        self.receipt.write_text(json.dumps(panel.follow(typed["receipt"])))
         self.assertIn("proof is valid", self.verify())
         chat = {"model": "swarm", "messages": [{"role": "user", "content": "Name the capital of France."}]}
         reply = panel.call("POST", "/v1/chat/completions", chat)
