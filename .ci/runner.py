@@ -94,9 +94,9 @@ class Run:
         """Prints the table, and returns whether the run has passed."""
         has_passed = not self.stop_reason and all(result.verdict != "FAILED" for result in self.results.values())
         rows = [(name, self.results[name]) for name in self.commands]
-        print(f"\n{'Stage':16}{'Result':8}{'Seconds':>8}")
+        print(f"\n{'Stage':18}{'Result':8}{'Seconds':>8}")
         for name, result in [*rows, ("total", Result("passed" if has_passed else "FAILED", seconds))]:
-            print(f"{name:16}{result.verdict:8}{result.seconds:8.0f}  {result.detail}".rstrip())
+            print(f"{name:18}{result.verdict:8}{result.seconds:8.0f}  {result.detail}".rstrip())
         print("Skipped:", " ".join(name for name, result in rows if result.verdict == "skipped") or "none")
         return has_passed
 
@@ -123,7 +123,7 @@ def main() -> int:
         selected.add("build")
     commands = {name: command for name, command in tier.items() if name in selected}
     if options.list:
-        print(*(f"{name:16}{command}" for name, command in commands.items()), sep="\n")
+        print(*(f"{name:18}{command}" for name, command in commands.items()), sep="\n")
         return 0
 
     os.environ["PROGRAM"] = os.path.abspath(options.program or ROOT / ".build/release/swarmoracle")

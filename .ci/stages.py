@@ -26,6 +26,8 @@ class Phase:
 
 SAME, SMOKE = "{}", "export SMOKE=1; {}"
 SUITE = 'Tests/Clients/suite.sh "$PROGRAM"'
+# See Tests/Clients/tested_swarm.py.
+OTHER_SWARM = "SWARMORACLE_SWARM=other"
 PACKAGE = ".build/deb/swarmoracle_*.deb"
 
 PHASES = [
@@ -52,6 +54,7 @@ PHASES = [
         Stage("network", f"{SUITE} network", "{} Plain.test_streams_pass_default_proxies"
               " Plain.test_a_2xx_is_a_delivery_and_retry_after_is_honoured"),
         Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
+        Stage("export-swarm", f"{OTHER_SWARM} {SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         # It blocks apt while it runs, so it follows the stages that install servers.
         Stage("deb", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SMOKE),
         Stage("models", 'Tests/Interop/models.sh "$PROGRAM"', SMOKE),
@@ -59,6 +62,9 @@ PHASES = [
         Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SMOKE),
         Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
         Stage("panels", f"{SUITE} panels Mocks"),
+        Stage("panels-swarm", f"{OTHER_SWARM} {SUITE} panels Mocks", "{}.test_two_commands_and_a_restart"),
+        Stage("clients-swarm", f'{OTHER_SWARM} Tests/Clients/live.sh "$PROGRAM"'),
+        Stage("frameworks-swarm", f'{OTHER_SWARM} Tests/Interop/frameworks.sh "$PROGRAM"'),
         Stage("embeddings", f"{SUITE} embeddings Mocks"),
         Stage("quic", 'Tests/Interop/interop.sh "$PROGRAM"', SAME),
         Stage("secure", 'Tests/Hosts/secure.sh "$PROGRAM"', SAME),
