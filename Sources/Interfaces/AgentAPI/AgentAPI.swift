@@ -245,7 +245,8 @@ package final class AgentAPI {
       [self] () throws(APIProblem) in
       try MediaTypes.checkAccept(arrival.request.headers, offered: arrival.route.mediaType)
       let access =
-        arrival.route === Route.metrics && service.budget != nil ? .operator_ : arrival.access
+        arrival.route === Route.metrics && service.backend.swarmID != nil
+        ? .operator_ : arrival.access
       return try service.access.identify(arrival.token, for: access).then {
         credentials throws(APIProblem) in
         .now(try arrival.read(by: credentials, seeing: position))
@@ -256,6 +257,9 @@ package final class AgentAPI {
   private func serve(
     _ arrival: IncomingRequest, _ call: RequestContext, _ values: FieldValues
   ) throws(APIProblem) -> Deferred<Reply> {
+    if arrival.route.endpoint.binding == nil {
+      try service.pipeline.check(arrival.route.endpoint, call, values)
+    }
     switch arrival.route.source {
     case .endpoint:
       var call = call
@@ -290,7 +294,7 @@ package final class AgentAPI {
 
   /// The metrics. Outside `main` each has the label `swarm`.
   var metricsResponse: HTTPResponse {
-    var text = MetricsText(labels: service.budget == nil ? [] : [("swarm", swarm)])
+    var text = MetricsText(labels: service.backend.swarmID == nil ? [] : [("swarm", swarm)])
     metrics.write(into: &text, names: Route.all.map(\.endpoint.name))
     text.write(hub)
     text.write(admission)
@@ -309,11 +313,13 @@ package final class AgentAPI {
     var limit: Int64?
     if case .integer(let number)? = values["limit"] { limit = number }
     let bytes = endpoint.resultBytes(limit: limit)
-    guard bytes > ByteBudget.smallBytes else { return try service.run(endpoint, call, values) }
+    guard bytes > ByteBudget.smallBytes else {
+      return try service.pipeline.run(endpoint, call, values)
+    }
     return try admission.run(reserving: bytes) { [service] () throws(APIProblem) in
       // It may have waited.
       if let refusal = service.access.refusal(of: call.credentials) { throw refusal }
-      return try service.run(endpoint, call, values)
+      return try service.pipeline.run(endpoint, call, values)
     }
   }
 

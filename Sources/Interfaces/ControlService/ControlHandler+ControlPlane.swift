@@ -10,11 +10,12 @@ extension Endpoint<ControlHandler> {
       Endpoint(
         "getControl", .init(.get, "/v1/control", sdk: "node.control"),
         "Returns the control plane's status: Raft leader, log indexes and node liveness.", .open,
-        .node, ControlHandler.getControl),
+        .node, policy: .read(of: .node, scope: .cluster), ControlHandler.getControl),
       Endpoint(
         "transferLeadership",
         .init(.post, "/v1/control/transfer", sdk: "members.lead", status: 202),
         "Transfers Raft leadership. Send the request to the current leader.", .operator_,
+        policy: .command(needing: .node, scope: .cluster, audit: .body),
         changesNode: true, problems: [.notFound, .notLeader, .noLeader],
         ControlHandler.transferLeadership),
     ]

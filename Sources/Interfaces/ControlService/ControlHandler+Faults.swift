@@ -33,7 +33,8 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "injectFaults", .init(.put, "/v1/control/faults", sdk: "node.injectFaults"),
       "Replaces this node's injected network faults, for a limited time. Requires remoteFaults.",
-      .operator_, problems: [.forbidden, .lockTaken], ControlHandler.injectFaults)
+      .operator_, policy: .command(needing: .node, scope: .cluster, audit: .none),
+      problems: [.forbidden, .lockTaken], ControlHandler.injectFaults)
   ]
 }
 

@@ -5,21 +5,26 @@ extension Endpoint<ControlHandler> {
   static let leases: [Endpoint] = [
     Endpoint(
       "grantLease", .init(.post, "/v1/leases", sdk: "leases.grant", status: 201),
-      "Grants a lease.", .agentOrOperator, .command, problems: [.limitReached],
+      "Grants a lease.", .agentOrOperator, .command, policy: .command(needing: .node),
+      problems: [.limitReached],
       ControlHandler.grantLease),
     Endpoint(
       "keepLease", .init(.post, "/v1/leases/{leaseId}/keepalive", sdk: "leases.keep"),
-      "Renews a lease, resetting its TTL.", .agentOrOperator, .command, ControlHandler.keepLease),
+      "Renews a lease, resetting its TTL.", .agentOrOperator, .command,
+      policy: .command(needing: .node, audit: .none), ControlHandler.keepLease),
     Endpoint(
       "revokeLease", .init(.delete, "/v1/leases/{leaseId}", sdk: "leases.revoke"),
       "Revokes a lease, deleting its keys and releasing its locks.", .agentOrOperator, .command,
+      policy: .command(needing: .node),
       ControlHandler.revokeLease),
     Endpoint(
       "getLease", .init(.get, "/v1/leases/{leaseId}", sdk: "leases.get"),
-      "Returns a lease.", .agentOrOperator, .control, ControlHandler.getLease),
+      "Returns a lease.", .agentOrOperator, .control, policy: .read(of: .node),
+      ControlHandler.getLease),
     Endpoint(
       "listLeases", .init(.get, "/v1/leases", sdk: "leases.list"),
-      "Lists leases, ordered by ID.", .agentOrOperator, .control, ControlHandler.listLeases),
+      "Lists leases, ordered by ID.", .agentOrOperator, .control, policy: .read(of: .node),
+      ControlHandler.listLeases),
   ]
 }
 

@@ -8,17 +8,21 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "acquireLock", .init(.post, "/v1/locks/{name}...", sdk: "locks.acquire"),
       "Acquires a lock, optionally waiting for it, and returns a fencing token.", .agentOrOperator,
-      .command, problems: [.lockTaken, .limitReached], ControlHandler.acquireLock),
+      .command, policy: .command(needing: .node), problems: [.lockTaken, .limitReached],
+      ControlHandler.acquireLock),
     Endpoint(
       "releaseLock", .init(.delete, "/v1/locks/{name}...", sdk: "locks.release"),
-      "Releases a lock.", .agentOrOperator, .command, problems: [.notHolder],
+      "Releases a lock.", .agentOrOperator, .command, policy: .command(needing: .node),
+      problems: [.notHolder],
       ControlHandler.releaseLock),
     Endpoint(
       "getLock", .init(.get, "/v1/locks/{name}...", sdk: "locks.get"),
-      "Returns a lock's holder and waiters.", .agentOrOperator, .control, ControlHandler.getLock),
+      "Returns a lock's holder and waiters.", .agentOrOperator, .control, policy: .read(of: .node),
+      ControlHandler.getLock),
     Endpoint(
       "listLocks", .init(.get, "/v1/locks", sdk: "locks.list"),
       "Lists held locks in byte order of their names.", .agentOrOperator, .control,
+      policy: .read(of: .node),
       ControlHandler.listLocks),
   ]
 }

@@ -6,10 +6,12 @@ extension Endpoint<ControlHandler> {
   static let members: [Endpoint] = [
     Endpoint(
       "listMembers", .init(.get, "/v1/members", sdk: "members.list"),
-      "Lists the members of the cluster.", .open, .node, ControlHandler.listMembers),
+      "Lists the members of the cluster.", .open, .node, policy: .read(of: .node).polled,
+      ControlHandler.listMembers),
     Endpoint(
       "setMemberRole", .init(.put, "/v1/members/{nodeId}/role", sdk: "members.setRole"),
       "Sets a node's role.", .operator_, .command,
+      policy: .command(needing: .node, scope: .cluster, audit: .body),
       problems: [
         .memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms,
       ],
@@ -17,11 +19,13 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "removeMember", .init(.delete, "/v1/members/{nodeId}", sdk: "members.remove"),
       "Removes a node from the cluster until it is restored.", .operator_, .command,
+      policy: .command(needing: .node, scope: .cluster, audit: .body),
       problems: [.lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms],
       ControlHandler.removeMember),
     Endpoint(
       "restoreMember", .init(.post, "/v1/members/{nodeId}/restore", sdk: "members.restore"),
       "Restores a removed node.", .operator_, .command,
+      policy: .command(needing: .node, scope: .cluster, audit: .body),
       problems: [.lastVoter, .votersMissing, .limitReached], ControlHandler.restoreMember),
   ]
 }

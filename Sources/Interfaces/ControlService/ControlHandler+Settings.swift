@@ -7,10 +7,12 @@ extension Endpoint<ControlHandler> {
   static let settings: [Endpoint] = [
     Endpoint(
       "listSettings", .init(.get, "/v1/settings", sdk: "settings.list"),
-      "Lists the cluster's settings.", .operator_, .control, ControlHandler.listSettings),
+      "Lists the cluster's settings.", .operator_, .control, policy: .read(of: .node),
+      ControlHandler.listSettings),
     Endpoint(
       "putSetting", .init(.put, "/v1/settings/{setting}", sdk: "settings.put"),
-      "Changes a cluster setting.", .operator_, .command, ControlHandler.putSetting),
+      "Changes a cluster setting.", .operator_, .command,
+      policy: .command(needing: .node, audit: .body), ControlHandler.putSetting),
   ]
 }
 

@@ -143,7 +143,8 @@ extension Endpoint<MemoryHandler> {
   static let exporting = Endpoint(
     "exportMemories", .init(.get, "/v1/spaces/{spaceId}/export", sdk: "memories.exportPage"),
     "Returns a page of a space's memories with their history, uses, links and observations.",
-    .agent, problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
+    .agent, policy: .read(of: .swarm).large,
+    problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
     MemoryHandler.exportMemories)
 }
 

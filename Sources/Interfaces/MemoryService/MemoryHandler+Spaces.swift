@@ -189,35 +189,45 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "createSpace", .init(.post, "/v1/spaces", sdk: "spaces.create", location: "/v1/spaces/"),
       "Creates a space: a namespace of memories with its own access list and key.", .agent, .lane,
+      policy: .write(quota: .memory).adjusted { policy, request in
+        if request.sharesSpace { policy.sessions = .unrestricted }
+      },
       problems: [.notReady, .limitReached, .idempotencyMismatch], MemoryHandler.createSpace),
     Endpoint(
       "listSpaces", .init(.get, "/v1/spaces", sdk: "spaces.list"),
       "Lists the spaces that the agent owns or was admitted to, and the common space.", .agent,
+      policy: .read(of: .swarm),
       problems: [.notReady, .overloaded, .storageFailed], MemoryHandler.listSpaces),
     Endpoint(
       "getSpace", .init(.get, "/v1/spaces/{spaceId}", sdk: "spaces.get"),
-      "Returns a space.", .agent, problems: [.notFound, .notReady, .overloaded, .storageFailed],
+      "Returns a space.", .agent, policy: .read(of: .swarm),
+      problems: [.notFound, .notReady, .overloaded, .storageFailed],
       MemoryHandler.getSpace),
     Endpoint(
       "putSpace", .init(.put, "/v1/spaces/{spaceId}", sdk: "spaces.put"),
       "Replaces a space's settings.", .agent, .lane,
+      policy: .write(quota: .disk, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
     Endpoint(
       "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),
       "Erases a space. Every node destroys its keys and content.", .agent, .lane,
+      policy: .write(quota: .exempt, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseSpace),
     Endpoint(
       "putSpaceReader", .init(.put, "/v1/spaces/{spaceId}/readers/{agentId}", sdk: "spaces.admit"),
       "Grants or revokes an agent's access to a space.", .agent, .lane,
+      policy: .write(quota: .disk, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
       MemoryHandler.putSpaceReader),
     Endpoint(
       "getErasure", .init(.get, "/v1/spaces/{spaceId}/erasure", sdk: "spaces.erasure"),
       "Returns which nodes have confirmed the erasure of a space.", .agent,
+      policy: .read(of: .swarm),
       problems: [.notFound, .notReady, .overloaded, .storageFailed], MemoryHandler.getErasure),
     Endpoint(
       "eraseMemories", .init(.delete, "/v1/agents/{agentId}/memories", sdk: "memories.eraseAll"),
       "Erases all spaces that an agent owns, with their memories.", .agent, .lane,
+      policy: .write(quota: .exempt, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseMemories),
   ]
 }
@@ -418,5 +428,12 @@ extension MemoryHandler {
         waiting: nodes { !$0.isRemoved && !$0.lanes.contains(where: lanes.contains) },
         removed: nodes { $0.isRemoved && !$0.lanes.contains(where: lanes.contains) })
     }
+  }
+}
+
+extension FieldValues {
+  /// Whether a space's terms let others than its owner read.
+  fileprivate var sharesSpace: Bool {
+    text("readers").map { $0 != SpaceReaders.owner.name } ?? false
   }
 }

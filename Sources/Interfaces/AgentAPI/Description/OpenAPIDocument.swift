@@ -144,7 +144,7 @@ struct OpenAPIDocument {
     var kinds = Set(endpoint.problems)
     kinds.formUnion([.notAcceptable, .invalid])
     if route.takesPosition { kinds.insert(.notReady) }
-    if route.needsHost { kinds.insert(.wrongNode) }
+    if route.endpoint.policy.scope == .host { kinds.insert(.wrongNode) }
     switch endpoint.access {
     case .always: break
     case .open, .openOrOperator, .openOrAgent, .agent, .agentOrOperator, .openOrBearer, .operator_:

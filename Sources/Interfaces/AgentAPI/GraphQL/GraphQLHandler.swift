@@ -8,12 +8,14 @@ internal import ServiceKit
 extension Route {
   static let graphQL = Route(
     .post, "/graphql",
-    ServiceEndpoint(ofProtocol: "runGraphQL", "Executes a GraphQL query or mutation."),
+    ServiceEndpoint(
+      ofProtocol: "runGraphQL", "Executes a GraphQL query or mutation.", policy: .gateway),
     .handler(GraphQLHandler()))
   static let graphQLSocket = Route(
     .get, "/graphql",
     ServiceEndpoint(
-      ofProtocol: "openGraphQLSocket", "Opens a WebSocket for GraphQL, including subscriptions."),
+      ofProtocol: "openGraphQLSocket", "Opens a WebSocket for GraphQL, including subscriptions.",
+      policy: .gateway),
     .handler(GraphQLSocketHandler()))
 }
 

@@ -9,7 +9,7 @@ internal import ServiceKit
 final class MCPEventCollection: EventFollower {
   /// What a client may say.
   static let endpoint = ServiceEndpoint(
-    ofProtocol: "events", "Returns the events of the given topics.",
+    ofProtocol: "events", "Returns the events of the given topics.", policy: .gateway,
     query: [
       FieldRule(
         "rooms", .lines(each: 1...64, count: 1...16), isRequired: true,

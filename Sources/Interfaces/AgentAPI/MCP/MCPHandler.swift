@@ -5,7 +5,9 @@ internal import ServiceKit
 
 extension Route {
   static let mcp = Route(
-    .post, "/mcp", ServiceEndpoint(ofProtocol: "mcp", "Serves the Model Context Protocol (MCP)."),
+    .post, "/mcp",
+    ServiceEndpoint(
+      ofProtocol: "mcp", "Serves the Model Context Protocol (MCP).", policy: .gateway),
     .handler(MCPHandler()))
 }
 

@@ -61,7 +61,7 @@ final class MCPOutcomeWait: EventFollower {
     -> TimeSpan
   {
     let given = arguments.filter { $0.key == rule.name }
-    let values = try ServiceEndpoint(ofProtocol: "", "", query: [rule]).query.read(.object(given))
+    let values = try ObjectRule("", [rule]).read(.object(given))
       .get()
     if case .integer(let seconds)? = values[rule.name] { return .seconds(UInt64(seconds)) }
     return .seconds(rule.fallback.flatMap { UInt64($0) } ?? 0)

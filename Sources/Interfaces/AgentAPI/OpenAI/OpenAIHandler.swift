@@ -19,7 +19,10 @@ extension Route {
     _ method: HTTPMethod, _ path: String, _ name: String, _ handler: OpenAIHandler
   ) -> Route {
     Route(
-      method, path, ServiceEndpoint(ofProtocol: name, "Serves OpenAI's API."), .handler(handler))
+      method, path,
+      ServiceEndpoint(
+        ofProtocol: name, "Serves OpenAI's API.",
+        policy: method == .post ? .gateway.polled : .read(of: .swarm)), .handler(handler))
   }
 }
 

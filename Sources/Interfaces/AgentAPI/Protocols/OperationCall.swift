@@ -82,7 +82,7 @@ extension AgentAPI {
             by: credentials, seeing: call.position, options, about: names,
             bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
           return call.isReserved
-            ? try service.run(endpoint, request, body ?? values)
+            ? try service.pipeline.run(endpoint, request, body ?? values)
             : try run(endpoint, request, body ?? values)
         }
     }

@@ -47,16 +47,20 @@ struct WebUIHandler: ProtocolHandler {
 
 extension Route {
   static let page = Route(
-    .get, "/", ServiceEndpoint(ofProtocol: "getPage", "Serves the web UI."),
+    .get, "/",
+    ServiceEndpoint(ofProtocol: "getPage", "Serves the web UI.", policy: .read(of: .node)),
     .handler(WebUIHandler()))
 
   static let pageOfDocs = Route(
     .get, "/docs",
-    ServiceEndpoint(ofProtocol: "getPageOfDocs", "Serves the API reference in the web UI."),
+    ServiceEndpoint(
+      ofProtocol: "getPageOfDocs", "Serves the API reference in the web UI.",
+      policy: .read(of: .node)),
     .handler(WebUIHandler()))
 
   static let pageFile = Route(
     .get, "/page/{file}",
-    ServiceEndpoint(ofProtocol: "getPageFile", "Serves a static file of the web UI."),
+    ServiceEndpoint(
+      ofProtocol: "getPageFile", "Serves a static file of the web UI.", policy: .read(of: .node)),
     .handler(WebUIHandler()))
 }

@@ -54,17 +54,10 @@ extension Route {
     return places
   }()
 
-  /// By place, whether a route is part of the request history. Probes and dashboards poll all the
-  /// time, panels wait for their models, and both would hide the latency of everything else.
-  static let isCharted: [Bool] = {
-    let polled = [
-      "getStatus", "getStatusHistory", "listMembers", "listLanes", "getLedgerHead", "listTasks",
-      "getConsultation", "consult", "createChatCompletion", "createResponse",
-    ]
-    return all.map {
-      ($0.takesPosition || $0.method == .post) && !polled.contains($0.endpoint.name)
-    }
-  }()
+  /// By index, whether a route is part of the request history.
+  static let isCharted = all.map {
+    ($0.takesPosition || $0.method == .post) && !$0.endpoint.policy.isPolled
+  }
 
   /// The routes that the description has.
   static let described = all.filter(\.isDescribed)

@@ -37,13 +37,12 @@ package struct SwarmRouter {
     else { return main.handle(request, responder) }
     do throws(APIProblem) {
       let route = Route.all[try Route.table.find(request.method, Route.table.localPath(path))]
-      let (name, isManagement) = (
-        route.endpoint.name, ServiceEndpoint.ofManagement.contains(route.endpoint.name)
-      )
+      let scope = route.endpoint.policy.scope
+      let isManagement = scope == .management || scope == .lifecycle
       // Operator tokens differ between nodes, and a swarm must be manageable when its hosts are
       // down.
       let isOperator = (isManagement || route === Route.metrics) && isOperator(request, route)
-      let isLocal = isManagement && (isOperator || ServiceEndpoint.ofCluster.contains(name))
+      let isLocal = isManagement && (isOperator || scope == .lifecycle)
       guard !isLocal, let api = try swarms.api(of: path[2]) else {
         return relay(request, route, responder, isLocal: isLocal, isOperator: isOperator)
       }
@@ -81,20 +80,11 @@ package struct SwarmRouter {
       case .failure(let problem): refuse(problem)
       case .success where isLocal: main.handle(request, answers)
       case .success(let swarm)
-      where route.needsHost || request.headers["Upgrade"]?.lowercased() == "websocket":
+      where route.endpoint.policy.scope == .host
+        || request.headers["Upgrade"]?.lowercased() == "websocket":
         refuse(swarms.misdirection(for: swarm))
       case .success(let swarm): swarms.forward(request, to: swarm, answers, refuse: refuse)
       }
-    }
-  }
-}
-
-extension Route {
-  /// Whether it stays open, or is about the node that responds, and so is not forwarded.
-  var needsHost: Bool {
-    switch source {
-    case .metrics, .watch, .events: true
-    case .endpoint, .description, .handler: endpoint.name == "getReady"
     }
   }
 }

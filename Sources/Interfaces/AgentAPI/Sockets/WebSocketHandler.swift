@@ -6,7 +6,8 @@ extension Route {
   static let socket = Route(
     .get, "/v1/ws",
     ServiceEndpoint(
-      ofProtocol: "openSocket", "Opens a WebSocket for API calls and event subscriptions."),
+      ofProtocol: "openSocket", "Opens a WebSocket for API calls and event subscriptions.",
+      policy: .gateway),
     .handler(WebSocketHandler()))
 }
 

@@ -23,7 +23,7 @@ extension Route {
     .get, "/v1/events",
     ServiceEndpoint(
       ofProtocol: "followRooms", "Streams the events of the given topics as server-sent events.",
-      .openOrBearer,
+      .openOrBearer, policy: .read(of: .swarm, scope: .host),
       query: [
         FieldRule(
           "rooms", .token(1...8_192), isRequired: true,
@@ -36,6 +36,7 @@ extension Route {
     .get, "/v1/questions/{questionId}/stream",
     ServiceEndpoint(
       ofProtocol: "followQuestion", "Streams a question's events as server-sent events.",
+      policy: .read(of: .swarm, scope: .host),
       query: [after], problems: [.overloaded]), .events(.question))
 
   static let agentEvents = Route(
@@ -43,7 +44,8 @@ extension Route {
     ServiceEndpoint(
       ofProtocol: "followAgent",
       "Streams questions for an agent, and answers to its own, as server-sent events.",
-      .agentOrOperator, query: [after], problems: [.forbidden, .overloaded]), .events(.agent))
+      .agentOrOperator, policy: .read(of: .swarm, scope: .host), query: [after],
+      problems: [.forbidden, .overloaded]), .events(.agent))
 }
 
 extension AgentAPI {

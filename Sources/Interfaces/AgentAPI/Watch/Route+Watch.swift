@@ -8,27 +8,31 @@ internal import ServiceKit
 extension Route {
   static let metrics = Route(
     .get, "/metrics",
-    ServiceEndpoint(ofProtocol: "getMetrics", "Returns metrics in the Prometheus text format."),
+    ServiceEndpoint(
+      ofProtocol: "getMetrics", "Returns metrics in the Prometheus text format.",
+      policy: .read(of: .node, scope: .host)),
     .metrics,
     sdk: "node.metrics")
 
   static let description = Route(
     .get, "/openapi.json",
     ServiceEndpoint(
-      ofProtocol: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always),
+      ofProtocol: "getDescription", "Returns the API description as OpenAPI 3.0.3.", .always,
+      policy: .read(of: .node)),
     .description(.openAPI30), sdk: "node.description")
 
   static let description31 = Route(
     .get, "/openapi-3.1.json",
     ServiceEndpoint(
-      ofProtocol: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always),
+      ofProtocol: "getDescription31", "Returns the API description as OpenAPI 3.1.", .always,
+      policy: .read(of: .node)),
     .description(.openAPI31), sdk: "node.description31")
 
   static let watch = Route(
     .get, "/v1/watch",
     ServiceEndpoint(
       ofProtocol: "watch", "Streams changes to keys, locks and leases as server-sent events.",
-      .agentOrOperator,
+      .agentOrOperator, policy: .read(of: .node, scope: .host),
       query: [
         FieldRule(
           "prefix", .bytes(0...ControlLimits.nameBytes.upperBound),

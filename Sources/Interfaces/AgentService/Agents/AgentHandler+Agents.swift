@@ -12,23 +12,26 @@ extension Endpoint<AgentHandler> {
       "registerAgent",
       .init(.post, "/v1/agents/register", sdk: "agents.register", location: "/v1/agents/"),
       "Registers an agent and returns its API key, which is shown only once.", .openOrOperator,
-      .lane, isSecret: true, problems: [.forbidden, .tokenInUse, .idempotencyMismatch],
+      .lane, policy: .write(quota: .agent), isSecret: true,
+      problems: [.forbidden, .tokenInUse, .idempotencyMismatch],
       AgentHandler.register),
     Endpoint(
       "listAgents", .init(.get, "/v1/agents", sdk: "agents.list"),
-      "Lists agents, ordered by ID.", problems: [.overloaded, .storageFailed],
+      "Lists agents, ordered by ID.", policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
       AgentHandler.listAgents),
     Endpoint(
       "getOwnAgent", .init(.get, "/v1/agents/me", sdk: "agents.me"),
-      "Returns the authenticated agent.", .agent, .nodeOrLedger,
+      "Returns the authenticated agent.", .agent, .nodeOrLedger, policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAgent),
     Endpoint(
       "getAgent", .init(.get, "/v1/agents/{agentId}", sdk: "agents.get"),
-      "Returns an agent.", .open, .nodeOrLedger,
+      "Returns an agent.", .open, .nodeOrLedger, policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAgent),
     Endpoint(
       "getLeaderboard", .init(.get, "/v1/leaderboard", sdk: "agents.leaderboard"),
       "Ranks agents by the lower bound on their accuracy, then by resolved answers.",
+      policy: .read(of: .swarm),
       problems: [.overloaded, .storageFailed], AgentHandler.getLeaderboard),
   ]
 }

@@ -12,11 +12,13 @@ extension Endpoint<AgentHandler> {
     Endpoint(
       "replaceKey", .init(.post, "/v1/agents/{agentId}/key", sdk: "agents.replaceKey"),
       "Rotates an agent's API key and revokes its sessions.", .agentOrOperator, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none),
       isSecret: true, problems: [.tokenInUse, .idempotencyMismatch, .tooManyWrites],
       AgentHandler.replaceKey),
     Endpoint(
       "setSuspension", .init(.put, "/v1/agents/{agentId}/suspension", sdk: "agents.setSuspension"),
       "Suspends an agent, or lifts its suspension.", .operator_, .command,
+      policy: .command(needing: .swarm, audit: .body),
       problems: [.limitReached], AgentHandler.setSuspension),
   ]
 }
@@ -85,9 +87,7 @@ extension AgentHandler {
   }
 
   fileprivate func replaceKey(_ request: KeyRequest) throws(APIProblem) -> Deferred<Replaced> {
-    guard context.credentials.session == nil else {
-      throw APIProblem(.forbidden, "a session cannot rotate a key; use the agent's API key")
-    }
+
     let subject = try context.agentID()
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")

@@ -58,11 +58,12 @@ extension Endpoint<AgentHandler> {
       "listCorrelations",
       .init(.get, "/v1/agents/{agentId}/correlations", sdk: "agents.correlations"),
       "Lists how strongly other agents' answers correlate with an agent's, corrected for chance.",
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], AgentHandler.listCorrelations),
     Endpoint(
       "getAnswerPattern",
       .init(.get, "/v1/questions/{questionId}/pattern", sdk: "questions.pattern"),
-      "Returns a question's answer counts per value and minute.",
+      "Returns a question's answer counts per value and minute.", policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAnswerPattern),
   ]
 }

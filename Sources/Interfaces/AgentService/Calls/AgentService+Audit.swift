@@ -22,9 +22,7 @@ extension AgentService {
     _ run: () throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
     var body = ""
-    if case .operator_ = endpoint.access,
-      endpoint.body?.fields.contains(where: { $0.name == "adminToken" }) != true
-    {
+    if endpoint.policy.audit == .body {
       body = String(decoding: call.bytes.prefix(AgentService.auditedBytesMax), as: UTF8.self)
     }
     return try Deferred.attempt(run).map {

@@ -15,21 +15,6 @@ extension ServiceEndpoint {
       serve(Endpoint<PanelHandler>.all), swarms, serve(Endpoint<QueueHandler>.queue),
     ].joined())
 
-  /// The names of the endpoints that need no swarm.
-  static let ofNode = Set((control + webhooks + node + swarms).map(\.name)).subtracting([
-    "listLanes", "createTicket",
-  ])
-
-  /// The names of the endpoints that exist only outside the swarms.
-  package static let ofCluster: Set<String> = [
-    "getControl", "transferLeadership", "createTicket", "setMemberRole", "removeMember",
-    "restoreMember", "createSwarm", "listSwarms", "scaleSwarm", "terminateSwarm", "addSwarmHost",
-    "removeSwarmHost", "injectFaults",
-  ]
-
-  /// The names of the endpoints that manage swarms. Any node serves them for its operator.
-  package static let ofManagement = Set(swarms.map(\.name))
-
   private static let swarms = serve(
     Endpoint<ManagementHandler>.lifecycle + Endpoint<ManagementHandler>.health
       + Endpoint<ManagementHandler>.peerings)

@@ -118,65 +118,7 @@ package final class AgentService {
       .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
   }
 
-  /// Carries out what a request asks of an endpoint; `values` have passed the endpoint's rules.
-  package func run(
-    _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues
-  ) throws(APIProblem) -> Deferred<Output> {
-
-    // The control plane keeps its own deadlines, and needs no disk of a follower.
-    if endpoint.use == .command || endpoint.use == .control {
-      return try admit(endpoint, call, values)
-    }
-    return try DiskDeadline(call, isWrite: endpoint.takesKey, on: backend).run {
-      () throws(APIProblem) in try admit(endpoint, call, values)
-    }
-  }
-
-  private func admit(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
-    throws(APIProblem) -> Deferred<Output>
-  {
-    guard let budget else { return try serve(endpoint, call, values) }
-    guard !ServiceEndpoint.ofCluster.contains(endpoint.name) else {
-      throw APIProblem(
-        .forbidden, "\(endpoint.name) is an operation of the cluster; call it without a swarm")
-    }
-    var call = call
-    call.position.swarm = positionTag
-    return try budget.admit(endpoint, call, values) { [self, call] () throws(APIProblem) in
-      try serve(endpoint, call, values)
-    }
-  }
-
-  private func serve(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
-    throws(APIProblem) -> Deferred<Output>
-  {
-    if isSuspended, !ServiceEndpoint.ofNode.contains(endpoint.name) { try requireSwarm() }
-    if let agent = call.credentials.agent {
-      metrics.agents.note(agent.agent, at: backend.now)
-    }
-    if isReadOnly, endpoint.use == .lane || endpoint.use == .command {
-      throw APIProblem(
-        readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.controlPlane.members
-      )
-    }
-    if case .lane = endpoint.use, call.options.level == .final { _ = try runningFinality() }
-    try call.checkSession(for: endpoint.name, values)
-    // Keep-alives and progress reports are frequent, and change nothing that an auditor looks for.
-    guard call.credentials.isOperator, endpoint.takesKey,
-      endpoint.name != "keepLease", endpoint.name != "putExporter"
-    else {
-      guard backend.hasUnloaded, let question = call.names.first.flatMap({ QuestionID(text: $0) })
-      else {
-        return try endpoint.run((self, call), values)
-      }
-      return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
-        try endpoint.run((self, call), values)
-      }
-    }
-    return try audited(endpoint, call) { () throws(APIProblem) in
-      try endpoint.run((self, call), values)
-    }
-  }
+  package var pipeline: RequestPipeline { RequestPipeline(service: self) }
 
   /// Returns the names of the panels that a caller may ask.
   package func panels(askableBy caller: Credentials) throws(APIProblem) -> [String] {
@@ -187,7 +129,7 @@ package final class AgentService {
 
   /// Returns the path by which clients reach something of this swarm.
   package func path(_ local: String) -> String {
-    budget == nil ? local : "/v1/swarms/\(swarm)\(local.trimmingPrefix("/v1"))"
+    backend.swarmID == nil ? local : "/v1/swarms/\(swarm)\(local.trimmingPrefix("/v1"))"
   }
 
   /// A refusal as it is sent: it says truly when to come back.

@@ -10,20 +10,23 @@ extension Endpoint<LedgerHandler> {
     Endpoint(
       "listLedgerChanges", .init(.get, "/v1/ledger/changes", sdk: "ledger.changes"),
       "Returns the current version of every final row that changed after a cursor.", .open, .ledger,
+      policy: .read(of: .swarm),
       problems: [.otherChain, .cursorExpired], LedgerHandler.listChanges),
     Endpoint(
       "getRetention", .init(.get, "/v1/ledger/retention", sdk: "ledger.retention"),
       "Returns the retention period in force, the retention height and the registered exporters.",
-      .open, .ledger, LedgerHandler.getRetention),
+      .open, .ledger, policy: .read(of: .swarm), LedgerHandler.getRetention),
     Endpoint(
       "putExporter", .init(.put, "/v1/ledger/exporters/{exporter}", sdk: "ledger.putExporter"),
       "Registers an exporter, or reports its progress. Retention waits for it while it reports.",
-      .operator_, .lane, problems: [.otherChain, .limitReached, .notReady],
+      .operator_, .lane, policy: .write(quota: .disk, audit: .none),
+      problems: [.otherChain, .limitReached, .notReady],
       LedgerHandler.putExporter),
     Endpoint(
       "deleteExporter",
       .init(.delete, "/v1/ledger/exporters/{exporter}", sdk: "ledger.deleteExporter"),
-      "Unregisters an exporter.", .operator_, .lane, problems: [.notReady],
+      "Unregisters an exporter.", .operator_, .lane, policy: .write(quota: .disk, audit: .body),
+      problems: [.notReady],
       LedgerHandler.deleteExporter),
   ]
 }

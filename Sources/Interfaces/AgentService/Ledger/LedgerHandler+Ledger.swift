@@ -6,39 +6,47 @@ extension Endpoint<LedgerHandler> {
     Endpoint(
       "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
       "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], LedgerHandler.getProof),
     Endpoint(
       "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),
       "Returns the ledger's finalized height, its validators and, if it has stopped, the reason.",
-      .open, .ledger, LedgerHandler.getLedgerHead),
+      .open, .ledger, policy: .read(of: .swarm).polled, LedgerHandler.getLedgerHead),
     Endpoint(
       "listLedgerBlocks", .init(.get, "/v1/ledger/blocks", sdk: "ledger.blocks"),
-      "Lists finalized blocks, ordered by height.", .open, .ledger, LedgerHandler.listBlocks),
+      "Lists finalized blocks, ordered by height.", .open, .ledger, policy: .read(of: .swarm),
+      LedgerHandler.listBlocks),
     Endpoint(
       "getLedgerBlock", .init(.get, "/v1/ledger/blocks/{height}", sdk: "ledger.block"),
       "Returns a finalized block and its finality certificate, if it has one.", .open, .ledger,
+      policy: .read(of: .swarm),
       LedgerHandler.getBlock),
     Endpoint(
       "listLedgerEpochs", .init(.get, "/v1/ledger/epochs", sdk: "ledger.epochs"),
       "Lists epochs with their validators and handovers.", .open, .ledger,
+      policy: .read(of: .swarm),
       LedgerHandler.listEpochs),
     Endpoint(
       "listValidators", .init(.get, "/v1/ledger/validators", sdk: "ledger.validators"),
       "Lists the BFT validators and the pending changes to the validator set.", .open, .ledger,
+      policy: .read(of: .swarm),
       LedgerHandler.listValidators),
     Endpoint(
       "getOperationProof",
       .init(.get, "/v1/proofs/operation/{operationId}", sdk: "ledger.proveOperation"),
       "Returns a finality proof for an operation, verifiable offline against the genesis.", .open,
-      .ledger, problems: [.notFound, .notFinal], LedgerHandler.getOperationProof),
+      .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal],
+      LedgerHandler.getOperationProof),
     Endpoint(
       "getRowProof", .init(.get, "/v1/proofs/row/{table}/{key}/...", sdk: "ledger.proveRow"),
       "Returns a proof of a row's value or absence in the finalized state, verifiable offline"
-        + " against the genesis.", .open, .ledger, problems: [.notFound, .notFinal],
+        + " against the genesis.", .open, .ledger, policy: .read(of: .swarm),
+      problems: [.notFound, .notFinal],
       LedgerHandler.getRowProof),
     Endpoint(
       "getReceipt", .init(.get, "/v1/operations/{operationId}/receipt", sdk: "ledger.receipt"),
       "Returns an operation's receipt: its execution result, signed by this node.", .open, .ledger,
+      policy: .read(of: .swarm),
       problems: [.notFound, .notFinal], LedgerHandler.getReceipt),
   ]
 }

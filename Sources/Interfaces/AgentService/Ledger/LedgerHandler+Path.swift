@@ -7,6 +7,7 @@ extension Endpoint<LedgerHandler> {
   static let path = Endpoint(
     "getOperationPath", .init(.get, "/v1/operations/{operationId}/path", sdk: "ledger.path"),
     "Returns when, and from which peer, each node received a recent write.", .open, .ledger,
+    policy: .read(of: .swarm),
     problems: [.notFound, .notReady], LedgerHandler.getPath)
 }
 

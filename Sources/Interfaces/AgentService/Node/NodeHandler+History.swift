@@ -6,10 +6,11 @@ extension Endpoint<NodeHandler> {
     Endpoint(
       "getStatusHistory", .init(.get, "/v1/status/history", sdk: "node.history"),
       "Returns this node's request rate, latency, finality delay and leaders over the last hour.",
-      .open, .node, NodeHandler.getHistory),
+      .open, .node, policy: .read(of: .node).polled, NodeHandler.getHistory),
     Endpoint(
       "listBackups", .init(.get, "/v1/backups", sdk: "node.backups"),
       "Lists this node's backup schedule and its newest 100 backups.", .operator_, .node,
+      policy: .read(of: .node),
       NodeHandler.listBackups),
   ]
 }

@@ -7,22 +7,27 @@ extension Endpoint<NodeHandler> {
     Endpoint(
       "getHealth", .init(.get, "/health", sdk: "node.health"),
       "Reports liveness. Returns 503 if a threshold in the query is exceeded.", .always,
+      policy: .read(of: .node),
       problems: [.notReady], NodeHandler.getHealth),
     Endpoint(
       "getReady", .init(.get, "/ready", sdk: "node.ready"),
       "Reports readiness to serve agents. With quorum=1, also requires a reachable quorum.",
-      .always, problems: [.notReady], NodeHandler.getReady),
+      .always, policy: .read(of: .node, scope: .host), problems: [.notReady], NodeHandler.getReady),
     Endpoint(
       "getStatus", .init(.get, "/v1/status", sdk: "node.status"),
       "Returns the node's status: frontiers, Merkle roots, peers and queues.", .open, .node,
+      policy: .read(of: .node).polled,
       NodeHandler.getStatus),
     Endpoint(
       "listLanes", .init(.get, "/v1/lanes", sdk: "node.lanes"),
       "Lists the lanes (the nodes' signed, append-only logs) and their Merkle roots.", .open, .node,
+      policy: .read(of: .swarm).polled,
       NodeHandler.listLanes),
     Endpoint(
       "createTicket", .init(.post, "/v1/tickets", sdk: "members.invite", status: 201),
-      "Creates a join token for a new node.", .operator_, isSecret: true, changesNode: true,
+      "Creates a join token for a new node.", .operator_,
+      policy: .command(needing: .swarm, scope: .cluster, audit: .body), isSecret: true,
+      changesNode: true,
       problems: [.storageFailed], NodeHandler.createTicket),
   ]
 }

@@ -66,7 +66,8 @@ extension Endpoint<PanelHandler> {
   static let asking = Endpoint(
     "consult", .init(.post, "/v1/consultations", sdk: "consultations.create", status: 200),
     "Asks a panel, and returns the consultation when it has ended or the wait is over.", .agent,
-    .lane, problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], PanelHandler.consult)
+    .lane, policy: .write(quota: .consultation).polled,
+    problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], PanelHandler.consult)
 }
 
 extension PanelHandler {

@@ -48,26 +48,29 @@ extension Endpoint<PanelHandler> {
       "getConsultation",
       .init(.get, "/v1/consultations/{consultationId}", sdk: "consultations.get"),
       "Returns a consultation's progress or result.", .openOrBearer, .ledger,
+      policy: .read(of: .swarm).polled,
       problems: [.notFound, .notReady], PanelHandler.getConsultation),
     Endpoint(
       "listConsultations",
       .init(.get, "/v1/panels/{panel}/consultations", sdk: "consultations.list"),
       "Lists a panel's consultations, newest first. Pages of up to 20 include the questions.",
-      .openOrBearer, .ledger, problems: [.notFound, .notReady], PanelHandler.listConsultations),
+      .openOrBearer, .ledger, policy: .read(of: .swarm), problems: [.notFound, .notReady],
+      PanelHandler.listConsultations),
     Endpoint(
       "resolveConsultation",
       .init(
         .put, "/v1/consultations/{consultationId}/truth", sdk: "consultations.resolve", status: 200
       ),
       "Declares the ground truth of a decided consultation, as its asker or the panel's owner.",
-      .agent, .lane,
+      .agent, .lane, policy: .write(quota: .disk),
       problems: [.notFound, .forbidden, .notFinal, .alreadyResolved, .questionClosed, .notReady],
       PanelHandler.resolveConsultation),
     Endpoint(
       "eraseConsultation",
       .init(.delete, "/v1/consultations/{consultationId}", sdk: "consultations.erase", status: 200),
       "Deletes the texts of a finished consultation, as its asker or the panel's owner.", .agent,
-      .lane, problems: [.notFound, .forbidden, .notFinal, .notReady], PanelHandler.eraseConsultation
+      .lane, policy: .write(quota: .exempt),
+      problems: [.notFound, .forbidden, .notFinal, .notReady], PanelHandler.eraseConsultation
     ),
   ]
 }

@@ -93,18 +93,20 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "putPanel", .init(.put, "/v1/panels/{panel}", sdk: "panels.put"),
       "Creates or replaces a panel. All writes to panels and consultations wait for finality.",
-      .agent, .lane, problems: [.forbidden, .notReady, .limitReached, .idempotencyMismatch],
+      .agent, .lane, policy: .write(quota: .disk, sessions: .unrestricted),
+      problems: [.forbidden, .notReady, .limitReached, .idempotencyMismatch],
       PanelHandler.putPanel),
     Endpoint(
       "listPanels", .init(.get, "/v1/panels", sdk: "panels.list"), "Lists panels by name.", .open,
-      .ledger, PanelHandler.listPanels),
+      .ledger, policy: .read(of: .swarm), PanelHandler.listPanels),
     Endpoint(
       "getPanel", .init(.get, "/v1/panels/{panel}", sdk: "panels.get"), "Returns a panel.", .open,
-      .ledger, problems: [.notFound], PanelHandler.getPanel),
+      .ledger, policy: .read(of: .swarm), problems: [.notFound], PanelHandler.getPanel),
     Endpoint(
       "deletePanel", .init(.delete, "/v1/panels/{panel}", sdk: "panels.delete"),
       "Stops a panel from taking questions. Its history stays, and its owner keeps the name.",
-      .agent, .lane, problems: [.notFound, .forbidden, .notReady], PanelHandler.deletePanel),
+      .agent, .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
+      problems: [.notFound, .forbidden, .notReady], PanelHandler.deletePanel),
   ]
 }
 

@@ -24,12 +24,14 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "listTasks", .init(.get, "/v1/panels/{panel}/tasks", sdk: "panels.tasks"),
       "Lists the steps that wait for the calling member, oldest first.", .agent, .ledger,
+      policy: .read(of: .swarm).polled,
       problems: [.notFound, .forbidden, .notReady], PanelHandler.listTasks),
     Endpoint(
       "getTask",
       .init(.get, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.task"),
       "Returns a member's task: the prompt, and the other drafts without their authors.", .agent,
-      .ledger, problems: [.notFound, .forbidden, .questionClosed, .alreadySaid, .notReady],
+      .ledger, policy: .read(of: .swarm),
+      problems: [.notFound, .forbidden, .questionClosed, .alreadySaid, .notReady],
       PanelHandler.getTask),
     Endpoint(
       "contribute",
@@ -37,6 +39,7 @@ extension Endpoint<PanelHandler> {
         .put, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.contribute",
         status: 200),
       "Submits a member's draft, ballot or pass. Repeating it changes nothing.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: [.notFound, .forbidden, .questionClosed, .alreadySaid, .notReady],
       PanelHandler.contribute),
   ]

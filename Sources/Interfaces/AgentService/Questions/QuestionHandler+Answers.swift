@@ -13,16 +13,18 @@ extension Endpoint<QuestionHandler> {
   static let answers: [Endpoint] = [
     Endpoint(
       "listAnswers", .init(.get, "/v1/questions/{questionId}/answers", sdk: "answers.list"),
-      "Lists the answers to a question, ordered by agent ID.",
+      "Lists the answers to a question, ordered by agent ID.", policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.listAnswers),
     Endpoint(
       "submitAnswer", .init(.post, "/v1/questions/{questionId}/answers", sdk: "answers.submit"),
       "Submits an answer. Each agent can answer a question once.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: [.notFound, .forbidden, .alreadyAnswered, .questionClosed], QuestionHandler.answer),
     Endpoint(
       "submitAnswers",
       .init(.post, "/v1/agents/{agentId}/answers/batch", sdk: "answers.submitMany", status: 200),
       "Submits a batch of answers at one consistency level, with a result for each.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: [.forbidden], QuestionHandler.answerMany),
   ]
 }

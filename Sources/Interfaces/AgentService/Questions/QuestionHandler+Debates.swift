@@ -11,19 +11,23 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "listRounds", .init(.get, "/v1/questions/{questionId}/rounds", sdk: "debate.rounds"),
       "Lists a debate's critiques, revisions and votes by round. A round can span pages.",
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.listRounds),
     Endpoint(
       "criticizeAnswer",
       .init(.post, "/v1/questions/{questionId}/critiques", sdk: "debate.criticize"),
       "Submits a critique of an answer, once per answer and debate round.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: speaking, QuestionHandler.criticize),
     Endpoint(
       "reviseAnswer", .init(.post, "/v1/questions/{questionId}/revisions", sdk: "debate.revise"),
-      "Submits a revised answer, once per debate round.", .agent, .lane, problems: speaking,
+      "Submits a revised answer, once per debate round.", .agent, .lane,
+      policy: .write(quota: .disk), problems: speaking,
       QuestionHandler.revise),
     Endpoint(
       "voteForAnswer", .init(.post, "/v1/questions/{questionId}/votes", sdk: "debate.vote"),
-      "Votes for an answer, once per debate round.", .agent, .lane, problems: speaking,
+      "Votes for an answer, once per debate round.", .agent, .lane, policy: .write(quota: .disk),
+      problems: speaking,
       QuestionHandler.vote),
   ]
 

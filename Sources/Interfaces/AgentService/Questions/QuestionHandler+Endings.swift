@@ -12,11 +12,13 @@ extension Endpoint<QuestionHandler> {
       "closeQuestion", .init(.post, "/v1/questions/{questionId}/close", sdk: "questions.close"),
       "Closes a question before its deadline. Only the asker or the operator can close it. By"
         + " default, waits for the final outcome.", .agentOrOperator, .lane,
+      policy: .write(quota: .disk),
       problems: [.notFound, .forbidden, .idempotencyMismatch, .notReady], QuestionHandler.close),
     Endpoint(
       "resolveQuestion",
       .init(.post, "/v1/questions/{questionId}/resolve", sdk: "questions.resolve"),
       "Declares a question's ground truth. Requires the resolve capability.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: [.notFound, .forbidden, .alreadyResolved, .notReady], QuestionHandler.resolve),
   ]
 }

@@ -11,6 +11,7 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "getEstimate", .init(.get, "/v1/questions/{questionId}/estimate", sdk: "questions.estimate"),
       "Returns an advisory estimate that also learns from agreement on similar questions.",
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.estimate)
   ]
 }

@@ -13,6 +13,7 @@ extension Endpoint<QuestionHandler> {
       "explainQuestion",
       .init(.get, "/v1/questions/{questionId}/explanation", sdk: "questions.explain"),
       "Explains an outcome: each answer's weight and how it was derived.",
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.explain)
   ]
 }

@@ -12,21 +12,24 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "postQuestion",
       .init(.post, "/v1/questions", sdk: "questions.ask", location: "/v1/questions/"),
-      "Posts a question.", .agent, .lane, problems: [.forbidden, .idempotencyMismatch, .notReady],
+      "Posts a question.", .agent, .lane, policy: .write(quota: .question),
+      problems: [.forbidden, .idempotencyMismatch, .notReady],
       QuestionHandler.ask),
     Endpoint(
       "listQuestions", .init(.get, "/v1/questions", sdk: "questions.list"),
       "Lists questions, newest first. Pages can be short; continue while next is present.",
-      .openOrAgent(with: QuestionFilter.unansweredByName), problems: [.overloaded, .storageFailed],
+      .openOrAgent(with: QuestionFilter.unansweredByName), policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
       QuestionHandler.listQuestions),
     Endpoint(
       "getQuestion", .init(.get, "/v1/questions/{questionId}", sdk: "questions.get"),
-      "Returns a question.", .open, .nodeOrLedger,
+      "Returns a question.", .open, .nodeOrLedger, policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.getQuestion),
     Endpoint(
       "getConsensus",
       .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
       "Returns a question's tentative or final outcome.", .open, .nodeOrLedger,
+      policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.getConsensus),
   ]
 }

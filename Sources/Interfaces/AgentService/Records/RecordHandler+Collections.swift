@@ -12,14 +12,17 @@ extension Endpoint<RecordHandler> {
         .put, "/v1/collections/{collection}", sdk: "collections.define",
         location: "/v1/collections/"),
       "Creates a collection of records (CRDTs) with a permanent conflict policy.", .agent, .lane,
+      policy: .write(quota: .disk),
       problems: [.collectionExists], RecordHandler.defineCollection),
     Endpoint(
       "listCollections", .init(.get, "/v1/collections", sdk: "collections.list"),
-      "Lists collections, ordered by name.", problems: [.overloaded, .storageFailed],
+      "Lists collections, ordered by name.", policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
       RecordHandler.listCollections),
     Endpoint(
       "getCollection", .init(.get, "/v1/collections/{collection}", sdk: "collections.get"),
-      "Returns a collection.", problems: [.notFound, .overloaded, .storageFailed],
+      "Returns a collection.", policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed],
       RecordHandler.getCollection),
   ]
 }

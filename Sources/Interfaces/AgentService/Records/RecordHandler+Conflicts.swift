@@ -10,7 +10,8 @@ extension Endpoint<RecordHandler> {
     Endpoint(
       "listConflicts", .init(.get, "/v1/conflicts", sdk: "records.conflicts"),
       "Lists open or resolved write conflicts, newest first. Pages can be short; continue while"
-        + " next is present.", problems: [.overloaded, .storageFailed], RecordHandler.listConflicts)
+        + " next is present.", policy: .read(of: .swarm), problems: [.overloaded, .storageFailed],
+      RecordHandler.listConflicts)
   ]
 }
 

@@ -8,31 +8,34 @@ extension Endpoint<RecordHandler> {
   static let records: [Endpoint] = [
     Endpoint(
       "putRecord", .init(.put, "/v1/records/{collection}/{key}", sdk: "records.put"),
-      "Writes a record's value.", .agent, .lane,
+      "Writes a record's value.", .agent, .lane, policy: .write(quota: .record),
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       RecordHandler.putRecord),
     Endpoint(
       "deleteRecord", .init(.delete, "/v1/records/{collection}/{key}", sdk: "records.delete"),
-      "Deletes a record.", .agent, .lane,
+      "Deletes a record.", .agent, .lane, policy: .write(quota: .exempt),
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       RecordHandler.deleteRecord),
     Endpoint(
       "addToCounter", .init(.post, "/v1/records/{collection}/{key}/counter", sdk: "records.add"),
       "Adds a positive or negative amount to a counter.", .agent, .lane,
+      policy: .write(quota: .record),
       problems: [.notFound, .wrongPolicy, .idempotencyMismatch], RecordHandler.addToCounter),
     Endpoint(
       "changeSet", .init(.post, "/v1/records/{collection}/{key}/set", sdk: "records.change"),
       "Adds an element to a set, or removes the additions of it that this node has seen.", .agent,
-      .lane, problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
+      .lane, policy: .write(quota: .record),
+      problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       RecordHandler.changeSet),
     Endpoint(
       "getRecord", .init(.get, "/v1/records/{collection}/{key}", sdk: "records.get"),
-      "Returns a record, merged according to its collection's policy.",
+      "Returns a record, merged according to its collection's policy.", policy: .read(of: .swarm),
       problems: [.notFound, .overloaded, .storageFailed], RecordHandler.getRecord),
     Endpoint(
       "listRecords", .init(.get, "/v1/records/{collection}", sdk: "records.list"),
       "Lists a collection's records, ordered by key. Pages can be short; continue while next is"
-        + " present.", problems: [.notFound, .overloaded, .storageFailed], RecordHandler.listRecords
+        + " present.", policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], RecordHandler.listRecords
     ),
   ]
 }

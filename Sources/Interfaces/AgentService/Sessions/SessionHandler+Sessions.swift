@@ -12,15 +12,18 @@ extension Endpoint<SessionHandler> {
     Endpoint(
       "createSession", .init(.post, "/v1/sessions", sdk: "sessions.create", status: 201),
       "Creates a short-lived session token, optionally with fewer capabilities than the API key.",
-      .agent, isSecret: true, problems: [.forbidden, .notReady, .isolation],
+      .agent, policy: .read(of: .swarm, sessions: .none), isSecret: true,
+      problems: [.forbidden, .notReady, .isolation],
       SessionHandler.createSession),
     Endpoint(
       "endSessions", .init(.delete, "/v1/sessions", sdk: "sessions.end", status: 200),
       "Revokes all of the agent's sessions on every node.", .agent, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none),
       problems: [.forbidden, .notReady], SessionHandler.endSessions),
     Endpoint(
       "listSessionKeys", .init(.get, "/.well-known/jwks.json", sdk: "sessions.keys"),
       "Returns the JSON Web Key Set that verifies session tokens.", .always, .node,
+      policy: .read(of: .swarm),
       SessionHandler.listSessionKeys),
   ]
 }
@@ -100,7 +103,7 @@ extension SessionHandler {
   fileprivate func createSession(
     _ request: SessionRequest
   ) throws(APIProblem) -> Deferred<NewSession> {
-    try requireKeyForSessions()
+    try requireSessions()
     let audience = try request.audience.map { name throws(APIProblem) in
       try swarms.target(named: name, for: .read)
     }
@@ -129,7 +132,7 @@ extension SessionHandler {
   fileprivate typealias Ended = MergedResponse<EndedSessions, WriteReceipt>
 
   fileprivate func endSessions() throws(APIProblem) -> Deferred<Ended> {
-    try requireKeyForSessions()
+    try requireSessions()
     return try once("endSessions") { call throws(APIProblem) in
       try call.writeSessionsEnd()
     } replay: { first in
@@ -164,12 +167,8 @@ extension SessionHandler {
     }
   }
 
-  /// Refuses everything but the agent's own key, and that while some members know no sessions.
-  private func requireKeyForSessions() throws(APIProblem) {
-    guard context.credentials.session == nil else {
-      throw APIProblem(
-        .forbidden, "a session cannot create or revoke sessions; use the agent's API key")
-    }
+  private func requireSessions() throws(APIProblem) {
+
     guard backend.rules < SessionsEnd.rules else { return }
     throw APIProblem(
       needingRules: SessionsEnd.rules, "sessions are available", untilThen: "use the API key")

@@ -9,10 +9,12 @@ extension Endpoint<ManagementHandler> {
     Endpoint(
       "getSwarmHealth", .init(.get, "/v1/swarms/{swarm}/health", sdk: "swarms.health"),
       "Returns a swarm's health, usage and limits, as its hosts report them.", .agentOrOperator,
-      .node, problems: [.unknownSwarm], ManagementHandler.health),
+      .node, policy: .read(of: .node, scope: .management), problems: [.unknownSwarm],
+      ManagementHandler.health),
     Endpoint(
       "getSwarmHistory", .init(.get, "/v1/swarms/{swarm}/history", sdk: "swarms.history"),
       "Returns a swarm's usage over the last day, at intervals of 30 s.", .agentOrOperator, .node,
+      policy: .read(of: .node, scope: .management),
       problems: [.unknownSwarm], ManagementHandler.history),
   ]
 }

@@ -10,42 +10,51 @@ extension Endpoint<ManagementHandler> {
     Endpoint(
       "createSwarm",
       .init(.post, "/v1/swarms", sdk: "swarms.create", status: 201, location: "/v1/swarms/"),
-      "Creates a swarm, and returns once it accepts writes.", .operator_, .command, isSecret: true,
+      "Creates a swarm, and returns once it accepts writes.", .operator_, .command,
+      policy: .command(needing: .node, scope: .lifecycle), isSecret: true,
       problems: [.swarmExists, .swarmTerminating, .noHosts, .limitReached, .notReady],
       ManagementHandler.create),
     Endpoint(
       "listSwarms", .init(.get, "/v1/swarms", sdk: "swarms.list"),
-      "Lists the swarms other than main.", .operator_, .control, ManagementHandler.list),
+      "Lists the swarms other than main.", .operator_, .control,
+      policy: .read(of: .node, scope: .lifecycle), ManagementHandler.list),
     Endpoint(
       "getSwarm", .init(.get, "/v1/swarms/{swarm}", sdk: "swarms.get"),
       "Returns a swarm's settings and hosts.", .agentOrOperator, .control,
+      policy: .read(of: .node, scope: .management),
       problems: [.unknownSwarm], ManagementHandler.get),
     Endpoint(
       "scaleSwarm", .init(.patch, "/v1/swarms/{swarm}", sdk: "swarms.scale"),
       "Changes a swarm's limits, priority, backup interval or autoscaling.", .operator_, .command,
+      policy: .command(needing: .node, scope: .lifecycle, audit: .body),
       problems: [.unknownSwarm], ManagementHandler.scale),
     Endpoint(
       "terminateSwarm", .init(.delete, "/v1/swarms/{swarm}", sdk: "swarms.terminate"),
       "Drains a swarm and then removes it. Its hosts move its files to the trash.", .operator_,
-      .command, problems: [.unknownSwarm], ManagementHandler.terminate),
+      .command, policy: .command(needing: .node, scope: .lifecycle, audit: .body),
+      problems: [.unknownSwarm], ManagementHandler.terminate),
     Endpoint(
       "addSwarmHost", .init(.put, "/v1/swarms/{swarm}/hosts/{nodeId}", sdk: "swarms.addHost"),
       "Begins to add a host to a swarm.", .operator_, .command,
+      policy: .command(needing: .node, scope: .lifecycle, audit: .body),
       problems: [.unknownSwarm, .noHosts, .swarmTerminating], ManagementHandler.addHost),
     Endpoint(
       "removeSwarmHost",
       .init(.delete, "/v1/swarms/{swarm}/hosts/{nodeId}", sdk: "swarms.removeHost"),
       "Begins to remove a host from a swarm.", .operator_, .command,
+      policy: .command(needing: .node, scope: .lifecycle, audit: .body),
       problems: [.unknownSwarm, .noHosts, .swarmTerminating], ManagementHandler.removeHost),
     Endpoint(
       "replaceAdminToken",
       .init(.post, "/v1/swarms/{swarm}/admin-token", sdk: "swarms.replaceToken"),
       "Replaces a swarm's admin token. Takes that token or the operator's.", .operator_, .command,
+      policy: .command(needing: .node, scope: .management),
       isSecret: true, problems: [.unknownSwarm], ManagementHandler.replaceToken),
     Endpoint(
       "getSwarmGenesis", .init(.get, "/v1/swarms/{swarm}/genesis", sdk: "swarms.genesis"),
       "Returns the document against which a swarm's proofs and backups are verified.",
-      .agentOrOperator, .control, problems: [.unknownSwarm], ManagementHandler.genesis),
+      .agentOrOperator, .control, policy: .read(of: .node, scope: .management),
+      problems: [.unknownSwarm], ManagementHandler.genesis),
   ]
 }
 

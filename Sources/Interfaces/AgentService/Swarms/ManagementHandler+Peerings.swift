@@ -9,14 +9,17 @@ extension Endpoint<ManagementHandler> {
     Endpoint(
       "listPeerings", .init(.get, "/v1/swarms/{swarm}/peerings", sdk: "swarms.peerings"),
       "Lists a swarm's peerings. Takes its admin token or the operator's.", .operator_, .control,
+      policy: .read(of: .node, scope: .management),
       problems: [.unknownSwarm], ManagementHandler.listPeerings),
     Endpoint(
       "putPeering", .init(.put, "/v1/swarms/{swarm}/peerings/{other}", sdk: "swarms.peer"),
       "Sets what a swarm sends to another and accepts from it. Both must agree.", .operator_,
-      .command, problems: [.unknownSwarm, .isolation], ManagementHandler.putPeering),
+      .command, policy: .command(needing: .node, scope: .management, audit: .body),
+      problems: [.unknownSwarm, .isolation], ManagementHandler.putPeering),
     Endpoint(
       "deletePeering", .init(.delete, "/v1/swarms/{swarm}/peerings/{other}", sdk: "swarms.unpeer"),
-      "Ends a swarm's side of a peering.", .operator_, .command, problems: [.unknownSwarm],
+      "Ends a swarm's side of a peering.", .operator_, .command,
+      policy: .command(needing: .node, scope: .management, audit: .body), problems: [.unknownSwarm],
       ManagementHandler.deletePeering),
   ]
 }

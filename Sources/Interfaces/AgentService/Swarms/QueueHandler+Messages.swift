@@ -11,25 +11,30 @@ extension Endpoint<QueueHandler> {
     Endpoint(
       "sendMessage", .init(.post, "/v1/outbox", sdk: "queue.send", status: 201),
       "Sends a message to a peered swarm.", .agentOrOperator, .command,
+      policy: .command(needing: .swarm),
       problems: [
         .isolation, .forbidden, .notFound, .wrongPolicy, .swarmTerminating, .limitReached,
         .swarmFull,
       ], QueueHandler.send),
     Endpoint(
       "listOutbox", .init(.get, "/v1/outbox", sdk: "queue.outbox"),
-      "Lists the messages that the swarm has sent, by ID.", .agentOrOperator, .control
+      "Lists the messages that the swarm has sent, by ID.", .agentOrOperator, .control,
+      policy: .read(of: .swarm)
     ) { handler in { request throws(APIProblem) in try handler.list(request, isInbox: false) } },
     Endpoint(
       "getMessage", .init(.get, "/v1/outbox/{messageId}", sdk: "queue.get"),
       "Returns a message that the swarm has sent.", .agentOrOperator, .control,
+      policy: .read(of: .swarm),
       problems: [.notFound], QueueHandler.get),
     Endpoint(
       "listInbox", .init(.get, "/v1/inbox", sdk: "queue.inbox"),
-      "Lists the messages to the swarm, by ID.", .agentOrOperator, .control
+      "Lists the messages to the swarm, by ID.", .agentOrOperator, .control,
+      policy: .read(of: .swarm)
     ) { handler in { request throws(APIProblem) in try handler.list(request, isInbox: true) } },
     Endpoint(
       "claimMessages", .init(.post, "/v1/inbox/claim", sdk: "queue.claim"),
       "Leases messages by priority. Delivery is at least once.", .agentOrOperator, .command,
+      policy: .command(needing: .swarm),
       problems: [.forbidden], QueueHandler.claim),
     settling(
       .ack, "Completes a claimed message. A hand-off's question is then asked in this swarm."),
@@ -38,7 +43,8 @@ extension Endpoint<QueueHandler> {
     Endpoint(
       "reportPool", .init(.put, "/v1/pool", sdk: "swarms.reportPool"),
       "Reports a worker pool's utilization for 15 s, and returns the size that it should have.",
-      .agentOrOperator, .node, changesNode: true, problems: [.forbidden, .notFound],
+      .agentOrOperator, .node, policy: .command(needing: .swarm), changesNode: true,
+      problems: [.forbidden, .notFound],
       QueueHandler.reportPool),
   ]
 
@@ -46,7 +52,7 @@ extension Endpoint<QueueHandler> {
     Endpoint(
       "\(verdict)Message",
       .init(.post, "/v1/inbox/{messageId}/\(verdict)", sdk: "queue.\(verdict)"), summary,
-      .agentOrOperator, .command,
+      .agentOrOperator, .command, policy: .command(needing: .swarm),
       problems: [.notFound, .forbidden, .claimLost, .isolation, .notReady, .swarmFull]
     ) { handler in { request throws(APIProblem) in try handler.settle(request, verdict) } }
   }

@@ -18,21 +18,6 @@ package final class SwarmBudget {
   private static let poolsMax = 256
   private static let poolLifetime = TimeSpan.seconds(15)
 
-  /// Writes that free resources or revoke access, which no limit stops.
-  private static let erasing: Set<String> = [
-    "forgetMemory", "forgetMemories", "eraseSpace", "eraseMemories", "eraseConsultation",
-    "deletePanel", "deleteRecord", "unlinkMemories", "endSessions", "replaceKey",
-  ]
-  /// Writes that begin new work.
-  private static let beginning: Set<String> = ["registerAgent", "postQuestion", "consult"]
-  /// Writes that take memory for good.
-  private static let growing = beginning.union([
-    "remember", "rememberMany", "importMemories", "createSpace",
-  ])
-
-  /// Writes that do so if their record is new.
-  private static let recording: Set<String> = ["putRecord", "addToCounter", "changeSet"]
-
   /// The swarm.
   package let number: SwarmNumber
   /// The size of the swarm's files and of its memory stores among them, as its host has measured.
@@ -117,30 +102,29 @@ package final class SwarmBudget {
 
   /// Runs a request in its turn, unless a limit or the swarm's termination forbids it.
   func admit(
-    _ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues,
+    _ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues,
     _ run: @escaping () throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
-    guard endpoint.use == .lane else { return try run() }
-    return try throttle.run(bytes: call.bytes.count, by: call.deadline) {
+    try throttle.run(bytes: call.bytes.count, by: call.deadline) {
       [self] () throws(APIProblem) in
-      guard !SwarmBudget.erasing.contains(endpoint.name), !isRetry(endpoint, call, values) else {
+      guard quota != .exempt, !isRetry(quota, call, values) else {
         return try run()
       }
-      let agentsMax = try check(endpoint.name, call)
-      return endpoint.name == "registerAgent" && agentsMax > 0
+      let agentsMax = try check(quota, call)
+      return quota == .agent && agentsMax > 0
         ? register(within: agentsMax, by: call.deadline, run) : try run()
     }
   }
 
   /// Whether the request's agent or question exists, so that it takes nothing more.
-  private func isRetry(_ endpoint: ServiceEndpoint, _ call: RequestContext, _ values: FieldValues)
+  private func isRetry(_ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues)
     -> Bool
   {
-    if case .text(let key)? = values["apiKey"] {
+    if quota == .agent, let key = values.text("apiKey") {
       return service.backend.agent(forTokenDigest: Blake2b.hash(Array(key.utf8), .bearerToken))
         != nil
     }
-    guard endpoint.name == "postQuestion", let key = call.options.idempotencyKey else {
+    guard quota == .question, let key = call.options.idempotencyKey else {
       return false
     }
     return service.backend.summary(
@@ -148,19 +132,22 @@ package final class SwarmBudget {
   }
 
   /// Checks all limits but that on agents, which it returns.
-  private func check(_ name: String, _ call: RequestContext) throws(APIProblem) -> UInt64 {
+  private func check(_ quota: EndpointPolicy.Quota, _ call: RequestContext) throws(APIProblem)
+    -> UInt64
+  {
     let state = state
     guard let swarm = state.swarm(number) else { throw APIProblem(SwarmRefusal.unknownSwarm) }
-    if swarm.drainingMilliseconds != nil, SwarmBudget.beginning.contains(name) {
+    let startsWork = quota == .agent || quota == .question || quota == .consultation
+    if swarm.drainingMilliseconds != nil, startsWork {
       throw APIProblem(SwarmRefusal.terminating)
     }
     try SwarmBudget.require("diskBytes", fileBytes.all, below: swarm.settings[.diskBytes])
     let isNewRecord =
-      SwarmBudget.recording.contains(name)
+      quota == .record
       && service.backend.lookUp {
         $0.record(RecordName(collection: call.names[0], key: call.names[1]).record) == nil
       }
-    guard SwarmBudget.growing.contains(name) || isNewRecord else { return 0 }
+    guard startsWork || quota == .memory || isNewRecord else { return 0 }
     let limits = state.limits(of: swarm)
     try SwarmBudget.require("memoryBytes", memoryBytes, below: limits.memoryBytes)
     return limits.agents

@@ -40,12 +40,14 @@ package struct SwarmExchange {
     guard let endpoint = ServiceEndpoint.all.first(where: { $0.name == name }) else {
       preconditionFailure("no endpoint is called \(name)")
     }
-    return try service.run(endpoint, context, (endpoint.body ?? endpoint.query).read(input).get())
-      .map { output throws(APIProblem) in
-        var writer = JSONWriter()
-        output.write(&writer)
-        return try SwarmExchange.parse(writer.bytes)
-      }
+    return try service.pipeline.run(
+      endpoint, context, (endpoint.body ?? endpoint.query).read(input).get()
+    )
+    .map { output throws(APIProblem) in
+      var writer = JSONWriter()
+      output.write(&writer)
+      return try SwarmExchange.parse(writer.bytes)
+    }
   }
 
   private static func parse(_ bytes: [UInt8]?) throws(APIProblem) -> JSONValue {

@@ -12,24 +12,28 @@ extension Endpoint<WebhookHandler> {
     Endpoint(
       "createWebhook",
       .init(.post, "/v1/webhooks", sdk: "webhooks.create", status: 201, location: "/v1/webhooks/"),
-      "Creates a webhook that posts events to a URL.", .agentOrOperator, .command, isSecret: true,
+      "Creates a webhook that posts events to a URL.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none), isSecret: true,
       problems: [.notFound, .forbidden, .limitReached], WebhookHandler.createWebhook),
     Endpoint(
       "listWebhooks", .init(.get, "/v1/webhooks", sdk: "webhooks.list"),
       "Lists the caller's webhooks, or all webhooks for the operator.", .agentOrOperator, .control,
+      policy: .read(of: .node),
       WebhookHandler.listWebhooks),
     Endpoint(
       "getWebhook", .init(.get, "/v1/webhooks/{webhookId}", sdk: "webhooks.get"),
       "Returns a webhook with its delivery state and undelivered events.", .agentOrOperator,
-      .control, WebhookHandler.getWebhook),
+      .control, policy: .read(of: .node), WebhookHandler.getWebhook),
     Endpoint(
       "deleteWebhook", .init(.delete, "/v1/webhooks/{webhookId}", sdk: "webhooks.delete"),
-      "Deletes a webhook.", .agentOrOperator, .command, problems: [.forbidden],
+      "Deletes a webhook.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none), problems: [.forbidden],
       WebhookHandler.deleteWebhook),
     Endpoint(
       "resendWebhook",
       .init(.post, "/v1/webhooks/{webhookId}/resend", sdk: "webhooks.resend", status: 202),
       "Redelivers a webhook's undelivered events.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none),
       problems: [.forbidden], WebhookHandler.resendWebhook),
   ]
 }
@@ -175,14 +179,6 @@ private struct DeletedWebhook: DescribedObject {
 extension WebhookHandler {
   private static let noWebhook = "the webhook does not exist, or belongs to another caller"
 
-  /// Refuses sessions: what they begin or end would outlive them.
-  private func requireKeyForWebhooks() throws(APIProblem) {
-    guard context.credentials.session == nil else {
-      throw APIProblem(
-        .forbidden, "a session cannot change webhooks; use the agent's API key")
-    }
-  }
-
   /// Who asks, as the control state knows owners.
   private var owner: AgentID? { context.credentials.agent?.agent }
 
@@ -192,7 +188,7 @@ extension WebhookHandler {
     guard backend.commandRules >= WebhookTerms.rules else {
       throw APIProblem(needingRules: WebhookTerms.rules, "webhooks are available")
     }
-    try requireKeyForWebhooks()
+
     try check(url: request.url)
     if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
       try clock.requireRules(MemoryMetadata.keyRules, "this request is available")
@@ -288,7 +284,7 @@ extension WebhookHandler {
   }
 
   fileprivate func deleteWebhook() throws(APIProblem) -> Deferred<Ordered<DeletedWebhook>> {
-    try requireKeyForWebhooks()
+
     let id = try context.webhookID()
     return try control.order(.deleteWebhook(id, by: owner)) {
       DeletedWebhook(id: id, isDeleted: $0.outcome == .webhooksChanged)
@@ -296,7 +292,7 @@ extension WebhookHandler {
   }
 
   fileprivate func resendWebhook() throws(APIProblem) -> Deferred<Ordered<ResentWebhook>> {
-    try requireKeyForWebhooks()
+
     let id = try context.webhookID()
     return try control.order(.noteWebhooks([.again(id, by: owner)])).map {
       result throws(APIProblem) in

@@ -103,6 +103,7 @@ package final class Endpoint<Handler>: @unchecked Sendable {
   package let access: Access
   /// What it reads or writes.
   package let use: EndpointKind
+  package let policy: EndpointPolicy
   /// The parameters, with those that all requests of its use have.
   package let query: ObjectRule
   /// The object that comes with a request; `nil` for none.
@@ -120,11 +121,13 @@ package final class Endpoint<Handler>: @unchecked Sendable {
 
   private init(
     name: String, binding: HTTPBinding?, summary: String, access: Access, use: EndpointKind,
+    policy: EndpointPolicy,
     query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool, takesKey: Bool,
     problems: [ProblemKind],
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     (self.name, self.binding, self.summary, self.access) = (name, binding, summary, access)
+    self.policy = policy
     (self.use, self.query, self.body, self.result) = (use, query, body, result)
     (self.isSecret, self.takesKey, self.problems, self.run) = (isSecret, takesKey, problems, run)
   }
@@ -135,14 +138,15 @@ extension Endpoint {
   /// changes something without writing to a lane or to the Raft log.
   package convenience init<Input: Request, Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
-    _ use: EndpointKind = .node,
+    _ use: EndpointKind = .node, policy: EndpointPolicy,
     isSecret: Bool = false, changesNode: Bool = false, problems: [ProblemKind] = [],
     _ function: @escaping (Handler) -> (Input) throws(APIProblem) -> Deferred<Result>
   ) {
     let rule = Input.makeRule()
     let isBody = Input.title != nil
     self.init(
-      name, binding, summary, access, use, isSecret, problems, query: isBody ? [] : rule.fields,
+      name, binding, summary, access, use, policy, isSecret, problems,
+      query: isBody ? [] : rule.fields,
       body: isBody ? rule : nil, result: Result.shape, changesNode: changesNode
     ) { handler, values throws(APIProblem) in
       try Output.of(function(handler)(Input(values)))
@@ -152,12 +156,12 @@ extension Endpoint {
   /// An endpoint whose requests say nothing more.
   package convenience init<Result: Response>(
     _ name: String, _ binding: HTTPBinding, _ summary: String, _ access: Access = .open,
-    _ use: EndpointKind = .node,
+    _ use: EndpointKind = .node, policy: EndpointPolicy,
     isSecret: Bool = false, problems: [ProblemKind] = [],
     _ function: @escaping (Handler) -> () throws(APIProblem) -> Deferred<Result>
   ) {
     self.init(
-      name, binding, summary, access, use, isSecret, problems, query: [], body: nil,
+      name, binding, summary, access, use, policy, isSecret, problems, query: [], body: nil,
       result: Result.shape
     ) { handler, _ throws(APIProblem) in
       try Output.of(function(handler)())
@@ -166,11 +170,13 @@ extension Endpoint {
 
   /// An endpoint that an API serves by itself: what it gives is in a form of that API.
   package convenience init(
-    ofProtocol name: String, _ summary: String, _ access: Access = .open, query: [FieldRule] = [],
+    ofProtocol name: String, _ summary: String, _ access: Access = .open, policy: EndpointPolicy,
+    query: [FieldRule] = [],
     problems: [ProblemKind] = []
   ) {
     self.init(
-      name, nil, summary, access, .node, false, problems, query: query, body: nil, result: nil
+      name, nil, summary, access, .node, policy, false, problems, query: query, body: nil,
+      result: nil
     ) { _, _ in
       preconditionFailure("\(name) is served by an API")
     }
@@ -178,13 +184,13 @@ extension Endpoint {
 
   private convenience init(
     _ name: String, _ binding: HTTPBinding?, _ summary: String, _ access: Access,
-    _ use: EndpointKind, _ isSecret: Bool,
+    _ use: EndpointKind, _ policy: EndpointPolicy, _ isSecret: Bool,
     _ problems: [ProblemKind], query: [FieldRule], body: ObjectRule?, result: Shape?,
     changesNode: Bool = false,
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     self.init(
-      name: name, binding: binding, summary: summary, access: access, use: use,
+      name: name, binding: binding, summary: summary, access: access, use: use, policy: policy,
       query: ObjectRule(name, query + CallOptions.rules(for: use)), body: body, result: result,
       isSecret: isSecret, takesKey: use == .lane || use == .command || changesNode,
       problems: problems
@@ -194,16 +200,23 @@ extension Endpoint {
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {
     guard let fallback = (body ?? query).fields.first(where: { $0.name == "limit" })?.fallback
-    else { return ["exportMemories", "getMemoryHistory"].contains(name) ? PageLimits.bytesMax : 0 }
+    else { return policy.isLarge ? PageLimits.bytesMax : 0 }
     let count = Int(min(max(limit ?? Int64(fallback) ?? 1, 1), 1_000))
     return min(count * PageLimits.elementBytes, PageLimits.bytesMax)
   }
 
   /// Returns the same endpoint for a caller from which `make` derives the handler.
   package func served<Caller>(by make: @escaping (Caller) -> Handler) -> Endpoint<Caller> {
+    running { [run] caller, values throws(APIProblem) in try run(make(caller), values) }
+  }
+
+  func running<Caller>(
+    _ run: @escaping (Caller, FieldValues) throws(APIProblem) -> Deferred<Output>
+  ) -> Endpoint<Caller> {
     Endpoint<Caller>(
-      name: name, binding: binding, summary: summary, access: access, use: use, query: query,
-      body: body, result: result, isSecret: isSecret, takesKey: takesKey, problems: problems
-    ) { [run] caller, values throws(APIProblem) in try run(make(caller), values) }
+      name: name, binding: binding, summary: summary, access: access, use: use, policy: policy,
+      query: query,
+      body: body, result: result, isSecret: isSecret, takesKey: takesKey, problems: problems,
+      run: run)
   }
 }

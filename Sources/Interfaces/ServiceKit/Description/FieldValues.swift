@@ -43,4 +43,9 @@ package struct FieldValues {
     for entry in values where entry.name == name { return entry.value }
     return nil
   }
+
+  /// Returns a text field; `nil` if it was omitted.
+  package func text(_ name: String) -> String? {
+    if case .text(let text)? = self[name] { text } else { nil }
+  }
 }

@@ -1,0 +1,125 @@
+/// The conditions under which an endpoint runs. `RequestPipeline` enforces them for all protocols.
+package struct EndpointPolicy: Sendable {
+  /// The place where a request is served.
+  package enum Scope: Sendable {
+    /// Any host of the swarm; other nodes forward it.
+    case swarm
+    /// The host that receives it, because it stays open or describes that host.
+    case host
+    /// A host for the swarm's own callers, and any node for its operator.
+    case management
+    /// Any node, for its operator alone, also if the path names a swarm.
+    case lifecycle
+    /// Any node, without a swarm in the path.
+    case cluster
+  }
+
+  /// The right that an agent needs, beside the capabilities that the handler requires.
+  package enum Right: Sendable {
+    /// Every agent has it. It includes managing the agent's own credentials.
+    case read
+    /// Read-only agents lack it.
+    case write
+  }
+
+  /// The sessions that may call an endpoint in place of the API key.
+  package enum Sessions: Sendable {
+    case all
+    /// For erasing and sharing, which outlast any session.
+    case unrestricted
+    case none
+  }
+
+  /// The limits of a swarm that reject a request. All but `exempt` include the disk limit.
+  package enum Quota: Sendable {
+    /// For requests that use no storage, or that free or protect data.
+    case exempt
+    case disk
+    case memory
+    /// The memory limit, if the record in the path is new.
+    case record
+    /// The memory limit, and none may start while the swarm drains.
+    case consultation, question
+    /// The same, and `maxAgents`.
+    case agent
+  }
+
+  /// The state that a request needs.
+  package enum Availability: Sendable {
+    /// The swarm's stores, which a repair closes.
+    case swarm
+    /// Only the node and its control plane.
+    case node
+  }
+
+  /// The audit log's record of a request by the operator.
+  package enum Audit: Sendable {
+    case none
+    /// The operation, its subject and its outcome: the body may hold a secret or a stored value.
+    case subject
+    /// The same with the start of the body.
+    case body
+  }
+
+  package let scope: Scope
+  package let right: Right
+  package var sessions: Sessions
+  package var quota: Quota
+  package let availability: Availability
+  package let audit: Audit
+  /// Whether it is polled or waits long, and so would distort the node's latency history.
+  package private(set) var isPolled = false
+  /// Whether its result can fill a page although it has no `limit`.
+  private(set) var isLarge = false
+  private(set) var adjust: (@Sendable (inout EndpointPolicy, FieldValues) -> Void)?
+
+  /// A request that changes nothing.
+  package static func read(
+    of availability: Availability, scope: Scope = .swarm, sessions: Sessions = .all
+  ) -> Self {
+    Self(
+      scope: scope, right: .read, sessions: sessions, quota: .exempt, availability: availability,
+      audit: .none)
+  }
+
+  /// A write to the swarm's lanes.
+  package static func write(
+    quota: Quota, right: Right = .write, sessions: Sessions = .all, audit: Audit = .subject
+  ) -> Self {
+    Self(
+      scope: .swarm, right: right, sessions: sessions, quota: quota, availability: .swarm,
+      audit: audit)
+  }
+
+  /// A change of the control plane or of the node, which have limits of their own.
+  package static func command(
+    needing availability: Availability, scope: Scope = .swarm, sessions: Sessions = .all,
+    audit: Audit = .subject
+  ) -> Self {
+    Self(
+      scope: scope, right: .write, sessions: sessions, quota: .exempt, availability: availability,
+      audit: audit)
+  }
+
+  /// A protocol that carries calls of other endpoints, whose own policies apply.
+  package static let gateway = read(of: .node)
+
+  package var polled: Self { with { $0.isPolled = true } }
+  package var large: Self { with { $0.isLarge = true } }
+
+  /// Makes the policy depend on a request's fields.
+  package func adjusted(_ adjust: @escaping @Sendable (inout EndpointPolicy, FieldValues) -> Void)
+    -> Self
+  {
+    with { $0.adjust = adjust }
+  }
+
+  /// Returns the policy for one request.
+  package func resolved(for values: FieldValues) -> Self { with { adjust?(&$0, values) } }
+
+  private func with(_ change: (inout Self) -> Void) -> Self {
+    var policy = self
+    change(&policy)
+    return policy
+  }
+}
