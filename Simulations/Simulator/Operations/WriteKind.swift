@@ -26,7 +26,7 @@ struct WriteKind: Sendable {
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + [replacedKey, ownedKey, consultation, exporter] + ofMemories
+    + [replacedKey, ownedKey, consultation, exporter, readOnlyAgent] + ofMemories
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -54,6 +54,15 @@ extension WriteKind {
       write.acknowledge(inTables: {
         $0.agent(agent) != nil && $0.sessionsEnd(of: agent) == end.beforeMilliseconds
       })
+    }
+  }
+
+  private static let readOnlyAgent = WriteKind(
+    name: "read-only agent", rules: Capabilities.readOnlyRules
+  ) { write in
+    let agent: AgentID = write.identifier()
+    write.submit([registration(of: agent, .readOnly)]) {
+      write.acknowledge(inTables: { $0.agent(agent)?.capabilities == .readOnly })
     }
   }
 
@@ -176,11 +185,13 @@ extension WriteKind {
 
   private static let form = AnswerFormat(.boolean)
 
-  static func registration(of agent: AgentID) -> SwarmOperation {
+  static func registration(of agent: AgentID, _ capabilities: Capabilities = .all) -> SwarmOperation
+  {
     .register(
       AgentRegistration(
         agent: agent, name: "Writer \(agent.low)", description: "", platform: "custom",
-        specialties: [], capabilities: .all, tokenDigest: Digest(words: 0x73, 0, 0, agent.low)))
+        specialties: [], capabilities: capabilities,
+        tokenDigest: Digest(words: 0x73, 0, 0, agent.low)))
   }
 
   /// A question that stays open for longer than any run lasts: no deadline asks for a block while

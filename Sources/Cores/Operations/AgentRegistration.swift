@@ -15,11 +15,18 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
   package static let answer = Capabilities(rawValue: 2)
   /// May declare the true answer of a question; granted by an operator only.
   package static let resolve = Capabilities(rawValue: 4)
+  /// Not a capability but a restriction: the agent changes nothing except its own credentials.
+  package static let readOnly = Capabilities(rawValue: 8)
 }
 
 extension Capabilities {
   /// Every capability there is.
   package static let all: Capabilities = [.ask, .answer, .resolve]
+  /// The protocol version that introduced `readOnly`.
+  package static let readOnlyRules: UInt16 = 8
+
+  /// Whether a registration may have this value.
+  var isValid: Bool { isSubset(of: .all) || self == .readOnly }
 }
 
 /// A new agent.
@@ -57,7 +64,10 @@ package struct AgentRegistration: OperationBody {
 
   var header: OperationHeader {
     // The agent does not exist yet, so it has no allowance.
-    OperationHeader(tag: 1, author: agent, isRateLimited: false)
+    OperationHeader(
+      tag: 1,
+      rules: capabilities == .readOnly ? Capabilities.readOnlyRules : ProtocolVersion.released,
+      author: agent, isRateLimited: false)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -1,3 +1,4 @@
+internal import ControlCore
 package import ServiceKit
 package import AgentService
 internal import ControlService
@@ -228,11 +229,26 @@ package final class AgentAPI {
 
   private func reply(to arrival: IncomingRequest) throws(APIProblem) -> Deferred<Reply> {
     if case .handler(let handler) = arrival.route.source {
-      try origins.check(arrival.request.headers)
-      return try handler.reply(to: arrival, at: self)
+      return try checkOrigin(of: arrival).then { [self] () throws(APIProblem) in
+        try handler.reply(to: arrival, at: self)
+      }
     }
     return try admit(arrival).then { [self] call, values throws(APIProblem) in
       try serve(arrival, call, values)
+    }
+  }
+
+  /// Rejects foreign pages. A browser cannot add a bearer token to a WebSocket handshake, so one
+  /// that has a valid token comes from a program, whatever its library sends as `Origin`.
+  private func checkOrigin(of arrival: IncomingRequest) throws(APIProblem) -> Deferred<Void> {
+    let headers = arrival.request.headers
+    do throws(APIProblem) { return .now(try origins.check(headers)) } catch {
+      guard arrival.request.method == .get, headers["Upgrade"]?.lowercased() == "websocket",
+        headers["Authorization"] != nil
+      else { throw error }
+      return try service.access.identify(
+        arrival.token, for: .open, through: EntryPolicy(closed: [.reads])
+      ).map { _ in }
     }
   }
 
@@ -247,7 +263,7 @@ package final class AgentAPI {
       let access =
         arrival.route === Route.metrics && service.backend.swarmID != nil
         ? .operator_ : arrival.access
-      return try service.access.identify(arrival.token, for: access).then {
+      return try service.access.identify(arrival.token, for: access, through: arrival.entry).then {
         credentials throws(APIProblem) in
         .now(try arrival.read(by: credentials, seeing: position))
       }

@@ -206,7 +206,9 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "putSpace", .init(.put, "/v1/spaces/{spaceId}", sdk: "spaces.put"),
       "Replaces a space's settings.", .agent, .lane,
-      policy: .write(quota: .disk, sessions: .unrestricted),
+      policy: .write(quota: .disk, sessions: .unrestricted).adjusted { policy, request in
+        if !request.sharesSpace { policy.quota = .exempt }
+      },
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
     Endpoint(
       "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),
@@ -216,7 +218,9 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "putSpaceReader", .init(.put, "/v1/spaces/{spaceId}/readers/{agentId}", sdk: "spaces.admit"),
       "Grants or revokes an agent's access to a space.", .agent, .lane,
-      policy: .write(quota: .disk, sessions: .unrestricted),
+      policy: .write(quota: .disk, sessions: .unrestricted).adjusted { policy, request in
+        if request.text("right") == "none" { policy.quota = .exempt }
+      },
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
       MemoryHandler.putSpaceReader),
     Endpoint(

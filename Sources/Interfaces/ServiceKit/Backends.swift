@@ -75,6 +75,9 @@ package protocol AccessBackend: ClockBackend {
   var swarmID: SwarmID? { get }
   /// Whether a peering lets another swarm's agent read here, with a session from one of its hosts.
   func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool
+
+  /// The state of another swarm's agent; `nil` unless one of that swarm's hosts reported it lately.
+  func credentialState(of agent: AgentID, in source: SwarmNumber) -> CredentialState?
 }
 
 /// The node's own lane.

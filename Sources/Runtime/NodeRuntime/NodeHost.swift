@@ -247,6 +247,8 @@ extension NodeHost: SwarmNode {
   var isDeparting: Bool { false }
   var version: String { NodeProgram.version }
 
+  func credentialState(of _: AgentID, in _: SwarmNumber) -> CredentialState? { nil }
+
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { core.close(swarm, at: moment) }
 
   func host(_ machine: consuming SwarmMachine, as swarm: SwarmIndex) {

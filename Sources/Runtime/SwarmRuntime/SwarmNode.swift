@@ -33,6 +33,9 @@ package protocol SwarmNode: NodeFacts {
   func close(_ swarm: SwarmIndex) -> [SwarmNotice]
   /// Replaces the core of a closed swarm.
   func host(_ machine: consuming SwarmMachine, as swarm: SwarmIndex)
+  /// See `AccessBackend.credentialState`.
+  func credentialState(of agent: AgentID, in source: SwarmNumber) -> CredentialState?
+
   /// Reports a change that concerns more than the swarm.
   func swarm(_ swarm: SwarmHost, did change: SwarmChange)
 }
@@ -141,4 +144,6 @@ package enum RequestKind: UInt8 {
   case usage = 23
   /// A lane and a bundle's number: answered by the time of its arrival, and its sender.
   case arrival = 24
+  /// A swarm's number and agent IDs: answered by a `CredentialState` for each.
+  case credentials = 25
 }

@@ -175,7 +175,8 @@ extension WriteResult {
 }
 
 extension TestNode {
-  var swarmID: SwarmID? { nil }
 
   func admits(_: AgentID, of _: SwarmNumber, issuer _: NodeID) -> Bool { false }
+
+  func credentialState(of _: AgentID, in _: SwarmNumber) -> CredentialState? { nil }
 }

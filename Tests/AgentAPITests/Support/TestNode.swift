@@ -59,6 +59,8 @@ final class TestNode {
   var identity: (cluster: ClusterID, key: SigningKey)
   /// The other members.
   var others: Set<NodeID> = []
+  /// `nil` for `main`.
+  var swarmID: SwarmID?
   var operatorTokenDigest: Digest? = Blake2b.hash(Array(TestNode.operatorToken.utf8), .bearerToken)
   private(set) var machine: SwarmMachine
   /// The executed ledger; `nil` on a node without finality.

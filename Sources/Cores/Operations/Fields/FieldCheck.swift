@@ -43,7 +43,7 @@ struct FieldCheck: FieldVisitor {
   }
 
   func visit(_ value: inout Capabilities) throws(OperationFault) {
-    guard value.isSubset(of: .all) else { throw OperationFault("capabilities", .unknownFlag) }
+    guard value.isValid else { throw OperationFault("capabilities", .unknownFlag) }
   }
 
   func visit(_ value: inout [QuestionCategory]) throws(OperationFault) {

@@ -86,7 +86,7 @@ struct FieldReader: FieldVisitor {
   mutating func visit(_ value: inout Capabilities) throws(WireError) {
     let bytes = all
     value = Capabilities(rawValue: try cursor.readUInt8(bytes.span.bytes))
-    guard value.isSubset(of: .all) else { throw .invalid("unknown capability") }
+    guard value.isValid else { throw .invalid("unknown capability") }
   }
 
   mutating func visit(_ value: inout [QuestionCategory]) throws(WireError) {

@@ -52,7 +52,7 @@ struct GraphQLHandler: ProtocolHandler {
       let request = try GraphQLRequest(arrival)
       let caller = GraphQLCaller(
         token: headers["Authorization"] == nil ? nil : try arrival.token(),
-        position: try arrival.position(), hasLeft: arrival.hasLeft)
+        position: try arrival.position(), hasLeft: arrival.hasLeft, entry: arrival.entry)
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
         plan = try GraphQLPlan(request, for: GraphQLCatalogue.shared.schema)

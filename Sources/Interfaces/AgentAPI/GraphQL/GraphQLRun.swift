@@ -10,6 +10,7 @@ struct GraphQLCaller {
   var token: [UInt8]?
   var position = SwarmPosition()
   var hasLeft: () -> Bool = { false }
+  var entry = EntryPolicy()
 }
 
 /// A query or mutation on its way: whatever an answer needs is asked of the endpoints, all of a
@@ -262,7 +263,7 @@ extension GraphQLLoad {
   ) throws(APIProblem) -> OperationCall? {
     var call = OperationCall(
       operation: operation, parameters: fixed, token: caller.token, position: caller.position,
-      hasLeft: caller.hasLeft)
+      hasLeft: caller.hasLeft, entry: caller.entry)
     if let binding {
       guard let value = field.parent[binding.member], !value.isNull else { return nil }
       call.parameters.append(JSONMember(key: binding.parameter, value: value))

@@ -26,7 +26,9 @@ extension Route {
 struct MCPHandler: ProtocolHandler {
   func reply(to arrival: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
     // Where reads need a token, hosts learn that from the status when they connect.
-    try api.service.access.identify(arrival.token, for: .open).then { _ in serve(arrival, at: api) }
+    try api.service.access.identify(arrival.token, for: .open, through: arrival.entry).then { _ in
+      serve(arrival, at: api)
+    }
   }
 
   private func serve(_ arrival: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
@@ -79,6 +81,7 @@ struct MCPHandler: ProtocolHandler {
     // An endpoint that needs a token says so; the others are open to whoever shows a broken one.
     var call = OperationCall(operation: "", token: try? arrival.token())
     call.hasLeft = arrival.hasLeft
+    call.entry = arrival.entry
     let headers = arrival.request.headers
     if let text = headers[IncomingRequest.positionHeader] {
       guard !headers.isRepeated(IncomingRequest.positionHeader), let position = SwarmPosition(text)

@@ -83,7 +83,8 @@ enum OpenAIHandler: ProtocolHandler {
     let attempt = headers["X-Stainless-Retry-Count"].flatMap { Int($0) }
     var call = OperationCall(
       operation: "consult", token: try arrival.token(), position: try arrival.position(),
-      idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 })
+      idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 },
+      entry: arrival.entry)
     call.body = extras.merging([
       "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
       "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },

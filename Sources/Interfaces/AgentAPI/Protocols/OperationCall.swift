@@ -23,6 +23,8 @@ struct OperationCall {
   var hasLeft: () -> Bool = { false }
   /// Whether its caller has reserved the bytes of the result.
   var isReserved = false
+  /// The restrictions of the node that forwarded it.
+  var entry = EntryPolicy()
 }
 
 /// What a call came to: just what the endpoint's route would answer.
@@ -74,17 +76,20 @@ extension AgentAPI {
     let patience = route.patience(milliseconds: options.timeoutMilliseconds)
     return try service.reach(call.position, withinMilliseconds: patience).then {
       [self] () throws(APIProblem) in
-      try service.access.identify({ () throws(APIProblem) in try call.givenToken() }, for: access)
-        .then {
-          [self] credentials throws(APIProblem) in
-          let body = try call.read(endpoint.body)
-          let request = RequestContext(
-            by: credentials, seeing: call.position, options, about: names,
-            bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
-          return call.isReserved
-            ? try service.pipeline.run(endpoint, request, body ?? values)
-            : try run(endpoint, request, body ?? values)
-        }
+      try service.access.identify(
+        { () throws(APIProblem) in try call.givenToken() }, for: access, through: call.entry
+      )
+      .then {
+        [self] credentials throws(APIProblem) in
+        let body = try call.read(endpoint.body)
+        var request = RequestContext(
+          by: credentials, seeing: call.position, options, about: names,
+          bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
+        request.readOnlyEntry = call.entry.readOnlyNode
+        return call.isReserved
+          ? try service.pipeline.run(endpoint, request, body ?? values)
+          : try run(endpoint, request, body ?? values)
+      }
     }
   }
 }

@@ -12,6 +12,8 @@ final class IncomingRequest {
   let route: Route
   let start: Instant
   let hasLeft: () -> Bool
+  /// The restrictions of the node that forwarded it.
+  let entry: EntryPolicy
 
   init(
     request: HTTPRequest, segments: [String], route: Route, start: Instant,
@@ -19,6 +21,9 @@ final class IncomingRequest {
   ) {
     (self.request, self.segments, self.route) = (request, segments, route)
     (self.start, self.hasLeft) = (start, hasLeft)
+    entry =
+      request.headers[EntryPolicy.header] == nil
+      ? EntryPolicy() : EntryPolicy(values: request.headers.values(EntryPolicy.header))
   }
 
   /// The header with the position that a request must see.
@@ -113,9 +118,10 @@ final class IncomingRequest {
     let query = try route.endpoint.query.read(query: request.query.map { ($0.name, $0.value) })
       .get()
     let body = try readBody()
-    let call = RequestContext(
+    var call = RequestContext(
       by: credentials, seeing: position, try options(query),
       about: route.names(in: segments), bytes: request.body, since: start, hasLeft: hasLeft)
+    call.readOnlyEntry = entry.readOnlyNode
     return (call, body ?? query)
   }
 

@@ -1,3 +1,4 @@
+internal import ControlService
 internal import Primitives
 internal import Crypto
 package import HTTPServer
@@ -13,7 +14,7 @@ package protocol SwarmRoutes: AnyObject {
   func locate(_ name: String, completion: @escaping (Result<SwarmRecord, APIProblem>) -> Void)
   /// Has a host answer a request, or calls `refuse`.
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, _ answers: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
     refuse: @escaping (APIProblem) -> Void)
   /// Returns the refusal that tells a client where a swarm is served.
   func misdirection(for swarm: SwarmRecord) -> APIProblem
@@ -83,7 +84,15 @@ package struct SwarmRouter {
       where route.endpoint.policy.scope == .host
         || request.headers["Upgrade"]?.lowercased() == "websocket":
         refuse(swarms.misdirection(for: swarm))
-      case .success(let swarm): swarms.forward(request, to: swarm, answers, refuse: refuse)
+      case .success(let swarm):
+        let policy = main.service.entryPolicy
+        if route.endpoint.isWrite, let node = policy.readOnlyNode {
+          let hosts = main.service.backend.controlPlane.members.filter {
+            swarm.activeHosts.contains($0.node)
+          }
+          return refuse(APIProblem(readOnlyAt: node, among: hosts))
+        }
+        swarms.forward(request, to: swarm, under: policy, answers, refuse: refuse)
       }
     }
   }

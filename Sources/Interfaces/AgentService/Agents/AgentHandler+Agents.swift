@@ -46,7 +46,10 @@ private struct RegistrationRequest: Request {
     Field.all(AgentProfile.fields, in: \.profile) + [
       Field(
         "apiKey", .token(32...AccessControl.tokenBytesMax), \.apiKey,
-        "The API key to use. Generated if omitted; required with an Idempotency-Key.")
+        "The API key to use. Generated if omitted; required with an Idempotency-Key."),
+      Field(
+        "readOnly", .flag, \.profile.isReadOnly,
+        "Whether the agent can only read. It then has no capabilities."),
     ]
 }
 
@@ -124,7 +127,11 @@ extension AgentHandler {
     _ request: RegistrationRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
     let profile = request.profile
-    let capabilities = CapabilityNames.capabilities(named: profile.capabilities)
+    if profile.isReadOnly {
+      try backend.requireRules(Capabilities.readOnlyRules, "read-only agents are available")
+    }
+    let capabilities =
+      profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)
     if capabilities.contains(.resolve) && !context.credentials.isOperator {
       throw APIProblem(
         .forbidden,

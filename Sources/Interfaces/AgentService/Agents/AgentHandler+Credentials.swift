@@ -87,7 +87,6 @@ extension AgentHandler {
   }
 
   fileprivate func replaceKey(_ request: KeyRequest) throws(APIProblem) -> Deferred<Replaced> {
-
     let subject = try context.agentID()
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")

@@ -11,6 +11,7 @@ struct AgentProfile: Request {
   var platform = "custom"
   var specialties: [String] = []
   var capabilities = ["ask", "answer"]
+  var isReadOnly = false
 
   static let fields: [Field<AgentProfile>] = [
     Field(
@@ -32,13 +33,16 @@ struct AgentProfile: Request {
       "The agent's permissions. Granting resolve requires the operator token."),
   ]
 
-  static let properties = fields.compactMap(\.shown)
+  static let properties =
+    fields.compactMap(\.shown) + [
+      Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
+    ]
 
   /// Whether both say the same, to the byte.
   func isSame(as other: AgentProfile) -> Bool {
     name.isSame(as: other.name) && description.isSame(as: other.description)
       && platform.isSame(as: other.platform) && specialties == other.specialties
-      && capabilities == other.capabilities
+      && capabilities == other.capabilities && isReadOnly == other.isReadOnly
   }
 }
 
@@ -50,6 +54,7 @@ extension AgentProfile {
     platform = registration.platform
     specialties = registration.specialties.map(CategoryNames.name(of:))
     capabilities = CapabilityNames.names(of: registration.capabilities)
+    isReadOnly = registration.capabilities == .readOnly
   }
 }
 

@@ -118,6 +118,12 @@ package final class AgentService {
       .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
   }
 
+  package var entryPolicy: EntryPolicy {
+    EntryPolicy(
+      readOnlyNode: isReadOnly ? NodeID(key: backend.identity.key.publicKey) : nil,
+      closed: access.floor)
+  }
+
   package var pipeline: RequestPipeline { RequestPipeline(service: self) }
 
   /// Returns the names of the panels that a caller may ask.

@@ -41,13 +41,23 @@ package struct RequestPipeline {
         .forbidden, "\(endpoint.name) is an operation of the cluster; call it without a swarm")
     }
     if policy.availability == .swarm { try service.requireSwarm() }
-    if service.isReadOnly, endpoint.use == .lane || endpoint.use == .command {
+    if call.isInternal { return }
+    if endpoint.isWrite, let node = call.readOnlyEntry ?? service.entryPolicy.readOnlyNode {
       throw APIProblem(
-        readOnlyAt: NodeID(key: backend.identity.key.publicKey), among: backend.controlPlane.members
-      )
+        readOnlyAt: node,
+        among: backend.controlPlane.members.filter {
+          backend.swarmID == nil || backend.isMember($0.node)
+        })
     }
     guard let agent = call.credentials.agent else { return }
     service.metrics.agents.note(agent.agent, at: backend.now)
+    // In `main`, agents without capabilities have been released with the right to write.
+    if policy.right == .write,
+      agent.capabilities == .readOnly || agent.capabilities.isEmpty && backend.swarmID != nil
+    {
+      throw APIProblem(
+        .forbidden, "agent \(agent.agent) can only read; use an agent that has a capability")
+    }
     guard policy.sessions != .all, let session = call.credentials.session else { return }
     guard policy.sessions == .unrestricted else {
       throw APIProblem(.forbidden, "a session cannot call \(endpoint.name); use the API key")

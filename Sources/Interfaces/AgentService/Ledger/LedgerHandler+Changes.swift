@@ -19,13 +19,13 @@ extension Endpoint<LedgerHandler> {
     Endpoint(
       "putExporter", .init(.put, "/v1/ledger/exporters/{exporter}", sdk: "ledger.putExporter"),
       "Registers an exporter, or reports its progress. Retention waits for it while it reports.",
-      .operator_, .lane, policy: .write(quota: .disk, audit: .none),
+      .operator_, .lane, policy: .write(quota: .exempt, audit: .none),
       problems: [.otherChain, .limitReached, .notReady],
       LedgerHandler.putExporter),
     Endpoint(
       "deleteExporter",
       .init(.delete, "/v1/ledger/exporters/{exporter}", sdk: "ledger.deleteExporter"),
-      "Unregisters an exporter.", .operator_, .lane, policy: .write(quota: .disk, audit: .body),
+      "Unregisters an exporter.", .operator_, .lane, policy: .write(quota: .exempt, audit: .body),
       problems: [.notReady],
       LedgerHandler.deleteExporter),
   ]

@@ -12,7 +12,7 @@ extension Endpoint<QuestionHandler> {
       "closeQuestion", .init(.post, "/v1/questions/{questionId}/close", sdk: "questions.close"),
       "Closes a question before its deadline. Only the asker or the operator can close it. By"
         + " default, waits for the final outcome.", .agentOrOperator, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .exempt),
       problems: [.notFound, .forbidden, .idempotencyMismatch, .notReady], QuestionHandler.close),
     Endpoint(
       "resolveQuestion",

@@ -24,7 +24,10 @@ extension Endpoint<RecordHandler> {
     Endpoint(
       "changeSet", .init(.post, "/v1/records/{collection}/{key}/set", sdk: "records.change"),
       "Adds an element to a set, or removes the additions of it that this node has seen.", .agent,
-      .lane, policy: .write(quota: .record),
+      .lane,
+      policy: .write(quota: .record).adjusted { policy, request in
+        if request["add"] == nil { policy.quota = .exempt }
+      },
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       RecordHandler.changeSet),
     Endpoint(

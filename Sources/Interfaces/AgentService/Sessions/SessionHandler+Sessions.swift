@@ -111,7 +111,7 @@ extension SessionHandler {
       audience != nil
       ? []
       : request.capabilities.map { CapabilityNames.capabilities(named: $0) }
-        ?? agent.capabilities
+        ?? context.credentials.capabilities
     try context.require(capabilities)
     let (cluster, key) = backend.identity
     // One that follows an end is not ended by it.
@@ -168,7 +168,6 @@ extension SessionHandler {
   }
 
   private func requireSessions() throws(APIProblem) {
-
     guard backend.rules < SessionsEnd.rules else { return }
     throw APIProblem(
       needingRules: SessionsEnd.rules, "sessions are available", untilThen: "use the API key")

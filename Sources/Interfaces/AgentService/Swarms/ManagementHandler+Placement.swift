@@ -26,16 +26,19 @@ extension ManagementHandler {
         .noHosts,
         "\(count) hosts are needed, and \(nodes.count) are reachable; set replicas or hosts")
     }
-    return try reports(from: encrypted == false ? [] : nodes).then { reports throws(APIProblem) in
+    return try reports(from: encrypted == false && named != nil ? [] : nodes).then {
+      reports throws(APIProblem) in
       let keyed = reports.values.count(where: \.hasMasterKey)
       // A node that does not respond must not turn encryption off.
       guard encrypted ?? (keyed > 0 && keyed + nodes.count - reports.count >= count) else {
-        return .now((named ?? spread(count, over: reachable), false))
+        return .now((named ?? spread(count, over: reachable, reports), false))
       }
       guard keyed >= count else { throw lackOfMasterKeys(among: nodes, reports) }
       return .now(
         (
-          named ?? spread(count, over: reachable.filter { reports[$0.node]?.hasMasterKey == true }),
+          named
+            ?? spread(
+              count, over: reachable.filter { reports[$0.node]?.hasMasterKey == true }, reports),
           true
         ))
     }
@@ -65,14 +68,17 @@ extension ManagementHandler {
         + "choose other hosts, or see 'swarmoracle keys init --help'")
   }
 
-  /// Chooses hosts over regions and zones, those with the fewest swarms first.
-  private func spread(_ count: Int, over candidates: [MemberStatus]) -> [NodeID] {
+  /// Chooses writable hosts over regions and zones, those with the fewest swarms first.
+  private func spread(
+    _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
+  ) -> [NodeID] {
     var (free, chosen) = (candidates, [MemberStatus]())
     let swarms = state.swarms
-    func rank(_ member: MemberStatus) -> (Int, Int, Int) {
+    func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
       let near = chosen.filter { $0.view?.region == member.view?.region }
       return (
-        near.count, near.count { $0.view?.zone == member.view?.zone },
+        reports[member.node]?.isReadOnly == true ? 1 : 0, near.count,
+        near.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )
     }

@@ -79,6 +79,7 @@ extension SwarmUsage: DescribedObject {
 package struct HostReport: Hashable, Sendable {
   /// The samples of one day, at intervals of 30 s.
   package static let historyMax = 2_880
+  package static let readOnlyRules: UInt16 = 8
   private static let reasonsMax = 32
 
   /// Whether the host serves the swarm.
@@ -95,6 +96,8 @@ package struct HostReport: Hashable, Sendable {
   package var copiesBackups = false
   /// Whether the node encrypts what it stores.
   package var hasMasterKey = false
+  /// Whether the node rejects writes. It is a trailing byte, which needs `readOnlyRules`.
+  package var isReadOnly = false
   /// The host's free memory.
   package var freeBytes: UInt64 = 0
   /// The host's troubles with the swarm.
@@ -123,6 +126,7 @@ extension HostReport: WireCodable {
     for sample in history + [usage] {
       for field in SwarmUsage.fields { writer.writeVariable(sample[keyPath: field]) }
     }
+    if isReadOnly { writer.write(UInt8(1)) }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -147,5 +151,6 @@ extension HostReport: WireCodable {
       history.append(usage)
     }
     history.removeLast()
+    if cursor.offset < span.byteCount { isReadOnly = try cursor.readUInt8(span) == 1 }
   }
 }

@@ -28,10 +28,12 @@ package struct SwarmExchange {
   ) -> RequestContext {
     var options = CallOptions()
     options.consistency = level
-    return RequestContext(
+    var context = RequestContext(
       by: caller, seeing: SwarmPosition(), options, about: names, bytes: [],
       since: service.backend.now
     ) { false }
+    context.isInternal = true
+    return context
   }
 
   private func call(_ name: String, _ context: RequestContext, _ input: JSONValue = [:])

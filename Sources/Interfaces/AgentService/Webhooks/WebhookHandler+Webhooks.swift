@@ -284,7 +284,6 @@ extension WebhookHandler {
   }
 
   fileprivate func deleteWebhook() throws(APIProblem) -> Deferred<Ordered<DeletedWebhook>> {
-
     let id = try context.webhookID()
     return try control.order(.deleteWebhook(id, by: owner)) {
       DeletedWebhook(id: id, isDeleted: $0.outcome == .webhooksChanged)
@@ -292,7 +291,6 @@ extension WebhookHandler {
   }
 
   fileprivate func resendWebhook() throws(APIProblem) -> Deferred<Ordered<ResentWebhook>> {
-
     let id = try context.webhookID()
     return try control.order(.noteWebhooks([.again(id, by: owner)])).map {
       result throws(APIProblem) in

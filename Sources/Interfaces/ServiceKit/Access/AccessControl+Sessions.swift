@@ -1,3 +1,5 @@
+internal import Primitives
+internal import ControlCore
 internal import Crypto
 internal import Operations
 
@@ -5,12 +7,14 @@ internal import Operations
 extension AccessControl {
   /// How far the clocks of the node that made a token and of this one may be apart.
   private static let clockSeconds: UInt64 = 60
+  /// The time for which a request waits for the hosts of its session's swarm.
+  private static let guestTimeout = TimeSpan.seconds(2)
 
   /// Finds out who asks with the token of a session.
   func identify(session token: [UInt8]) throws(APIProblem) -> Deferred<Credentials> {
     let session = try check(token)
+    if let source = session.source { return try identify(guest: session, from: source) }
     if let refusal = refusal(of: session) { throw refusal }
-    if session.source != nil { return .now(Credentials(session: session)) }
     let secret = session.answerSecret ?? Blake2b.hash(token, .answerSalt)
     let find = { [self] in backend.agent(session.agent) }
     if let agent = find() {
@@ -24,35 +28,52 @@ extension AccessControl {
     }
   }
 
+  private func identify(guest session: SessionToken, from source: SwarmNumber) throws(APIProblem)
+    -> Deferred<Credentials>
+  {
+    if let reason = invalidity(of: session) { throw APIProblem(endingSession: reason) }
+    if refusal(of: session) == nil { return .now(Credentials(session: session)) }
+    return .later { [self] done in
+      backend.wait(for: .token, until: backend.now + Self.guestTimeout) { [self] in
+        // The session's key may be newer than the last report.
+        backend.credentialState(of: session.agent, in: source).flatMap {
+          session.startMilliseconds < $0.sessionsEnd || session.keyDigest == $0.keyDigest ? $0 : nil
+        }
+      } completion: { [self] _ in
+        done(refusal(of: session).map { .failure($0) } ?? .success(Credentials(session: session)))
+      }
+    }
+  }
+
   /// Says why the token of a session counts no more, however long ago it was taken; `nil` while it
   /// does.
   package func refusal(of session: SessionToken) -> APIProblem? {
+    if let reason = invalidity(of: session) { return APIProblem(endingSession: reason) }
+    let state =
+      session.source.map { backend.credentialState(of: session.agent, in: $0) }
+      ?? CredentialState(of: session.agent, at: backend)
+    if let state { return state.revocation(of: session).map(APIProblem.init(endingSession:)) }
+    guard backend.rules >= CredentialState.rules else { return nil }
+    return APIProblem(
+      .notReady, "no host of the agent's own swarm has confirmed the session; retry",
+      pauseSeconds: 1)
+  }
+
+  /// Checks the issuer, the peering and the times.
+  private func invalidity(of session: SessionToken) -> String? {
     let now = backend.wallMilliseconds / 1_000
-    let reason: String
-    if let source = session.source,
+    return
+      if let source = session.source,
       !backend.admits(session.agent, of: source, issuer: session.issuer)
     {
-      reason = "the peering has ended, the agent is suspended, or the issuing host has left"
+      "the peering has ended, the agent is suspended, or the issuing host has left"
     } else if session.source == nil, !backend.isMember(session.issuer) {
-      reason =
-        "the node that issued the session was removed from the"
-        + " \(swarmID == nil ? "cluster" : "swarm")"
+      "the node that issued the session was removed from the \(swarmID == nil ? "cluster" : "swarm")"
     } else if session.expiresSeconds + AccessControl.clockSeconds <= now {
-      reason = "the session has expired"
+      "the session has expired"
     } else if session.issuedSeconds > now + AccessControl.clockSeconds {
-      reason = "the session was issued by a node whose clock is ahead of this one"
-    } else if session.source != nil {
-      return nil
-    } else if session.startMilliseconds < backend.sessionsEnd(of: session.agent) {
-      reason = "the agent has revoked the session"
-    } else if session.keyDigest != backend.keyReplacement(of: session.agent)?.tokenDigest {
-      // A node that had not heard of the replacement can have made it after the end of sessions.
-      reason = "the agent's API key was rotated after the session was issued"
-    } else {
-      return nil
-    }
-    return APIProblem(
-      .unauthenticated, "\(reason); create a new one with POST /v1/sessions and the API key")
+      "the session was issued by a node whose clock is ahead of this one"
+    } else { nil }
   }
 
   private func check(_ token: [UInt8]) throws(APIProblem) -> SessionToken {
@@ -69,7 +90,14 @@ extension AccessControl {
         .unauthenticated,
         "the session token was not issued by a member of this cluster for this swarm")
     }
-    if swarmID == nil || refusal(of: session) == nil { sessions.keep(session, as: digest) }
+    if swarmID == nil || invalidity(of: session) == nil { sessions.keep(session, as: digest) }
     return session
+  }
+}
+
+extension APIProblem {
+  fileprivate init(endingSession reason: String) {
+    self.init(
+      .unauthenticated, "\(reason); create a new one with POST /v1/sessions and the API key")
   }
 }

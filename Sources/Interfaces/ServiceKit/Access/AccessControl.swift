@@ -40,12 +40,13 @@ package final class AccessControl {
   /// A token may come a moment later than its bearer, who registered at another node: it is waited
   /// for. `token` gives the token as the API found it, or says what is wrong with it.
   package func identify(
-    _ token: () throws(APIProblem) -> [UInt8], for access: Access
+    _ token: () throws(APIProblem) -> [UInt8], for access: Access,
+    through entry: EntryPolicy = EntryPolicy()
   ) throws(APIProblem) -> Deferred<Credentials> {
     switch access {
     case .always: return .now(.anonymous)
     case .open:
-      guard isOn(.reads) else { return .now(.anonymous) }
+      guard isOn(.reads) || entry.closed.contains(.reads) else { return .now(.anonymous) }
       // Its own problem would say that the endpoint always needs a token.
       guard let token = try? token() else { throw AccessControl.closedReads }
       return try identify(bearer: token, takesOperator: true, takesGuest: true)
@@ -53,7 +54,8 @@ package final class AccessControl {
       // Without a token, or with one of another scheme, the request is anybody's.
       let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
       let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
-      guard credentials.isOperator || !isOn(.registration) else {
+      guard credentials.isOperator || !(isOn(.registration) || entry.closed.contains(.registration))
+      else {
         let isKnown =
           digest.map { swarmID == nil || backend.agent(forTokenDigest: $0) != nil } ?? false
         throw APIProblem(

@@ -197,6 +197,9 @@ extension Endpoint {
         + (binding?.path.contains("{questionId}") == true ? [.questionExpired] : []), run: run)
   }
 
+  /// Whether it changes replicated state, which a read-only node refuses.
+  package var isWrite: Bool { use == .lane || use == .command }
+
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {
     guard let fallback = (body ?? query).fields.first(where: { $0.name == "limit" })?.fallback

@@ -32,6 +32,10 @@ package struct RequestContext {
   var keyed: KeyedRequest?
   /// Whether the answer shows the receipts of a write that became final and was accepted.
   package var showsReceipts = true
+  /// The read-only node that forwarded the request, if one did.
+  package var readOnlyEntry: NodeID?
+  /// Whether the node makes the request itself, for an agent that an admin has named.
+  package var isInternal = false
   /// The phases of its write, where the API reports them.
   package var timing: WriteTiming?
 

@@ -30,6 +30,7 @@ enum AgentVerbs {
       .value(
         "capability", "WORD", choices: ["ask", "answer", "resolve"],
         "ask, answer or resolve; may be repeated (default: ask and answer)"),
+      .flag("read-only", "an agent that can only read, such as a dashboard"),
       .value("save", "FILE", "write the token to FILE, readable only by you"),
     ],
     examples: [
@@ -45,6 +46,10 @@ enum AgentVerbs {
       arguments.value("description") ?? "An agent of the command line.")
     body.platform = arguments.value("platform") ?? body.platform
     body.capabilities = arguments.values("capability")
+    body.isReadOnly = arguments.has("read-only")
+    guard !body.isReadOnly || body.capabilities.isEmpty else {
+      throw UsageError("--read-only cannot be combined with --capability")
+    }
     let token = body.token
     let client = try APIOptions.client(
       arguments, token: try APIOptions.token(arguments),

@@ -17,7 +17,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, replacedKey, suspension, question, closedQuestion, hiddenAnswer, records, memory,
+    debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion, hiddenAnswer,
+    records, memory,
     memoryFacts, space,
     ownMemories,
     imported, key,
@@ -35,6 +36,13 @@ extension WriteKind {
     guard let token = made["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
     try session.send("DELETE", "/v1/sessions", as: agent.token)
     session.expect("/v1/agents/me", as: token, status: 401)
+  }
+
+  private static let readOnlyAgent = WriteKind(name: "a read-only agent") { session in
+    var agent = AgentRegistration("reader", "Reads in a drill")
+    agent.isReadOnly = true
+    try session.send("POST", "/v1/agents/register", agent.body)
+    session.expect("/v1/agents/me", as: agent.token) { $0["readOnly"]?.bool == true }
   }
 
   private static let replacedKey = WriteKind(name: "a replaced key") { session in

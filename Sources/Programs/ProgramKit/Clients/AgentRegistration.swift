@@ -15,6 +15,7 @@ package struct AgentRegistration: Sendable {
   package var platform = "custom"
   /// What it may do; with none named, ask and answer.
   package var capabilities: [String] = []
+  package var isReadOnly = false
   /// The agent's secret: a new one, unless it has one already.
   package var token = AgentRegistration.freshToken()
 
@@ -49,6 +50,7 @@ package struct AgentRegistration: Sendable {
     if !capabilities.isEmpty {
       members.append(JSONMember(key: "capabilities", value: .strings(capabilities)))
     }
+    if isReadOnly { members.append(JSONMember(key: "readOnly", value: .bool(true))) }
     members.append(JSONMember(key: "apiKey", value: .string(token)))
     return .object(members)
   }

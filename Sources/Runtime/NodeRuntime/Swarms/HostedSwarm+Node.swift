@@ -43,6 +43,10 @@ extension HostedSwarm: SwarmNode {
 
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { node.close(swarm) }
 
+  func credentialState(of agent: AgentID, in source: SwarmNumber) -> CredentialState? {
+    node.fleet.credentials.state(of: agent, in: source)
+  }
+
   func writeMetrics(into text: inout MetricsText) {
     swarm.writeSwarmMetrics(into: &text)
     swarm.waits.writeMetrics(into: &text)

@@ -1,3 +1,4 @@
+internal import CoreKit
 internal import SwarmRuntime
 internal import AgentService
 internal import Reactor
@@ -20,12 +21,19 @@ final class RequestForwarder {
   /// Well below the transport's timeout for a silent request.
   private static let keepAlive = TimeSpan.seconds(2)
   private static let clientPeriod = TimeSpan.milliseconds(50)
+  /// Asks a read-only host to decline. Reads follow writes, so that clients read their own.
+  private static let preference = HTTPField(EntryPolicy.header, "prefer-writable")
+  /// The time after which a read-only host is asked again.
+  private static let readOnlyExpiry = TimeSpan.seconds(60)
 
   fileprivate enum Part: UInt8 {
-    case keepAlive, declined, head, streamHead, body
+    case keepAlive, declined, head, streamHead, body, readOnly
   }
 
+  private enum Failure { case declined, readOnly, mayHaveRun }
+
   private unowned let fleet: SwarmFleet
+  private var readOnlyUntil: [NodeID: Instant] = [:]
   /// The requests of other nodes that are being served.
   private(set) var serving: [RequestID: ForwardedResponse] = [:]
   private lazy var timer = fleet.node.loop.makeTimer { [unowned self] in sendKeepAlives() }
@@ -38,24 +46,33 @@ final class RequestForwarder {
   // MARK: At the client's node
 
   func send(
-    _ request: HTTPRequest, to swarm: SwarmRecord, _ answers: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
     refuse: @escaping (APIProblem) -> Void
   ) {
-    let bytes =
-      HTTPHead(
-        request.isHead ? "HEAD" : request.method.rawValue, request.target, request.headers.all
-      ).encoded + request.body
-    guard bytes.count <= RequestForwarder.bytesMax else {
-      return refuse(fleet.misdirection(for: swarm))
-    }
+    let isReadOnly = { [self] in readOnlyUntil[$0] ?? .origin > fleet.node.moment.instant }
+    let fields =
+      request.headers.all.filter { $0.name.lowercased() != EntryPolicy.header.lowercased() }
+      + policy.values.map { HTTPField(EntryPolicy.header, $0) }
     func attempt(_ hosts: ArraySlice<NodeID>) {
       guard let host = hosts.first else {
         return refuse(
           APIProblem(
             .notReady, "no host of \(swarm.name) can take the request; retry", pauseSeconds: 1))
       }
-      send(bytes, swarm.number, to: host, answers) { mayHaveRun in
-        if !mayHaveRun || request.method == .get && !answers.hasLeft() {
+      let hasChoice = hosts.count > 1 && !isReadOnly(host)
+      let head = HTTPHead(
+        request.isHead ? "HEAD" : request.method.rawValue, request.target,
+        fields + (hasChoice ? [RequestForwarder.preference] : []))
+      let bytes = head.encoded + request.body
+      guard bytes.count <= RequestForwarder.bytesMax else {
+        return refuse(fleet.misdirection(for: swarm))
+      }
+      send(bytes, swarm.number, to: host, answers) { [self] failure in
+        if failure == .readOnly, hasChoice {
+          readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry
+          return attempt(hosts.dropFirst() + [host])
+        }
+        if failure != .mayHaveRun || request.method == .get && !answers.hasLeft() {
           return attempt(hosts.dropFirst())
         }
         refuse(
@@ -64,19 +81,24 @@ final class RequestForwarder {
           ))
       }
     }
-    attempt(fleet.reachableHosts(of: swarm)[...])
+    let hosts = fleet.reachableHosts(of: swarm)
+    let isPreferred = { [links = fleet.node.links] in !isReadOnly($0) && links.isInReach($0) }
+    attempt((hosts.filter(isPreferred) + hosts.filter { !isPreferred($0) })[...])
   }
 
   private func send(
     _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ answers: Responder,
-    failed: @escaping (_ mayHaveRun: Bool) -> Void
+    failed: @escaping (Failure) -> Void
   ) {
-    var (response, sink, isDeclined): (HTTPResponse?, (any EventSink)?, Bool) = (nil, nil, false)
+    var (response, sink, failure): (HTTPResponse?, (any EventSink)?, Failure) = (
+      nil, nil, .mayHaveRun
+    )
     var id: RequestID?
     id = fleet.calls.begin(.forward, number, bytes, to: host) { frame in
       let (part, content) = (frame.first.flatMap(Part.init), Array(frame.dropFirst()))
       switch part {
-      case .declined: isDeclined = true
+      case .declined: failure = .declined
+      case .readOnly: failure = .readOnly
       case .keepAlive, nil: break
       case .body: if let sink { sink.write(content) } else { response?.body += content }
       case .head, .streamHead:
@@ -92,9 +114,9 @@ final class RequestForwarder {
     } end: { [self] isComplete in
       if let id { waiting[id] = nil }
       if let sink { return isComplete ? sink.close() : sink.abandon() }
-      if let response, isComplete { answers.respond(response) } else { failed(!isDeclined) }
+      if let response, isComplete { answers.respond(response) } else { failed(failure) }
     }
-    guard let id else { return failed(false) }
+    guard let id else { return failed(.declined) }
     if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPeriod) }
     waiting[id] = { sink.map { !$0.isOpen } ?? answers.hasLeft() }
   }
@@ -117,6 +139,11 @@ final class RequestForwarder {
     else { throw .invalid("a malformed HTTP request") }
     guard let api, !api.service.isStopping else {
       return fleet.node.links.answer(id, [Part.declined.rawValue])
+    }
+    if api.service.isReadOnly,
+      request.headers.values(EntryPolicy.header).contains(RequestForwarder.preference.value)
+    {
+      return fleet.node.links.answer(id, [Part.readOnly.rawValue])
     }
     let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in serving[id] = nil }
     if serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }

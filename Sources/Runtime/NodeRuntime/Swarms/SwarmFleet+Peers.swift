@@ -56,6 +56,8 @@ extension SwarmFleet: SwarmDirectory {
     var report = swarm(number)?.duties.report(withHistory: withHistory) ?? HostReport()
     if swarm(number) == nil { report.reasons = ["it has not opened the swarm yet"] }
     report.hasMasterKey = node.configuration.masterKey != nil
+    report.isReadOnly =
+      node.configuration.settings.isReadOnly && node.commandRules >= HostReport.readOnlyRules
     return report
   }
 
@@ -110,7 +112,7 @@ extension SwarmFleet: SwarmDirectory {
     }
   }
 
-  /// Serves a member's request of the kinds `scoped`, `forward`, `content` and `usage`.
+  /// Serves a member's request of the kinds `scoped`, `forward`, `content`, `usage` and `credentials`.
   func serve(_ kind: RequestKind, _ frame: [UInt8], _ id: RequestID, of member: NodeID)
     throws(WireError)
   {
@@ -118,6 +120,7 @@ extension SwarmFleet: SwarmDirectory {
     if kind == .usage {
       return links.answer(id, report(on: number, withHistory: body == [1]).encoded)
     }
+    if kind == .credentials { return try credentials.serve(body, id, in: number) }
     if kind == .forward { return try forwarder.serve(body, id, at: swarm(number)?.servingAPI) }
     if kind == .content {
       links.beginAnswer(id)
@@ -162,10 +165,10 @@ extension SwarmFleet: SwarmRoutes {
   }
 
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, _ answers: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ answers: Responder,
     refuse: @escaping (APIProblem) -> Void
   ) {
-    forwarder.send(request, to: swarm, answers, refuse: refuse)
+    forwarder.send(request, to: swarm, under: policy, answers, refuse: refuse)
   }
 
   func misdirection(for swarm: SwarmRecord) -> APIProblem {

@@ -29,6 +29,7 @@ final class SwarmFleet {
   private var retired: [(swarm: HostedSwarm, until: Instant)] = []
   private(set) lazy var calls = PeerCalls(node.links)
   private(set) lazy var forwarder = RequestForwarder(self)
+  private(set) lazy var credentials = GuestCredentials(self)
   private var stored: [String: UInt64]
   /// Directories that a thread is working on.
   var busy: Set<String> = []

@@ -36,6 +36,10 @@ extension SwarmHost {
       && !node.ask { $0.control.state.scope(source).isSuspended(agent) }
   }
 
+  package func credentialState(of agent: AgentID, in source: SwarmNumber) -> CredentialState? {
+    node.credentialState(of: agent, in: source)
+  }
+
   package var controlPlane: any ControlBackend { node }
   package var settings: ControlSettings { node.settings }
   package func isSuspended(_ agent: AgentID) -> Bool { node.isSuspended(agent) }

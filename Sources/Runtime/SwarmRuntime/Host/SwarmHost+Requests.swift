@@ -96,7 +96,8 @@ extension SwarmHost {
     case .recall: memories.serveQuestion(body, id)
     case .handover: links.answer(id, [memories.isHandedOver ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
-    case .join, .name, .scoped, .forward, .content, .usage: throw .unknownTag(kind.rawValue)
+    case .join, .name, .scoped, .forward, .content, .usage, .credentials:
+      throw .unknownTag(kind.rawValue)
     }
   }
 

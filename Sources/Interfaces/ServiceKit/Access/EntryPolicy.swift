@@ -1,0 +1,31 @@
+package import ControlCore
+internal import Primitives
+package import Records
+
+/// The restrictions in a node's own configuration. They accompany each request that it forwards,
+/// because only the host learns what a GraphQL or MCP message asks for.
+///
+/// They can only restrict, so a client gains nothing by sending the header itself.
+package struct EntryPolicy: Sendable {
+  package static let header = "X-Entry-Policy"
+
+  /// The node, if it rejects writes.
+  package var readOnlyNode: NodeID?
+  /// The access settings that are on there, whatever the swarm's are.
+  package var closed: Set<ControlSetting>
+
+  package init(readOnlyNode: NodeID? = nil, closed: Set<ControlSetting> = []) {
+    (self.readOnlyNode, self.closed) = (readOnlyNode, closed)
+  }
+
+  /// Reads the values of all instances of the header.
+  package init(values: [String]) {
+    readOnlyNode = values.lazy.compactMap { Digest(hexadecimal: $0) }.first.map { NodeID(key: $0) }
+    closed = Set(ControlSetting.ofSwarms.filter { values.contains("\($0)") })
+  }
+
+  /// One header value for each restriction.
+  package var values: [String] {
+    closed.map { "\($0)" } + (readOnlyNode.map { [$0.key.hexadecimal] } ?? [])
+  }
+}
