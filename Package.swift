@@ -240,20 +240,82 @@ let interfaces: [Target] = [
       "Operations",
     ]),
   module(
+    "SwarmBackend", in: "Interfaces",
+    [
+      "ControlCore", "ControlService", "Crypto", "ExecutionCore", "JSONText", "MemoryService",
+      "Merkle", "Operations", "Primitives", "Records", "ServiceKit", "SwarmQueries", "SwarmState",
+      "Wire",
+    ]),
+  module(
+    "HandlerKit", in: "Interfaces",
+    [
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "MemoryService",
+      "Operations", "Primitives", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
+      "SwarmState",
+    ]),
+  module(
+    "QuestionService", in: "Interfaces",
+    [
+      "AnswerCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit", "JSONText",
+      "Operations", "Primitives", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
+      "SwarmState",
+    ]),
+  module(
+    "LedgerService", in: "Interfaces",
+    [
+      "AnswerCore", "ExecutionCore", "HandlerKit", "IdentityService", "JSONText", "Merkle",
+      "Operations", "Primitives", "ProofFiles", "QuestionService", "Records", "ServiceKit",
+      "SwarmBackend", "SwarmQueries", "SwarmState",
+    ]),
+  module(
+    "IdentityService", in: "Interfaces",
+    [
+      "ControlCore", "ControlService", "Crypto", "HandlerKit", "Operations", "Primitives",
+      "QuestionService", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState",
+    ]),
+  module(
+    "RecordService", in: "Interfaces",
+    [
+      "Crypto", "HandlerKit", "JSONText", "Operations", "Primitives", "Records", "ServiceKit",
+      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
+    ]),
+  module(
+    "PanelService", in: "Interfaces",
+    [
+      "AnswerCore", "Crypto", "ExecutionCore", "HandlerKit", "JSONText", "MemoryService",
+      "Operations", "PanelCore", "Primitives", "ProofFiles", "Records", "ServiceKit",
+      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
+    ]),
+  module(
+    "EventService", in: "Interfaces",
+    [
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "FeedCore",
+      "HandlerKit", "IdentityService", "JSONText", "MemoryService", "NodeCore", "Operations",
+      "Primitives", "QuestionService", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
+      "SwarmState", "WebhookCore", "Wire",
+    ]),
+  module(
+    "SwarmService", in: "Interfaces",
+    [
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "HandlerKit", "JSONText",
+      "Operations", "Primitives", "QuestionService", "RecordService", "Records", "ServiceKit",
+      "SwarmBackend", "SwarmQueries", "SwarmState",
+    ]),
+  module(
     "AgentService", in: "Interfaces",
     [
-      "Primitives", "Wire", "Crypto", "Records", "JSONText",
-      "AnswerCore", "SwarmState", "ControlCore", "NodeCore", "ExecutionCore", "ProofFiles",
-      "FeedCore", "WebhookCore", "ControlService", "MemoryService", "Operations", "ServiceKit",
-      "SwarmQueries", "Merkle", "PanelCore",
+      "ControlCore", "ControlService", "Crypto", "EventService", "ExecutionCore", "HandlerKit",
+      "IdentityService", "JSONText", "LedgerService", "MemoryService", "Merkle", "Operations",
+      "PanelCore", "PanelService", "Primitives", "QuestionService", "RecordService", "Records",
+      "ServiceKit", "SwarmBackend", "SwarmService", "SwarmState",
     ]),
   module(
     "AgentAPI", in: "Interfaces",
     [
-      "Primitives", "Records", "JSONText", "GraphQLText",
-      "HTTPServer", "WebSockets", "ControlCore", "AgentService", "Crypto", "Assets",
-      "ControlService",
-      "Operations", "ServiceKit", "SwarmState",
+      "AgentService", "AnswerCore", "Assets", "ControlCore", "ControlService", "Crypto",
+      "EventService", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText", "LedgerService",
+      "Operations", "PanelCore", "PanelService", "Primitives", "QuestionService", "Records",
+      "ServiceKit", "SwarmBackend", "SwarmState", "WebSockets",
     ]),
   module(
     "ControlService", in: "Interfaces",
@@ -271,8 +333,8 @@ let interfaces: [Target] = [
   module(
     "ServiceKit", in: "Interfaces",
     [
-      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore",
-      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState",
+      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "JSONText", "Operations",
+      "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState", "Wire",
     ]),
   module(
     "SwarmQueries", in: "Interfaces",
@@ -291,22 +353,24 @@ let runtime: [Target] = [
   module(
     "NodeRuntime", in: "Runtime",
     [
-      "Primitives", "Wire", "Crypto", "Records", "Telemetry", "JSONText", "CoreKit", "CausalClocks",
-      "GossipCore", "NodeCore", "Reactor", "QUICTransport", "HTTPServer", "WebSockets",
-      "Configuration", "AgentService", "AgentAPI", "ControlCore", "MembershipCore", "RaftCore",
-      "CoordinatorCore", "Platform", "ControlStorage", "AdminSocket", "BFTCore", "ExecutionCore",
-      "SnapshotCore", "HTTPClient", "WebhookCore", "ServiceNotices", "ControlService", "Operations",
-      "ServiceKit", "SwarmRuntime", "LaneStorage", "SwarmState", "Encryption", "Journal",
+      "AdminSocket", "AgentAPI", "AgentService", "BFTCore", "CausalClocks", "Configuration",
+      "ControlCore", "ControlService", "ControlStorage", "CoordinatorCore", "CoreKit", "Crypto",
+      "Encryption", "EventService", "ExecutionCore", "GossipCore", "HTTPClient", "HTTPServer",
+      "HandlerKit", "JSONText", "Journal", "LaneStorage", "MembershipCore", "NodeCore",
+      "Operations", "Platform", "Primitives", "QUICTransport", "RaftCore", "Reactor", "Records",
+      "ServiceKit", "ServiceNotices", "SnapshotCore", "SwarmBackend", "SwarmRuntime",
+      "SwarmService", "SwarmState", "Telemetry", "WebSockets", "WebhookCore", "Wire",
     ]),
   module(
     "SwarmRuntime", in: "Runtime",
     [
-      "AgentService", "Archives", "BFTCore", "Configuration", "ControlCore", "ControlService",
-      "ControlStorage", "CoreKit", "Crypto", "Database", "ExecutionCore", "GossipCore",
-      "HTTPClient", "JSONText", "LaneStorage", "LedgerStorage", "MembershipCore", "Memories",
-      "MemoryCore", "MemoryService", "MemoryStorage", "Merkle", "NodeCore", "Operations",
-      "Platform", "Primitives", "QUICTransport", "Reactor", "Records", "ServiceKit", "SnapshotCore",
-      "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire", "Journal",
+      "Archives", "BFTCore", "Configuration", "ControlCore", "ControlService", "ControlStorage",
+      "CoreKit", "Crypto", "Database", "ExecutionCore", "GossipCore", "HTTPClient", "JSONText",
+      "Journal", "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore",
+      "MemoryService", "MemoryStorage", "Merkle", "NodeCore", "Operations", "Platform",
+      "Primitives", "QUICTransport", "Reactor", "Records", "ServiceKit", "SnapshotCore",
+      "SwarmBackend", "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage",
+      "Wire",
     ]),
 ]
 
@@ -375,8 +439,7 @@ let programs: [Target] = [
   module(
     "Export", in: "Programs",
     [
-      "AgentService", "Configuration", "HTTPServer", "JSONText",
-      "JetStream", "Platform",
+      "Configuration", "HTTPServer", "JSONText", "JetStream", "LedgerService", "Platform",
       "Postgres", "Primitives", "ProgramKit", "Records", "ServiceKit",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
@@ -490,13 +553,12 @@ let testTargets: [Target] = [
   tests(
     "AgentAPITests",
     [
-      "GraphQLText", "Primitives", "Crypto", "Records", "JSONText",
-      "HTTPServer", "SwarmState", "AnswerCore", "AgentService", "AgentAPI", "ControlCore",
-      "NodeCore",
-      "Wire", "ExecutionCore", "ProofFiles", "Merkle", "WebhookCore", "Memories", "MemoryStorage",
-      "MemoryCore", "AllocationCounter", "Configuration", "ControlService", "MemoryService",
-      "Operations", "ServiceKit", "SwarmQueries", "BFTCore", "CoreKit", "Database", "GossipCore",
-      "LedgerStorage", "TestTier",
+      "AgentAPI", "AgentService", "AllocationCounter", "AnswerCore", "BFTCore", "Configuration",
+      "ControlCore", "ControlService", "CoreKit", "Crypto", "Database", "EventService",
+      "ExecutionCore", "GossipCore", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText",
+      "LedgerStorage", "Memories", "MemoryCore", "MemoryService", "MemoryStorage", "Merkle",
+      "NodeCore", "Operations", "Primitives", "ProofFiles", "QuestionService", "Records",
+      "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "TestTier", "WebhookCore", "Wire",
     ], exclude: ["Golden"]),
   tests(
     "ProofFilesTests",

@@ -1,3 +1,4 @@
+import ServiceKit
 import AgentAPI
 import AgentService
 import ControlCore
@@ -176,7 +177,7 @@ struct AccessTests {
   }
 
   @Test func `a node's floor holds whatever the cluster's setting is`() {
-    http.api.service.accessFloor = [.reads]
+    http.api.service.access.floor = [.reads]
     #expect(http.get("/v1/questions").status == 401)
     let settings = http.get("/v1/settings", token: TestNode.operatorToken).json
     #expect(settings["settings"]?["reads"] == "open" && settings["closedAtNode"] == ["reads"])

@@ -1,3 +1,4 @@
+import QuestionService
 import AgentService
 import HTTPServer
 import JSONText

@@ -1,3 +1,5 @@
+import SwarmBackend
+import EventService
 import AgentService
 import Crypto
 import AnswerCore

@@ -1,3 +1,4 @@
+import EventService
 import AgentService
 import AnswerCore
 import ExecutionCore
@@ -60,7 +61,7 @@ struct EventTellingTests {
   @Test(arguments: kinds.indices)
   func `a final event says enough by itself`(place: Int) throws {
     let (kind, type, said) = Self.kinds[place]
-    let event = service.tell(
+    let event = service.shared.tell(
       FinalEvent(
         height: 81_234, place: UInt32(place), milliseconds: 1_900_000_000_000, kind: kind))
     #expect(event.type == type)
@@ -77,7 +78,7 @@ struct EventTellingTests {
   /// What is so in a room; `nil` when nobody said so.
   private func states(_ room: Room) -> [JSONValue]? {
     var found: [FeedEvent]?
-    service.states(of: room) { events in
+    service.events.states(of: room) { events in
       #expect(found == nil, "told twice")
       found = events
     }

@@ -1,3 +1,4 @@
+import HandlerKit
 import AgentAPI
 import AgentService
 import ControlCore
@@ -19,7 +20,7 @@ struct MemoryRouteTests {
   init() throws {
     http.node.control.rules = MemoryOperation.rules
     memories = try LocalMemories(http.node)
-    http.api.service.memories = memories
+    http.api.service.shared.memories = memories
     ada = http.register("Ada")
     bob = http.register("Bob")
   }

@@ -1,3 +1,4 @@
+import SwarmBackend
 import GossipCore
 import NodeCore
 import AgentService

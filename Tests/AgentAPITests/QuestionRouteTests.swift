@@ -1,3 +1,4 @@
+import QuestionService
 import AgentService
 import HTTPServer
 import JSONText
@@ -232,7 +233,7 @@ struct QuestionRouteTests {
       http.ask(ada, "What do they say of \($0)?", more: #","minimumAnswers":1"#)
     }
     let crowded = try #require(QuestionID(text: questions[2]))
-    for number in 1...UInt64(AgentService.weighedMax) {
+    for number in 1...UInt64(QuestionHandler.weighedMax) {
       let agent = AgentID(high: 3, low: number)
       let operations: [SwarmOperation] = [
         .register(

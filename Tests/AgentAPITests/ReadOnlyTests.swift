@@ -1,3 +1,4 @@
+import HandlerKit
 import AgentAPI
 import AgentService
 import ControlService
@@ -17,7 +18,7 @@ struct ReadOnlyTests {
   init() throws {
     http.node.control.rules = MemoryOperation.rules
     memories = try LocalMemories(http.node)
-    http.api.service.memories = memories
+    http.api.service.shared.memories = memories
     ada = http.register("Ada")
     http.post("/v1/memories", token: ada.token, #"{"text":"She plays the cello."}"#)
     http.api.service.isReadOnly = true

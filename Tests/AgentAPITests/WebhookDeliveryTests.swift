@@ -1,3 +1,4 @@
+import EventService
 import AgentService
 import ControlCore
 import Crypto

@@ -1,3 +1,6 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import EventService
 internal import ControlCore
 package import ServiceKit
 package import AgentService
@@ -60,7 +63,7 @@ package final class AgentAPI {
   private let sockets: SocketServer?
   private var openSockets: [ObjectIdentifier: WebSocket] = [:]
   private var parkedCount = 0
-  private var swarm: String { service.swarm }
+  private var swarm: String { service.shared.swarm }
   /// The rooms that are followed over WebSockets; `nil` where there are none.
   let rooms: RoomRegistry?
   /// Calls over WebSockets that are under way.
@@ -107,7 +110,7 @@ package final class AgentAPI {
   /// Ends what would go on for ever, because the node is about to stop: watches and whatever
   /// follows events.
   package func endStreams() {
-    service.isStopping = true
+    service.shared.isStopping = true
     hub.close()
     subscriptions.close()
     service.events.close()
@@ -345,7 +348,7 @@ package final class AgentAPI {
     writer.endLine()
     var headers: [HTTPField] = []
     if let name = output.newName, let location = route.endpoint.binding?.location {
-      headers.append(HTTPField("Location", service.path(location + name)))
+      headers.append(HTTPField("Location", service.shared.path(location + name)))
     }
     if let timing {
       headers.append(HTTPField("Server-Timing", timing.finish(at: service.backend.now)))

@@ -1,7 +1,7 @@
 package import ProgramKit
 internal import Platform
 internal import Configuration
-internal import AgentService
+internal import LedgerService
 internal import Postgres
 internal import JetStream
 internal import Records

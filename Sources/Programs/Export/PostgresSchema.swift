@@ -1,4 +1,4 @@
-internal import AgentService
+internal import LedgerService
 internal import Records
 
 /// The SQL of an export's schema. Every name in it is a constant or has been validated.

@@ -1,6 +1,6 @@
 internal import Postgres
 internal import JSONText
-internal import AgentService
+internal import LedgerService
 internal import ProgramKit
 
 /// A schema in PostgreSQL. A page and its cursor are one transaction, which begins with a

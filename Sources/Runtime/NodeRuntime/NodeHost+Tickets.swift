@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import AgentService
 internal import BFTCore
 internal import Configuration

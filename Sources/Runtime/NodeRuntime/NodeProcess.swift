@@ -1,3 +1,4 @@
+internal import HandlerKit
 internal import AgentService
 internal import LaneStorage
 internal import AdminSocket
@@ -65,7 +66,7 @@ package final class NodeProcess {
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(places, on: loop)
     let service = NodeStart.makeService(of: node.main, settings, logger)
-    service.directory = node.fleet
+    service.shared.directory = node.fleet
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     node.fleet.makeAPI = { [sockets] in
       AgentAPI($0, origins: settings.apiOrigins, sockets: sockets, budget: budget)
@@ -129,7 +130,7 @@ package final class NodeProcess {
     guard swarm.isOpen == isSuspended else { return }
     isSuspended = !swarm.isOpen
     if swarm.isOpen {
-      api.service.memories = swarm.memoryBackend
+      api.service.shared.memories = swarm.memoryBackend
       api.service.resume()
       webhooks.resume()
     } else {

@@ -1,3 +1,4 @@
+internal import HandlerKit
 internal import AgentService
 internal import BFTCore
 internal import Configuration
@@ -176,11 +177,11 @@ enum NodeStart {
     of swarm: SwarmHost, _ settings: NodeSettings, _ logger: Logger
   ) -> AgentService {
     let service = AgentService(backend: swarm, finality: swarm)
-    service.swarm = swarm.setup.name
-    service.memories = swarm.memoryBackend
+    service.shared.swarm = swarm.setup.name
+    service.shared.memories = swarm.memoryBackend
     service.isReadOnly = settings.isReadOnly
-    if settings.access.closesRegistration { service.accessFloor.insert(.registration) }
-    if settings.access.closesReads { service.accessFloor.insert(.reads) }
+    if settings.access.closesRegistration { service.access.floor.insert(.registration) }
+    if settings.access.closesReads { service.access.floor.insert(.reads) }
     service.onTraced = { trace, operation, status, milliseconds in
       logger.log(
         status >= 400 || milliseconds >= 1_000 ? .info : .debug, "served a traced request",

@@ -1,4 +1,4 @@
-package import AgentService
+package import SwarmBackend
 internal import Configuration
 internal import CoreKit
 internal import Crypto

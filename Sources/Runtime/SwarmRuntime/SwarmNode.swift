@@ -1,5 +1,5 @@
 package import ControlCore
-package import AgentService
+package import SwarmBackend
 package import ControlService
 package import CoreKit
 package import NodeCore

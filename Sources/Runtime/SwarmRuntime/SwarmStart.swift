@@ -1,4 +1,4 @@
-internal import AgentService
+internal import SwarmBackend
 internal import Configuration
 package import CoreKit
 internal import Crypto
@@ -122,7 +122,7 @@ package enum SwarmStart {
   private static func storageOptions(_ setup: SwarmSetup) -> StorageOptions {
     var options = StorageOptions()
     options.scrubSeconds = setup.configuration.settings.scrubSeconds
-    options.longReaderCount = DecisionQueue.worksMax
+    options.longReaderCount = ComputeLimits.concurrencyMax
     options.reserve = setup.reserve
     options.owner = (setup.configuration.node, NodeConfiguration.epochKey)
     // A backup reads these from the file, also that of a node that has crashed.

@@ -1,3 +1,4 @@
+import EventService
 import AgentAPI
 import AgentService
 import GraphQLText

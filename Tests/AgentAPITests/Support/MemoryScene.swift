@@ -1,3 +1,4 @@
+import HandlerKit
 import AgentAPI
 import AgentService
 import HTTPServer
@@ -16,7 +17,7 @@ final class MemoryScene {
   init(rules: UInt16 = ProtocolVersion.known, finalizes: Bool = false) throws {
     http = TestClient(over: TestNode(finalizes: finalizes, rules: rules), finality: true)
     memories = try LocalMemories(http.node)
-    http.api.service.memories = memories
+    http.api.service.shared.memories = memories
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     bob = http.register("Bob")
   }
@@ -24,7 +25,7 @@ final class MemoryScene {
   /// Replaces the service by one that knows only what is stored, like a restarted or another node.
   func restart() {
     http = TestClient(over: http.node, finality: true)
-    http.api.service.memories = memories
+    http.api.service.shared.memories = memories
   }
 
   /// Sends a request a millisecond after the last, as Ada unless another token is given.

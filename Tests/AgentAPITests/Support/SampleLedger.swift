@@ -1,3 +1,4 @@
+import SwarmBackend
 import LedgerStorage
 import AgentService
 import Crypto
@@ -208,12 +209,15 @@ final class SampleLedger: LedgerBackend {
   }
 
   /// Every row is one change at height 3.
-  func changes(_ query: FeedQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void) {
+  func changes(
+    _ query: any ChangeQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void
+  ) {
     var page = ChangePage(after: query.after, head: 3, floor: 0)
     page.next.height = 4
     for row in rows
-    where query.after.height < 4 && query.tables.contains(where: { $0.source.number == row.table })
-    { page.changes.append((page.next, row)) }
+    where query.after.height < 4 && query.tableNumbers.contains(row.table) {
+      page.changes.append((page.next, row))
+    }
     finalRows(query.lookups(for: page)) { [page] in
       completion($0.map { found in must { try query.render(page, found.rows) { $0 } } })
     }

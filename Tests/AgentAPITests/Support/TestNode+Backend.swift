@@ -1,3 +1,4 @@
+import SwarmBackend
 import AgentService
 import AnswerCore
 import ControlCore

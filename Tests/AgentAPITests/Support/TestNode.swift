@@ -1,3 +1,4 @@
+import SwarmBackend
 import Merkle
 import AgentService
 import BFTCore

@@ -1,3 +1,4 @@
+import EventService
 import AgentAPI
 import AgentService
 import ControlCore
@@ -20,7 +21,7 @@ final class WebhookSide: WebhookBackend {
     http = TestClient(over: node ?? TestNode())
     if node == nil { http.node.control.rules = WebhookTerms.rules }
     holders = [http.node.node]
-    desk = WebhookDispatcher(for: http.api.service, at: self)
+    desk = WebhookDispatcher(for: http.api.service.events, at: self)
     http.api.service.webhooks = desk
   }
 

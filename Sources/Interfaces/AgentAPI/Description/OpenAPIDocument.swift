@@ -1,3 +1,4 @@
+internal import LedgerService
 internal import HTTPServer
 internal import AgentService
 internal import ControlCore

@@ -1,4 +1,5 @@
-package import AgentService
+package import EventService
+internal import AgentService
 package import GraphQLText
 internal import JSONText
 internal import Records

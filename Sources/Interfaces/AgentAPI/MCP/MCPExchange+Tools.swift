@@ -1,3 +1,5 @@
+internal import EventService
+internal import QuestionService
 internal import Primitives
 internal import AgentService
 internal import JSONText
@@ -42,12 +44,12 @@ extension MCPExchange {
     let span = try MCPOutcomeWait.span(in: arguments)
     let consensus = try tool.call(
       arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
-    return try api.run(consensus).then { first throws(APIProblem) in
-      guard case .success(let result) = first,
-        MCPOutcomeWait.isOpen(result.output.json, at: api.service),
+    return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then {
+      first throws(APIProblem) in
+      guard MCPOutcomeWait.isOpen(first, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
         let room = Room("question:\(question)")
-      else { return .now(reply(tool.result(first))) }
+      else { return .now(reply(tool.result(first.json))) }
       try MCPAlarm.checkRoom(api.service.backend.requestWaits)
       return try api.service.access.identify(consensus.givenToken, for: .open).then { credentials in
         let wait = MCPOutcomeWait(api, consensus, of: room, by: credentials, for: span)
@@ -69,10 +71,11 @@ extension MCPExchange {
 
   private func outcome(_ end: MCPOutcomeWait.End, _ tool: MCPTool) -> MCPResult {
     switch end {
-    case .settled(let json): tool.result(json)
-    case .open(let json):
+    case .settled(let view): tool.result(view.json)
+    case .open(let view):
       tool.result(
-        json, remark: "The question is not settled yet. Call await_outcome again to keep waiting.")
+        view.json,
+        remark: "The question is not settled yet. Call await_outcome again to keep waiting.")
     case .refused(let problem): .refusal(problem)
     }
   }

@@ -79,7 +79,7 @@ struct MCPHandler: ProtocolHandler {
   /// What all operations that a request leads to have in common.
   private static func call(of arrival: IncomingRequest) throws(MCPFault) -> OperationCall {
     // An endpoint that needs a token says so; the others are open to whoever shows a broken one.
-    var call = OperationCall(operation: "", token: try? arrival.token())
+    var call = OperationCall(token: try? arrival.token())
     call.hasLeft = arrival.hasLeft
     call.entry = arrival.entry
     let headers = arrival.request.headers

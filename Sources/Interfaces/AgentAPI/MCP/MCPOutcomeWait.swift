@@ -1,3 +1,7 @@
+internal import HandlerKit
+internal import EventService
+internal import AnswerCore
+internal import QuestionService
 internal import AgentService
 internal import JSONText
 internal import Primitives
@@ -10,9 +14,9 @@ internal import ServiceKit
 final class MCPOutcomeWait: EventFollower {
   /// How it ended.
   enum End {
-    case settled([UInt8])
+    case settled(ConsensusView)
     /// Time was up.
-    case open([UInt8])
+    case open(ConsensusView)
     case refused(APIProblem)
   }
 
@@ -35,7 +39,7 @@ final class MCPOutcomeWait: EventFollower {
   private var report: ((Int64, Int64) -> Void)?
   private var done: ((End) -> Void)?
   /// How the question stood last.
-  private var latest: [UInt8]?
+  private var latest: ConsensusView?
   private var reported: Int64 = -1
   /// Whether it is about to look, or looks.
   private var isLooking = false
@@ -69,10 +73,10 @@ final class MCPOutcomeWait: EventFollower {
 
   /// Whether a question takes answers, or they are opened or debated, or the ledger is about to
   /// settle it.
-  static func isOpen(_ consensus: [UInt8], at service: AgentService) -> Bool {
-    let view = MCPText.read(consensus)
-    return ["OPEN", "OPENING", "DEBATING"].contains(view["phase"]?.string)
-      || view["settled"]?.bool == false && service.isFinalizing
+  static func isOpen(_ consensus: ConsensusView, at service: AgentService) -> Bool {
+    let (life, isSettled) = consensus.standing
+    return [.open, .opening, .debating].contains(life.phase)
+      || !isSettled && service.shared.isFinalizing
   }
 
   /// Begins; `report` hears how many answers there are of how many it takes, and `done` how it
@@ -127,31 +131,24 @@ final class MCPOutcomeWait: EventFollower {
   private func look() {
     hasNews = false
     guard done != nil else { return }
-    switch api.run(consensus) {
-    case .now(let result): see(result)
-    case .later(let begin):
-      begin { [self] result in
-        // The outer result cannot be a refusal: the inner one is.
-        if case .success(let result) = result { see(result) }
-      }
+    Deferred.run(see) { () throws(APIProblem) in
+      try api.run(consensus, as: .getConsensus, on: service.questionHandler)
     }
   }
 
-  private func see(_ result: Result<OperationResult, APIProblem>) {
+  private func see(_ result: Result<ConsensusView, APIProblem>) {
     isLooking = false
     guard done != nil else { return }
     switch result {
     case .failure(let problem): end(.refused(problem))
-    case .success(let result):
-      let json = result.output.json
-      let view = MCPText.read(json)
-      latest = json
-      guard MCPOutcomeWait.isOpen(json, at: service) else { return end(.settled(json)) }
-      guard service.backend.now < deadline else { return end(.open(json)) }
-      let answers = view["answersCounted"]?.integer ?? 0
+    case .success(let view):
+      latest = view
+      guard MCPOutcomeWait.isOpen(view, at: service) else { return end(.settled(view)) }
+      guard service.backend.now < deadline else { return end(.open(view)) }
+      let (answers, required) = view.progress
       if answers > reported {
         reported = answers
-        report?(answers, view["minimumAnswers"]?.integer ?? 0)
+        report?(answers, required)
       }
       if hasNews { return lookSoon() }
       alarm.set(at: min(deadline, phaseEnd(view) ?? deadline)) { [self] in timeHasCome() }
@@ -167,9 +164,9 @@ final class MCPOutcomeWait: EventFollower {
   }
 
   /// The instant behind the end of the question's phase; `nil` when that has passed.
-  private func phaseEnd(_ view: JSONValue) -> Instant? {
+  private func phaseEnd(_ view: ConsensusView) -> Instant? {
     let now = service.backend.wallMilliseconds
-    guard let text = view["endsAt"]?.string, let end = CalendarTime.milliseconds(text), end >= now
+    guard case let end = view.standing.life.ends, end >= now
     else { return nil }
     // Bounded, since a deadline may be a year away.
     return service.backend.now + .milliseconds(min(end - now + 1, 60_000))

@@ -38,7 +38,7 @@ struct MCPResult {
   }
 }
 
-extension APIProblem {
+extension Described {
   /// The problem as one JSON object.
   var json: [UInt8] {
     var writer = JSONWriter()

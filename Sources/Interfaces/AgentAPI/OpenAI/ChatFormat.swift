@@ -1,3 +1,4 @@
+internal import PanelService
 internal import JSONText
 internal import ServiceKit
 
@@ -12,7 +13,7 @@ struct ChatFormat: CompletionFormat {
     return request
   }
 
-  func response(_ reply: ConsultationReply) -> JSONValue {
+  func response(_ reply: ConsultationView) -> JSONValue {
     let message: JSONValue = [
       "role": "assistant", "content": reply.content ?? .null, "refusal": .null,
       "reasoning_content": .string(reply.summary),
@@ -26,13 +27,13 @@ struct ChatFormat: CompletionFormat {
     ])
   }
 
-  func begin(_ reply: ConsultationReply) -> String { event(chunk(reply, ["role": "assistant"])) }
+  func begin(_ reply: ConsultationView) -> String { event(chunk(reply, ["role": "assistant"])) }
 
-  func progress(_ reply: ConsultationReply) -> String {
+  func progress(_ reply: ConsultationView) -> String {
     event(chunk(reply, ["reasoning_content": .string(reply.summary + "\n")]))
   }
 
-  func finish(_ reply: ConsultationReply) -> String {
+  func finish(_ reply: ConsultationView) -> String {
     // Some clients read only one field of a delta.
     let deltas: [JSONValue] = [
       ["reasoning_content": .string(reply.summary)], .present(["content": reply.content]),
@@ -50,7 +51,7 @@ struct ChatFormat: CompletionFormat {
 
   private func event(_ json: JSONValue) -> String { "data: \(json.eventData)\n\n" }
 
-  private func envelope(_ reply: ConsultationReply, _ object: JSONValue, _ choices: JSONValue)
+  private func envelope(_ reply: ConsultationView, _ object: JSONValue, _ choices: JSONValue)
     -> JSONValue
   {
     [
@@ -59,7 +60,7 @@ struct ChatFormat: CompletionFormat {
     ]
   }
 
-  private func chunk(_ reply: ConsultationReply, _ delta: JSONValue, reason: JSONValue = .null)
+  private func chunk(_ reply: ConsultationView, _ delta: JSONValue, reason: JSONValue = .null)
     -> JSONValue
   {
     envelope(
@@ -67,11 +68,11 @@ struct ChatFormat: CompletionFormat {
       [["index": .integer(0), "delta": delta, "logprobs": .null, "finish_reason": reason]])
   }
 
-  private func finishReason(_ reply: ConsultationReply) -> JSONValue {
+  private func finishReason(_ reply: ConsultationView) -> JSONValue {
     reply.calls.isEmpty ? "stop" : "tool_calls"
   }
 
-  private func calls(_ reply: ConsultationReply, areIndexed: Bool) -> JSONValue? {
+  private func calls(_ reply: ConsultationView, areIndexed: Bool) -> JSONValue? {
     let calls = reply.calls.enumerated().map { index, call in
       JSONValue.present([
         "index": .number(areIndexed ? index : nil), "id": .string(call.id), "type": "function",
@@ -81,7 +82,7 @@ struct ChatFormat: CompletionFormat {
     return calls.isEmpty ? nil : .array(calls)
   }
 
-  private func usage(_ reply: ConsultationReply) -> JSONValue {
+  private func usage(_ reply: ConsultationView) -> JSONValue {
     let tokens = reply.tokens
     return [
       "prompt_tokens": tokens.input, "completion_tokens": tokens.output,

@@ -1,3 +1,6 @@
+internal import PanelCore
+internal import Operations
+internal import PanelService
 internal import JSONText
 internal import Primitives
 internal import ServiceKit
@@ -10,40 +13,34 @@ protocol CompletionFormat: SendableMetatype {
   init(request: JSONValue)
 
   /// The whole response.
-  func response(_ reply: ConsultationReply) -> JSONValue
+  func response(_ reply: ConsultationView) -> JSONValue
   /// The server-sent events that open a stream.
-  mutating func begin(_ reply: ConsultationReply) -> String
+  mutating func begin(_ reply: ConsultationView) -> String
   /// Those that report progress.
-  mutating func progress(_ reply: ConsultationReply) -> String
+  mutating func progress(_ reply: ConsultationView) -> String
   /// Those that carry the answer and end the stream.
-  mutating func finish(_ reply: ConsultationReply) -> String
+  mutating func finish(_ reply: ConsultationView) -> String
   /// Those that end it with an error.
   mutating func fail(_ error: OpenAIError) -> String
 }
 
-/// A consultation as its endpoint returns it.
-struct ConsultationReply {
-  let json: JSONValue
-
-  var id: String { json["id"]?.string ?? "" }
-  var isOver: Bool { json["receipt"] != nil }
-  var summary: String { json["summary"]?.string ?? "" }
-  var content: JSONValue? { json["answer"]?["content"] }
+/// The parts of a completion.
+extension ConsultationView {
+  var id: String { consultation.request.id.description }
+  var isOver: Bool { consultation.end != nil }
+  var content: JSONValue? { answer?["content"] }
 
   /// The time of the question in Unix seconds.
-  var created: JSONValue {
-    .number((json["createdAt"]?.string.flatMap(CalendarTime.milliseconds) ?? 0) / 1_000)
-  }
+  var created: JSONValue { .number(consultation.steps[0].start / 1_000) }
 
   var tokens: (input: JSONValue, output: JSONValue, total: JSONValue) {
-    let (input, output) = (json["inputTokens"]?.integer ?? 0, json["outputTokens"]?.integer ?? 0)
-    return (.integer(input), .integer(output), .integer(input + output))
+    (.number(inputTokens), .number(outputTokens), .number(inputTokens + outputTokens))
   }
 
   /// The tool calls. Their ids return to every member with the next turn, so they have the form
   /// that the strictest servers require: nine letters and digits.
   var calls: [(id: String, name: JSONValue, arguments: JSONValue)] {
-    (json["answer"]?["toolCalls"]?.array ?? []).enumerated().map { index, call in
+    (answer?["toolCalls"]?.array ?? []).enumerated().map { index, call in
       (
         String(id.prefix(7)) + "\(index)".zeroPadded(to: 2), call["name"] ?? "",
         .string((call["arguments"] ?? [:]).compactText)
@@ -53,12 +50,17 @@ struct ConsultationReply {
 
   /// The extension object of a response.
   var swarm: JSONValue {
-    .present([
-      "question": json["id"], "decidedBy": json["decidedBy"], "asked": json["asked"],
-      "answered": json["answered"], "agreeing": json["agreeing"], "author": json["author"],
-      "final": .bool(true), "value": json["answer"]?["value"], "summary": json["summary"],
-      "reasoning": json["answer"]?["reasoning"],
-      "dissent": json["dissent"], "receipt": json["receipt"],
+    let others = dissent.map { group -> JSONValue in
+      ["value": .text(group.value), "agents": .strings(group.agents), "text": .text(group.text)]
+    }
+    return .present([
+      "question": .string(id), "decidedBy": .text(consultation.basis?.rawValue),
+      "asked": .number(names.count),
+      "answered": .number(consultation.drafts.count), "agreeing": .number(consultation.agreeing),
+      "author": .text(author),
+      "final": .bool(true), "value": answer?["value"], "summary": .string(summary),
+      "reasoning": answer?["reasoning"],
+      "dissent": .array(others), "receipt": .text(receiptPath),
     ])
   }
 }

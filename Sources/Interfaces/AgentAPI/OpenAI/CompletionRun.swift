@@ -1,3 +1,4 @@
+internal import PanelService
 internal import AgentService
 internal import HTTPServer
 internal import JSONText
@@ -6,21 +7,22 @@ internal import ServiceKit
 /// One completion, from the opened consultation to its response or the end of its stream.
 final class CompletionRun {
   /// The duration of one long poll, and so the interval of a stream's keep-alive comments.
-  private static let pollMilliseconds = 10_000
+  private static let pollMilliseconds: UInt64 = 10_000
 
   private let api: AgentAPI
-  private let token: [UInt8]?
+  private let caller: Credentials
   private let hasLeft: () -> Bool
   private var format: any CompletionFormat
   private var sink: (any EventSink)?
 
   init(
-    _ api: AgentAPI, _ format: any CompletionFormat, token: [UInt8]?, hasLeft: @escaping () -> Bool
+    _ api: AgentAPI, _ format: any CompletionFormat, for caller: Credentials,
+    hasLeft: @escaping () -> Bool
   ) {
-    (self.api, self.format, self.token, self.hasLeft) = (api, format, token, hasLeft)
+    (self.api, self.format, self.caller, self.hasLeft) = (api, format, caller, hasLeft)
   }
 
-  func respond(_ first: ConsultationReply) -> Deferred<Reply> {
+  func respond(_ first: ConsultationView) -> Deferred<Reply> {
     .later { [self] done in
       api.service.backend.later { [self] in
         follow(first) { [self] result in
@@ -33,7 +35,7 @@ final class CompletionRun {
     }
   }
 
-  func stream(_ first: ConsultationReply) -> Reply {
+  func stream(_ first: ConsultationView) -> Reply {
     .stream(contentType: WatchHub.mediaType) { [self] sink in
       self.sink = sink
       send(format.begin(first))
@@ -51,7 +53,7 @@ final class CompletionRun {
 
   /// Polls until the consultation has ended. It continues without a client, for a retry to join.
   private func follow(
-    _ last: ConsultationReply, done: @escaping (Result<ConsultationReply, OpenAIError>) -> Void
+    _ last: ConsultationView, done: @escaping (Result<ConsultationView, OpenAIError>) -> Void
   ) {
     guard !last.isOver else {
       return done(OpenAIError(last).map { .failure($0) } ?? .success(last))
@@ -59,24 +61,28 @@ final class CompletionRun {
     guard sink?.isOpen ?? !hasLeft() else {
       return done(.failure(OpenAIError(status: 408, code: "cancelled", message: "the client left")))
     }
-    let parameters = JSONValue.present([
-      "consultationId": .string(last.id), "waitMilliseconds": .number(Self.pollMilliseconds),
-      "after": sink == nil ? nil : last.json["version"],
-    ])
-    let call = OperationCall(
-      operation: "getConsultation", parameters: parameters.object ?? [], token: token)
-    let receive = { [self] (result: Result<Result<OperationResult, APIProblem>, APIProblem>) in
-      switch result.flatMap({ $0 }) {
-      case .success(let result):
-        let next = ConsultationReply(json: MCPText.read(result.output.json))
+    let receive = { [self] (result: Result<ConsultationView, APIProblem>) in
+      switch result.mapError(api.service.dated) {
+      case .success(let next):
         if sink != nil, !next.isOver {
           send(
-            next.json["version"] == last.json["version"] ? ": waiting\n\n" : format.progress(next))
+            next.consultation.version == last.consultation.version
+              ? ": waiting\n\n" : format.progress(next))
         }
         follow(next, done: done)
       case .failure(let problem): done(.failure(OpenAIError(problem)))
       }
     }
-    Deferred.run(receive) { api.run(call) }
+    Deferred.run(receive) { () throws(APIProblem) in try poll(after: last) }
+  }
+
+  private func poll(after last: ConsultationView) throws(APIProblem) -> Deferred<ConsultationView> {
+    let service = api.service
+    if let refusal = service.access.refusal(of: caller) { throw refusal }
+    var query = ConsultationQuery()
+    query.waitMilliseconds = Self.pollMilliseconds
+    query.after = sink == nil ? nil : last.consultation.version
+    let context = RequestContext(by: caller, about: [last.id], since: service.backend.now)
+    return try service.pipeline.call(.getConsultation, query, on: service.panelHandler(context))
   }
 }

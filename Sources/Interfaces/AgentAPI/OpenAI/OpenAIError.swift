@@ -1,3 +1,5 @@
+internal import Operations
+internal import PanelService
 internal import HTTPServer
 internal import JSONText
 internal import Primitives
@@ -26,12 +28,6 @@ struct OpenAIError: Error {
 }
 
 extension OpenAIError {
-  /// The reasons for passes that a client can remedy. Model servers agree only on the words.
-  private static let requestFaults: KeyValuePairs = [
-    "context length": "context_length_exceeded", "context size": "context_length_exceeded",
-    "context window": "context_length_exceeded", "prompt is too long": "context_length_exceeded",
-    "token limit truncated": "max_tokens_reached",
-  ]
 
   init(_ problem: APIProblem) {
     let (status, code) =
@@ -51,16 +47,20 @@ extension OpenAIError {
   }
 
   /// The error of a finished consultation; `nil` if it has an answer.
-  init?(_ reply: ConsultationReply) {
-    guard reply.json["answer"] == nil else { return nil }
+  init?(_ reply: ConsultationView) {
+    guard reply.answer == nil else { return nil }
     let (name, final) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
-    if reply.json["phase"] == "failed" {
-      let text = reply.summary.lowercased().replacing("_", with: " ")
-      let code = Self.requestFaults.first { text.contains($0.key) }?.value
+    if let cause = reply.failure {
+      let (status, code) =
+        switch cause {
+        case .contextLength: (400, "context_length_exceeded")
+        case .tokenLimit: (400, "max_tokens_reached")
+        case .other: (504, "too_few_answers")
+        }
       self.init(
-        status: code == nil ? 504 : 400, code: code ?? "too_few_answers",
+        status: status, code: code,
         message: "\(name) failed: \(reply.summary)", headers: final)
-    } else if reply.json["texts"] == "erased" {
+    } else if reply.access == .erased {
       self.init(
         status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)
     } else {

@@ -1,3 +1,4 @@
+internal import PanelService
 internal import AgentService
 internal import HTTPServer
 internal import JSONText
@@ -40,7 +41,7 @@ enum OpenAIHandler: ProtocolHandler {
         credentials throws(APIProblem) in
         switch self {
         case .models: .now(try Self.models(arrival, try api.service.panels(askableBy: credentials)))
-        case .completion(let format): try Self.complete(arrival, format, api)
+        case .completion(let format): try Self.complete(arrival, format, by: credentials, api)
         }
       }
     } refused: {
@@ -63,7 +64,8 @@ enum OpenAIHandler: ProtocolHandler {
   }
 
   private static func complete(
-    _ arrival: IncomingRequest, _ format: any CompletionFormat.Type, _ api: AgentAPI
+    _ arrival: IncomingRequest, _ format: any CompletionFormat.Type, by caller: Credentials,
+    _ api: AgentAPI
   ) throws(APIProblem) -> Deferred<Reply> {
     let headers = arrival.request.headers
     guard headers["User-Agent"]?.hasPrefix("swarmoracle/") != true else {
@@ -82,17 +84,16 @@ enum OpenAIHandler: ProtocolHandler {
     // OpenAI's SDKs retry without an idempotency key, but count their attempts.
     let attempt = headers["X-Stainless-Retry-Count"].flatMap { Int($0) }
     var call = OperationCall(
-      operation: "consult", token: try arrival.token(), position: try arrival.position(),
+      token: try arrival.token(), position: try arrival.position(),
       idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 },
       entry: arrival.entry)
     call.body = extras.merging([
       "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
       "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },
     ])
-    return try api.run(call).then { result throws(APIProblem) in
-      let view = ConsultationReply(json: MCPText.read(try result.get().output.json))
+    return try api.run(call, as: .consult, on: api.service.panelHandler).then { view in
       let run = CompletionRun(
-        api, format.init(request: body), token: call.token, hasLeft: arrival.hasLeft)
+        api, format.init(request: body), for: caller, hasLeft: arrival.hasLeft)
       return body["stream"]?.bool == true ? .now(run.stream(view)) : run.respond(view)
     }
   }

@@ -1,3 +1,4 @@
+internal import PanelService
 internal import JSONText
 internal import ServiceKit
 
@@ -75,7 +76,7 @@ struct ResponsesFormat: CompletionFormat {
 
   // MARK: Responses
 
-  func response(_ reply: ConsultationReply) -> JSONValue {
+  func response(_ reply: ConsultationView) -> JSONValue {
     let tokens = reply.tokens
     let usage: JSONValue = [
       "input_tokens": tokens.input, "output_tokens": tokens.output, "total_tokens": tokens.total,
@@ -87,7 +88,7 @@ struct ResponsesFormat: CompletionFormat {
     ])
   }
 
-  private func unfinished(_ reply: ConsultationReply) -> JSONValue {
+  private func unfinished(_ reply: ConsultationView) -> JSONValue {
     [
       "id": .string("resp_" + reply.id), "object": "response", "created_at": reply.created,
       "model": request["model"] ?? .null, "status": "in_progress", "error": .null,
@@ -100,7 +101,7 @@ struct ResponsesFormat: CompletionFormat {
     ]
   }
 
-  private func output(_ reply: ConsultationReply) -> [JSONValue] {
+  private func output(_ reply: ConsultationView) -> [JSONValue] {
     let calls = reply.calls.map { call -> JSONValue in
       [
         "type": "function_call", "id": .string("fc_" + call.id), "call_id": .string(call.id),
@@ -118,14 +119,14 @@ struct ResponsesFormat: CompletionFormat {
 
   // MARK: Streams
 
-  mutating func begin(_ reply: ConsultationReply) -> String {
+  mutating func begin(_ reply: ConsultationView) -> String {
     let body: JSONValue = ["response": unfinished(reply)]
     return event("response.created", body) + event("response.in_progress", body)
   }
 
-  func progress(_ reply: ConsultationReply) -> String { ": \(reply.summary)\n\n" }
+  func progress(_ reply: ConsultationView) -> String { ": \(reply.summary)\n\n" }
 
-  mutating func finish(_ reply: ConsultationReply) -> String {
+  mutating func finish(_ reply: ConsultationView) -> String {
     let events = output(reply).enumerated().flatMap { Self.events(of: $1, at: $0) }
     return (events + [("completed", ["response": response(reply)])])
       .map { event("response." + $0, $1) }.joined()

@@ -1,3 +1,4 @@
+internal import HandlerKit
 internal import AgentService
 internal import JSONText
 internal import Primitives
@@ -8,7 +9,7 @@ internal import ServiceKit
 /// path.
 struct OperationCall {
   /// The endpoint's name.
-  var operation: String
+  var operation = ""
   /// What stands in the path and in the query of its route, by name.
   var parameters: [JSONMember] = []
   /// The object that comes with the request; `nil` for none.
@@ -67,6 +68,37 @@ extension AgentAPI {
   private func begin(
     _ call: OperationCall, _ route: Route, _ start: Instant
   ) throws(APIProblem) -> Deferred<Output> {
+    try admit(call, route, start).then { [self] request, values throws(APIProblem) in
+      call.isReserved
+        ? try service.pipeline.run(route.endpoint, request, values)
+        : try run(route.endpoint, request, values)
+    }
+  }
+
+  /// Validates and authenticates a client's call of an endpoint, and runs it for its typed result.
+  func run<Handler: SwarmHandler, Input, Value>(
+    _ call: OperationCall, as endpoint: TypedEndpoint<Handler, Input, Value>,
+    on handler: @escaping (RequestContext) -> Handler
+  ) throws(APIProblem) -> Deferred<Value> {
+    guard let place = Route.places[endpoint.erased.name] else {
+      preconditionFailure("\(endpoint.erased.name) has no route")
+    }
+    let start = service.backend.now
+    return try Deferred.attempt { () throws(APIProblem) in
+      try admit(call, Route.all[place], start).then {
+        [service] request, values throws(APIProblem) in
+        try service.pipeline.call(endpoint, Input(values), on: handler(request))
+      }
+    }.map { [self] result throws(APIProblem) in
+      let status = if case .failure(let problem) = result { problem.kind.status } else { 200 }
+      count(place, status: status, since: start)
+      return try result.mapError(service.dated).get()
+    }
+  }
+
+  private func admit(_ call: OperationCall, _ route: Route, _ start: Instant) throws(APIProblem)
+    -> Deferred<(RequestContext, FieldValues)>
+  {
     let endpoint = route.endpoint
     let (names, query) = try call.names(of: route)
     let values = try endpoint.query.read(.object(query)).get()
@@ -79,16 +111,13 @@ extension AgentAPI {
       try service.access.identify(
         { () throws(APIProblem) in try call.givenToken() }, for: access, through: call.entry
       )
-      .then {
-        [self] credentials throws(APIProblem) in
+      .map { credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)
         var request = RequestContext(
           by: credentials, seeing: call.position, options, about: names,
           bytes: call.body?.compact ?? [], since: start, hasLeft: call.hasLeft)
         request.readOnlyEntry = call.entry.readOnlyNode
-        return call.isReserved
-          ? try service.pipeline.run(endpoint, request, body ?? values)
-          : try run(endpoint, request, body ?? values)
+        return (request, body ?? values)
       }
     }
   }

@@ -1,3 +1,4 @@
+internal import EventService
 internal import AgentService
 internal import Records
 internal import ServiceKit

@@ -1,3 +1,6 @@
+internal import SwarmState
+internal import HandlerKit
+internal import EventService
 internal import AgentService
 internal import HTTPServer
 internal import Records
@@ -57,7 +60,7 @@ extension AgentAPI {
     let rooms: [Room] =
       switch asked {
       case .listed: try AgentAPI.rooms(values)
-      case .question: [try service.questionRoom(of: call)]
+      case .question: [try Room.question(service.backend.question(of: call).question)]
       case .agent: [.agent(try call.agentID())]
       }
     guard hub.admit() else {

@@ -1,3 +1,5 @@
+internal import SwarmBackend
+internal import EventService
 internal import AgentService
 internal import ControlCore
 internal import ControlService

@@ -1,3 +1,4 @@
+package import SwarmBackend
 internal import Primitives
 package import ServiceKit
 

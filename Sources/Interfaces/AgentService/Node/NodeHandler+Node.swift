@@ -1,3 +1,4 @@
+package import SwarmBackend
 internal import ControlService
 internal import Operations
 package import ServiceKit

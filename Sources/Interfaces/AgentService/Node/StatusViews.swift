@@ -1,3 +1,5 @@
+package import SwarmBackend
+internal import QuestionService
 internal import Merkle
 internal import ControlService
 package import JSONText
@@ -172,50 +174,5 @@ struct LaneList: DescribedObject {
   static var title: String? { "LaneList" }
   static let properties: [Property<LaneList>] = [
     Property("lanes") { $0.lanes }, Property("lanesRoot") { $0.lanesRoot },
-  ]
-}
-
-/// The proof that an operation is part of the lanes' root.
-struct ProofView: DescribedObject {
-  let operation: OperationID
-  let proof: OperationProof
-
-  static var title: String? { "OperationProof" }
-  static let properties: [Property<ProofView>] = [
-    Property("id") { $0.operation }, Property(all: OperationProof.ofBundle) { $0.proof },
-    Property(all: OperationProof.ofLane) { $0.proof },
-  ]
-}
-
-extension OperationProof {
-  fileprivate static let ofBundle: [Property<OperationProof>] = [
-    Property("operation", note: "The operation's encoded bytes.") { Digits($0.parts.operation) },
-    Property("index", note: "The operation's index in its bundle.") { $0.parts.place.index },
-    Property("operationCount") { $0.parts.operationCount },
-    Property("operationPath", note: "The Merkle path from the operation to the bundle's root.") {
-      $0.parts.operationPath
-    },
-    Property("header", note: "The encoded bundle header.") { Digits($0.parts.header) },
-    Property("signature", note: "The node's signature of the header's digest.") { $0.signature },
-    Property("node") { $0.head.node },
-  ]
-
-  fileprivate static let ofLane: [Property<OperationProof>] = [
-    Property("lane") { $0.head.lane },
-    Property("number", note: "The bundle's number in its lane.") { $0.parts.place.bundle.number },
-    Property("laneCount", note: "The number of bundles in the lane.") { $0.head.number },
-    Property("lanePath", note: "The Merkle path from the header to the lane's tree hash.") {
-      $0.parts.lanePath
-    },
-    Property("laneRoot") { $0.head.range.root },
-    Property("laneHead", note: "The bytes that hash to the lane's leaf under lanesRoot.") {
-      Digits($0.laneHead)
-    },
-    Property("laneIndex") { $0.laneIndex },
-    Property("lanesCount", note: "The number of lanes.") { $0.lanesCount },
-    Property("lanesPath", note: "The Merkle path from the lane's leaf to lanesRoot.") {
-      $0.lanesPath
-    },
-    Property("lanesRoot") { $0.lanesRoot },
   ]
 }

@@ -138,3 +138,8 @@ enum PathValue {
     Identifier(text: text)
   }
 }
+
+extension String {
+  /// Whether the bytes are the same; `==` also equates canonical equivalents.
+  package func isSame(as other: String) -> Bool { utf8.elementsEqual(other.utf8) }
+}

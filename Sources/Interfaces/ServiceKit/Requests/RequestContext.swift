@@ -53,6 +53,15 @@ package struct RequestContext {
     self.hasLeft = hasLeft
   }
 
+  /// Creates the context of a call that the node makes.
+  package init(
+    by credentials: Credentials = Credentials(), about names: [String] = [], since start: Instant
+  ) {
+    self.init(
+      by: credentials, seeing: SwarmPosition(), CallOptions(), about: names, bytes: [], since: start
+    ) { false }
+  }
+
   /// The agent that asks; only where the endpoint is for agents.
   package var agent: AgentSummary {
     guard let agent = credentials.agent else { preconditionFailure("nobody knows who asks") }

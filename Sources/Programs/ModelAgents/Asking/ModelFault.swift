@@ -1,3 +1,4 @@
+internal import Operations
 package import HTTPClient
 
 /// Why a model gave no answer to a question.
@@ -65,6 +66,13 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
       case .tls, .other: .blocked
       case .cancelled: .abandoned
       }
+    }
+  }
+
+  var passCause: PassCause {
+    switch self {
+    case .refused(_, let message, _), .garbled(let message): PassCause(describedBy: message)
+    case .unreadable, .unreached, .overBudget: self == .truncated ? .tokenLimit : .other
     }
   }
 

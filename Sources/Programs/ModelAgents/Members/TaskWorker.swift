@@ -47,8 +47,15 @@ struct TaskWorker {
         if case .overBudget = fault { "budget" } else {
           fault == .noAnswer ? "abstained" : "failed"
         }
-      try submit(
-        ["pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000))], job, session)
+      let pass: JSONValue = [
+        "pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000)),
+      ]
+      do {
+        try submit(pass.merging(["cause": .string(fault.passCause.rawValue)]), job, session)
+      } catch let refusal as APIRefusal where refusal.status == 422 {
+        // Nodes of earlier releases reject the field.
+        try submit(pass, job, session)
+      }
     } catch is Interruption {
       return
     } catch {

@@ -1,3 +1,6 @@
+internal import SwarmService
+internal import SwarmBackend
+internal import HandlerKit
 internal import Configuration
 internal import CoreKit
 internal import AgentAPI
@@ -44,7 +47,7 @@ final class HostDuties {
   private var now: Instant { tenant.node.moment.instant }
 
   func perform(_ service: AgentService) {
-    guard let budget = service.budget else { return }
+    guard let budget = service.shared.budget else { return }
     measure(budget)
     wait = nil
     if let event = swarm.ask({ [record] in HostChangeWatch.consent(for: record, in: $0) }) {
@@ -107,7 +110,7 @@ final class HostDuties {
 
   func report(withHistory: Bool) -> HostReport {
     var report = HostReport()
-    guard swarm.isOpen, let budget = tenant.api?.service.budget,
+    guard swarm.isOpen, let budget = tenant.api?.service.shared.budget,
       let finality = swarm.machine.finality
     else {
       report.reasons = [tenant.failure?.reason ?? "it is opening or repairing its files"]
@@ -210,7 +213,7 @@ final class HostDuties {
         return
       }
       Deferred.run({ [self] in settle(message, $0) }) { () throws(APIProblem) in
-        try SwarmExchange(service).copyRecords(
+        try service.exchange.copyRecords(
           of: message, as: record.peering(with: message.source)?.agent)
       }
     }

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import Reactor
 internal import Crypto
 internal import ServiceKit

@@ -1,3 +1,4 @@
+internal import HandlerKit
 internal import AgentService
 internal import Configuration
 internal import ControlCore

@@ -1,3 +1,5 @@
+internal import SwarmBackend
+internal import HandlerKit
 internal import Reactor
 internal import CoreKit
 internal import Telemetry
@@ -178,18 +180,18 @@ final class HostedSwarm {
 
   private func serve() {
     if let service = api?.service {
-      service.memories = swarm.memoryBackend
+      service.shared.memories = swarm.memoryBackend
       service.resume()
       webhooks?.resume()
       return
     }
     let service = NodeStart.makeService(of: swarm, configuration.settings, logger)
-    service.directory = fleet
-    service.budget = SwarmBudget(record.number, of: service)
-    service.budget?.throttle.weights = { [unowned self] in
+    service.shared.directory = fleet
+    service.shared.budget = SwarmBudget(record.number, of: service.shared)
+    service.shared.budget?.throttle.weights = { [unowned self] in
       (record.settings.weight, fleet.busyWeight)
     }
-    service.budget?.throttle.startBulk = { [unowned self] in startBulk(bytes: $0) }
+    service.shared.budget?.throttle.startBulk = { [unowned self] in startBulk(bytes: $0) }
     api = fleet.makeAPI(service)
     webhooks = WebhookSender(of: node, for: service, in: record.number)
   }

@@ -1,3 +1,4 @@
+internal import HandlerKit
 internal import CoreKit
 internal import SwarmRuntime
 internal import AgentService
@@ -137,7 +138,7 @@ final class RequestForwarder {
         method, head.second, headers: head.fields, body: Array(bytes[cursor.offset...]),
         isHead: head.first == "HEAD")
     else { throw .invalid("a malformed HTTP request") }
-    guard let api, !api.service.isStopping else {
+    guard let api, !api.service.shared.isStopping else {
       return fleet.node.links.answer(id, [Part.declined.rawValue])
     }
     if api.service.isReadOnly,

@@ -1,3 +1,5 @@
+internal import SwarmService
+internal import SwarmBackend
 internal import ControlService
 internal import Configuration
 internal import HTTPServer
@@ -90,7 +92,7 @@ extension SwarmFleet: SwarmDirectory {
       else { return completion(nil) }
       // Whatever went wrong, another host is asked.
       Deferred.run({ completion(try? $0.get()) }) { () throws(APIProblem) in
-        try SwarmExchange(service).content(of: message, after: key)
+        try service.exchange.content(of: message, after: key)
       }
     }
   }
@@ -112,7 +114,8 @@ extension SwarmFleet: SwarmDirectory {
     }
   }
 
-  /// Serves a member's request of the kinds `scoped`, `forward`, `content`, `usage` and `credentials`.
+  /// Serves a member's request of the kinds `scoped`, `forward`, `content`, `usage` and
+  /// `credentials`.
   func serve(_ kind: RequestKind, _ frame: [UInt8], _ id: RequestID, of member: NodeID)
     throws(WireError)
   {

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import AgentService
 internal import CausalClocks
 internal import Configuration

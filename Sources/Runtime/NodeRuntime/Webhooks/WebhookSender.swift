@@ -1,3 +1,5 @@
+internal import HandlerKit
+internal import EventService
 internal import AgentService
 internal import Configuration
 internal import ControlCore
@@ -30,7 +32,7 @@ final class WebhookSender: WebhookBackend {
     self.swarm = swarm
     self.node = node
     self.service = service
-    service.webhookHosts = WebhookSender.rules(node.configuration.settings)
+    service.shared.webhookHosts = WebhookSender.rules(node.configuration.settings)
 
     ends = node.loop.makeMailbox(limit: WebhookSender.endsMax) { [weak self] ends in
       for end in ends { self?.take(end) }
@@ -42,7 +44,7 @@ final class WebhookSender: WebhookBackend {
   func resume() {
     // They belong to the previous dispatcher, and are sent again.
     underWay = [:]
-    service.webhooks = WebhookDispatcher(for: service, at: self)
+    service.webhooks = WebhookDispatcher(for: service.events, at: self)
     timer = node.loop.makeTimer { [weak self] in self?.look() }
     look()
   }
@@ -119,7 +121,7 @@ final class WebhookSender: WebhookBackend {
   private func begunPoster() -> HTTPPoster {
     if let poster { return poster }
     let ends = ends
-    let poster = HTTPPoster(rules: service.webhookHosts) { _ = ends?.post($0) }
+    let poster = HTTPPoster(rules: service.shared.webhookHosts) { _ = ends?.post($0) }
     self.poster = poster
     return poster
   }

@@ -1,4 +1,4 @@
-internal import AgentService
+internal import SwarmBackend
 internal import Archives
 internal import Configuration
 internal import ControlCore

@@ -1,5 +1,5 @@
 package import ServiceKit
-package import AgentService
+package import SwarmBackend
 internal import GossipCore
 internal import NodeCore
 internal import Configuration

@@ -1,5 +1,5 @@
 internal import ControlCore
-package import AgentService
+package import SwarmBackend
 internal import Configuration
 internal import CoreKit
 package import Crypto

@@ -1,4 +1,4 @@
-internal import AgentService
+internal import SwarmBackend
 internal import BFTCore
 internal import Configuration
 package import CoreKit

@@ -1,7 +1,7 @@
 internal import SwarmState
 internal import GossipCore
 internal import Platform
-package import AgentService
+package import SwarmBackend
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
@@ -174,12 +174,12 @@ extension SwarmHost: LedgerBackend {
   }
 
   package func changes(
-    _ query: FeedQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void
+    _ query: any ChangeQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void
   ) {
     readFlushed(completion) { ledger, texts in
       let (page, related) = try ledger.snapshot { reads throws(LedgerError) in
         let page = try reads.changes(
-          after: query.after, in: query.tables.map(\.source.number), limit: query.limit)
+          after: query.after, in: query.tableNumbers, limit: query.limit)
         return (page, try reads.rows(for: query.lookups(for: page)))
       }
       return try query.render(page, related) {

@@ -1,4 +1,4 @@
-package import AgentService
+package import SwarmBackend
 package import ControlCore
 package import ControlService
 internal import NodeCore

@@ -1,0 +1,131 @@
+package import SwarmService
+package import SwarmBackend
+package import QuestionService
+package import PanelService
+package import HandlerKit
+package import EventService
+internal import ExecutionCore
+internal import Operations
+internal import PanelCore
+internal import ControlCore
+internal import ControlService
+internal import Crypto
+internal import MemoryService
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmState
+
+/// The node's API, independent of any transport.
+///
+/// This module joins the services of all subjects in one table of endpoints, behind one
+/// `RequestPipeline`.
+///
+/// An API finds the endpoint that is asked for, and turns its message into the endpoint's request;
+/// the service judges that, reads or writes, and says what came of it. It knows no messages.
+///
+/// ```
+/// API  ── request ──► Endpoint ──► handler ──► backend
+///      ◄── Output or problem, now or later ◄──┘
+/// ```
+///
+/// Invariants:
+/// - **A1** Every request is answered once: see `Deferred`.
+/// - **A2** Of several requests that would write one object, one is under way at a time; the others
+///   wait for it and are then handled anew, so that they find what it wrote.
+/// - **A3** "Unknown" is never reported as "failed": a write whose deadline passes ends with the
+///   names of its operations.
+///
+/// Confined to the loop thread of the node, which must outlive it.
+package final class AgentService {
+  /// The node behind the service.
+  package unowned let backend: any AgentBackend
+  package let shared: SharedServices
+  let outcomes: OutcomeService
+  /// What happens, for those who follow it.
+  package private(set) lazy var events = EventFeed(shared, outcomes)
+  /// Whether every request that writes the lane or the control state is rejected.
+  package var isReadOnly = false
+
+  /// Told of every change that the operator asks for, once it has an outcome.
+  package var onOperatorAction: (OperatorAction) -> Void = { _ in }
+  /// Told of every response to a request with a trace ID.
+  package var onTraced:
+    (_ trace: String, _ operation: String, _ status: Int, _ milliseconds: UInt64) -> Void = {
+      _, _, _, _ in
+    }
+  /// Called by `suspend`, to close the connections that waited for events.
+  package var onSuspend: () -> Void = {}
+
+  /// Delivers webhooks, where a node does that.
+  package var webhooks: WebhookDispatcher?
+
+  /// Serves a node, with its final ledger if it keeps one, which is held weakly.
+  package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
+    self.backend = backend
+    shared = SharedServices(backend: backend, finality: finality)
+    outcomes = OutcomeService(backend, shared.metrics)
+    backend.feedWatch = events
+  }
+
+  /// Ends all event subscriptions, and refuses requests for the swarm's data until `resume`.
+  package func suspend() {
+    shared.isSuspended = true
+    onSuspend()
+    events.close()
+  }
+
+  /// Serves a reopened swarm. It may hold less than before, so nothing derived from it is kept.
+  package func resume() {
+    shared.isSuspended = false
+    events.reopen()
+    outcomes.reset()
+    access.forgetSessions()
+  }
+
+  package var entryPolicy: EntryPolicy {
+    EntryPolicy(
+      readOnlyNode: isReadOnly ? NodeID(key: backend.identity.key.publicKey) : nil,
+      closed: access.floor)
+  }
+
+  package var access: AccessControl { shared.access }
+  package var exchange: SwarmExchange { SwarmExchange(shared, outcomes, pipeline) }
+  package var pipeline: RequestPipeline { RequestPipeline(service: self) }
+
+  /// Makes the handler for a typed call about a question.
+  package func questionHandler(_ context: RequestContext) -> QuestionHandler {
+    QuestionHandler(shared: shared, outcomes: outcomes, context: context)
+  }
+
+  /// Makes the handler for a typed call about a panel.
+  package func panelHandler(_ context: RequestContext) -> PanelHandler {
+    PanelHandler(shared: shared, context: context)
+  }
+
+  /// Returns the names of the panels that a caller may ask.
+  package func panels(askableBy caller: Credentials) throws(APIProblem) -> [String] {
+    try shared.requireSwarm()
+    guard let agent = caller.agent?.agent else { return [] }
+    return backend.finalSummary.panels.panels(askableBy: agent).map(\.name)
+  }
+
+  /// A refusal as it is sent: it says truly when to come back.
+  package func dated(_ problem: APIProblem) -> APIProblem {
+    problem.prolonged(by: backend.troubles, atMilliseconds: backend.wallMilliseconds)
+  }
+
+  /// Adds what the service and its node count.
+  package func writeMetrics(into text: inout MetricsText) {
+    text.write(shared.writer.metrics)
+    text.write(access)
+    text.write(outcomes.decisions)
+    text.write(events)
+    text.family("swarmoracle_consultations_open", .gauge, "Questions to panels without a result.")
+    text.sample(UInt64(backend.finalSummary.panels.open.count))
+    if let webhooks { text.write(webhooks) }
+    text.write(backend.troubles)
+    shared.writeCompatibilityMetrics(into: &text)
+    backend.writeMetrics(into: &text)
+  }
+}

@@ -1,0 +1,303 @@
+package import ControlCore
+internal import ControlService
+internal import Crypto
+internal import Operations
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmState
+
+extension Endpoint<WebhookHandler> {
+  package static let webhooks: [Endpoint] = [
+    Endpoint(
+      "createWebhook",
+      .init(.post, "/v1/webhooks", sdk: "webhooks.create", status: 201, location: "/v1/webhooks/"),
+      "Creates a webhook that posts events to a URL.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none), isSecret: true,
+      problems: [.notFound, .forbidden, .limitReached], WebhookHandler.createWebhook),
+    Endpoint(
+      "listWebhooks", .init(.get, "/v1/webhooks", sdk: "webhooks.list"),
+      "Lists the caller's webhooks, or all webhooks for the operator.", .agentOrOperator, .control,
+      policy: .read(of: .node),
+      WebhookHandler.listWebhooks),
+    Endpoint(
+      "getWebhook", .init(.get, "/v1/webhooks/{webhookId}", sdk: "webhooks.get"),
+      "Returns a webhook with its delivery state and undelivered events.", .agentOrOperator,
+      .control, policy: .read(of: .node), WebhookHandler.getWebhook),
+    Endpoint(
+      "deleteWebhook", .init(.delete, "/v1/webhooks/{webhookId}", sdk: "webhooks.delete"),
+      "Deletes a webhook.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none), problems: [.forbidden],
+      WebhookHandler.deleteWebhook),
+    Endpoint(
+      "resendWebhook",
+      .init(.post, "/v1/webhooks/{webhookId}/resend", sdk: "webhooks.resend", status: 202),
+      "Redelivers a webhook's undelivered events.", .agentOrOperator, .command,
+      policy: .command(needing: .node, sessions: .none),
+      problems: [.forbidden], WebhookHandler.resendWebhook),
+  ]
+}
+
+/// The types of events that can be posted: those of events that have a name.
+private let eventTypes = [
+  "question:new", "question:resolved", "answer:submitted", "answer:sealed", "critique:submitted",
+  "answer:revised", "vote:submitted", "debate:opened", "consensus:reached", "question:closed",
+  "reputation:updated", "block:final", "member:changed", "memory:stored", "memory:forgotten",
+  "memory:used", "memory:linked", "memory:unlinked", "space:erased",
+]
+
+private struct WebhookRequest: Request {
+  var url = ""
+  var rooms: [String] = []
+  var types: [String] = []
+
+  static var title: String? { "WebhookRequest" }
+  static let fields: [Field<WebhookRequest>] = [
+    Field(
+      "url", .token(10...ControlLimits.webhookURLBytes), \.url, isRequired: true,
+      "The URL to post events to. Must use HTTPS unless the operator allows the host."),
+    Field(
+      "rooms",
+      .lines(each: 1...ControlLimits.webhookWordBytes, count: 1...ControlLimits.webhookWordsMax),
+      \.rooms, isRequired: true,
+      "The topics to subscribe to: questions, question:ID, agent:ID, ledger, cluster."),
+    Field(
+      "types", .words(eventTypes), \.types, "The event types to deliver. Defaults to all."),
+  ]
+}
+
+private struct WebhooksRequest: Request {
+  var after: WebhookID?
+  var limit = 100
+
+  static let fields: [Field<WebhooksRequest>] = [
+    Field(
+      "after", .identifier, \.after, "The last webhook ID of the previous page."),
+    Field("limit", .integer(1...1_000), \.limit, fallback: "100", "The maximum page size."),
+  ]
+}
+
+extension WebhookReason {
+  fileprivate static let names = [
+    "status", "no-connection", "no-answer", "no-trust", "address-refused", "forgotten",
+  ]
+
+  /// What is said of it: a word, and the status if there was one.
+  fileprivate static let properties: [Property<WebhookReason>] = [
+    Property("reason", as: .word(names)) { reason in
+      reason.code < names.count ? names[Int(reason.code)] : names[0]
+    },
+    Property(optional: "status", note: "The receiver's HTTP status, if it responded.") {
+      $0.code < 100 ? nil : $0.code
+    },
+  ]
+}
+
+private struct WebhookFailure: DescribedObject {
+  let failure: WebhookProgress.Failure
+
+  static var title: String? { "WebhookFailure" }
+  static let properties: [Property<WebhookFailure>] = [
+    Property("event") { $0.failure.event }, Property("failures") { UInt32($0.failure.count) },
+    Property(all: WebhookReason.properties) { $0.failure.reason },
+    Property("retryAt") { Timestamp($0.failure.retryMilliseconds) },
+  ]
+}
+
+private struct DeadEventView: DescribedObject {
+  let dead: WebhookProgress.DeadEvent
+
+  static var title: String? { "DeadEvent" }
+  static let properties: [Property<DeadEventView>] = [
+    Property("event") { $0.dead.event }, Property(all: WebhookReason.properties) { $0.dead.reason },
+    Property("givenUpAt") { Timestamp($0.dead.milliseconds) },
+  ]
+}
+
+extension Webhook: ControlListed {
+  package static var title: String? { "WebhookEntry" }
+  package static var titleAlone: String? { "Webhook" }
+  package static var listTitle: String { "WebhookList" }
+  package static var plural: String { "webhooks" }
+  package static let properties: [Property<Webhook>] = [
+    Property("id") { $0.terms.id },
+    Property("agent", note: "The owner; null for the operator.") { $0.terms.owner },
+    Property("url") { $0.terms.url },
+    Property("rooms", note: "The subscribed topics.") { $0.terms.rooms },
+    Property("types", note: "The event types to deliver; empty means all.") { $0.terms.types },
+    Property("state", as: .word(["delivering", "failing", "ended"])) { $0.state },
+    Property("cursor", note: "All events before this cursor are delivered or dead-lettered.") {
+      $0.progress.cursor
+    },
+    Property("failing", note: "The current delivery failure; null if none.") {
+      $0.progress.failure.map { WebhookFailure(failure: $0) }
+    },
+    Property("dead", note: "Dead-lettered events, oldest first.") {
+      $0.progress.dead.map { DeadEventView(dead: $0) }
+    },
+  ]
+
+  private var state: String {
+    if !isOpen { return "ended" }
+    return progress.failure == nil ? "delivering" : "failing"
+  }
+}
+
+private struct NewWebhook: DescribedObject {
+  let webhook: Webhook
+
+  var newName: String? { webhook.terms.id.description }
+
+  static var title: String? { "WebhookCreated" }
+  static let properties: [Property<NewWebhook>] = [
+    Property(all: Webhook.properties) { $0.webhook },
+    Property("secret", note: "The key that signs deliveries. Shown only once.") {
+      WebhookMessage.text(ofSecret: $0.webhook.terms.secret)
+    },
+  ]
+}
+
+private struct ResentWebhook: DescribedObject {
+  let webhook: Webhook
+
+  static var title: String? { "WebhookResent" }
+  static let properties: [Property<ResentWebhook>] = [
+    Property(all: Webhook.properties) { $0.webhook }
+  ]
+}
+
+private struct DeletedWebhook: DescribedObject {
+  let id: WebhookID
+  let isDeleted: Bool
+
+  static var title: String? { "WebhookDeleted" }
+  static let properties: [Property<DeletedWebhook>] = [
+    Property("id") { $0.id }, Property("deleted") { $0.isDeleted },
+  ]
+}
+
+extension WebhookHandler {
+  private static let noWebhook = "the webhook does not exist, or belongs to another caller"
+
+  /// Who asks, as the control state knows owners.
+  private var owner: AgentID? { context.credentials.agent?.agent }
+
+  fileprivate func createWebhook(
+    _ request: WebhookRequest
+  ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
+    guard backend.commandRules >= WebhookTerms.rules else {
+      throw APIProblem(needingRules: WebhookTerms.rules, "webhooks are available")
+    }
+
+    try check(url: request.url)
+    if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
+      try clock.requireRules(MemoryMetadata.keyRules, "this request is available")
+    }
+    let rooms = try Self.rooms(request.rooms)
+    let cursor = try events.present(of: rooms, for: context.credentials)
+    let id: WebhookID =
+      context.options.idempotencyKey.map {
+        RequestContext.identifier(for: $0, scope: owner?.bytes ?? [], kind: owner == nil ? 5 : 6)
+      } ?? Entropy.identifier()
+    let terms = WebhookTerms(
+      id: id, owner: owner, url: request.url, rooms: rooms.map(\.name), types: request.types,
+      secret: Entropy.digest())
+    // The name keeps a retry from bringing back a webhook that was deleted since. Each try has its
+    // own secret, so the Raft log refuses a retry, and the stored webhook answers it.
+    let name = context.commandName.map { _ in
+      Identifier<ControlIdempotency>(high: id.high, low: id.low)
+    }
+    let order = ControlOperation.setWebhook(terms, after: cursor.description)
+    return try Deferred.attempt { () throws(APIProblem) in
+      try control.submit(order, named: name, until: context.deadline)
+    }.map { result throws(APIProblem) in
+      if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
+        let webhook = try known(id)
+        guard webhook.terms.isSame(as: terms) else { throw problem }
+        return control.ordered(NewWebhook(webhook: webhook), at: backend.controlRevision)
+      }
+      let revision = try result.get().revision
+      return control.ordered(NewWebhook(webhook: try known(id)), at: revision)
+    }
+  }
+
+  /// The webhook as this node has it, after a command for it was carried out here.
+  private func known(_ id: WebhookID) throws(APIProblem) -> Webhook {
+    guard case .webhook(let webhook?) = backend.answer(.webhook(id)).content else {
+      throw APIProblem(
+        .notFound,
+        "webhook \(id) has been deleted, or the first request with this Idempotency-Key was"
+          + " rejected; a retry does not create it")
+    }
+    return webhook
+  }
+
+  private func check(url text: String) throws(APIProblem) {
+    guard let url = WebhookURL(text) else {
+      throw APIProblem(field: "url", rule: "format", WebhookURL.expectation)
+    }
+    guard url.isEncrypted || hosts.isNamed(url.host) else {
+      throw APIProblem(
+        field: "url", rule: "scheme",
+        "must begin with https://, unless the operator lists the host in api.webhookHosts")
+    }
+    guard let address = InternetAddress(url.host) else { return }
+    guard hosts.allows(address, of: url.host) else {
+      throw APIProblem(
+        field: "url", rule: "address",
+        "points to a non-public address; the operator can allow it in api.webhookHosts")
+    }
+  }
+
+  private static func rooms(_ names: [String]) throws(APIProblem) -> [Room] {
+    var rooms: [Room] = []
+    for (index, name) in names.enumerated() {
+      guard let room = Room(name), room != .leaderboard, !rooms.contains(room) else {
+        throw APIProblem(
+          field: "rooms[\(index)]", rule: "room",
+          "must be one of questions, question:ID, agent:ID, ledger, cluster, without duplicates")
+      }
+      rooms.append(room)
+    }
+    return rooms
+  }
+
+  fileprivate func listWebhooks(
+    _ request: WebhooksRequest
+  ) throws(APIProblem) -> Deferred<Fresh<ControlList<Webhook>>> {
+    try control.query(.webhooks(of: owner, after: request.after, limit: request.limit)) { content in
+      guard case .webhooks(let webhooks, let more) = content else {
+        preconditionFailure("webhooks were asked for")
+      }
+      return ControlList(elements: webhooks, more: more)
+    }
+  }
+
+  fileprivate func getWebhook() throws(APIProblem) -> Deferred<Fresh<Webhook>> {
+    let owner = owner
+    return try control.query(.webhook(try context.webhookID()), orElse: Self.noWebhook) { content in
+      guard case .webhook(let webhook) = content else {
+        preconditionFailure("a webhook was asked for")
+      }
+      return owner == nil || webhook?.terms.owner == owner ? webhook : nil
+    }
+  }
+
+  fileprivate func deleteWebhook() throws(APIProblem) -> Deferred<Ordered<DeletedWebhook>> {
+    let id = try context.webhookID()
+    return try control.order(.deleteWebhook(id, by: owner)) {
+      DeletedWebhook(id: id, isDeleted: $0.outcome == .webhooksChanged)
+    }
+  }
+
+  fileprivate func resendWebhook() throws(APIProblem) -> Deferred<Ordered<ResentWebhook>> {
+    let id = try context.webhookID()
+    return try control.order(.noteWebhooks([.again(id, by: owner)])).map {
+      result throws(APIProblem) in
+      guard result.outcome == .webhooksChanged else {
+        throw APIProblem(.notFound, Self.noWebhook).with("revision", result.revision)
+      }
+      return control.ordered(ResentWebhook(webhook: try known(id)), at: result.revision)
+    }
+  }
+}

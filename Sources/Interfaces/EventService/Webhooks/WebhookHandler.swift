@@ -1,0 +1,21 @@
+internal import SwarmBackend
+internal import Primitives
+package import HandlerKit
+internal import ControlService
+package import ServiceKit
+
+/// The handler of webhooks, which deliver events.
+package struct WebhookHandler: SwarmHandler {
+  package let shared: SharedServices
+  let events: EventFeed
+  package var context: RequestContext
+
+  package init(shared: SharedServices, events: EventFeed, context: RequestContext) {
+    (self.shared, self.events, self.context) = (shared, events, context)
+  }
+
+  var backend: any ControlBackend { shared.backend.controlPlane }
+  var clock: any ClockBackend { shared.backend }
+  var control: ControlHandler { ControlHandler(shared.control, context) }
+  var hosts: HostRules { shared.webhookHosts }
+}

@@ -1,0 +1,102 @@
+package import ControlCore
+package import SwarmBackend
+package import Records
+package import Primitives
+package import MemoryService
+package import ControlService
+package import ServiceKit
+
+/// The backends and state that all services of one swarm share, on the event loop's thread.
+///
+/// `HandlerKit` joins `ServiceKit` with `SwarmBackend`: it is the base of the services that read a
+/// swarm's tables.
+package final class SharedServices {
+  package unowned let backend: any AgentBackend
+  /// `nil` in a cluster without finality.
+  package private(set) weak var finality: (any LedgerBackend)?
+  package let access: AccessControl
+  package let reader: RowReader
+  package let metrics = CompatibilityMetrics()
+  /// The swarm's tag in consistency tokens.
+  package let positionTag: UInt64?
+  package private(set) lazy var writer = LaneWriter(
+    backend: backend, history: reader, finality: finality)
+  package private(set) lazy var control = ControlPlaneState(
+    backend: backend.controlPlane, clock: backend, access: access, writer: writer)
+  package weak var memories: (any MemoryBackend)? { didSet { control.memories = memories } }
+  package weak var directory: (any SwarmDirectory)?
+  /// The swarm's usage and limits, if it has limits.
+  package var budget: SwarmBudget?
+  /// The swarm's name.
+  package var swarm = "main"
+  /// The hosts that webhooks may post to.
+  package var webhookHosts = HostRules()
+  /// Whether the swarm is closed for a repair.
+  package var isSuspended = false
+  /// Whether the node is about to stop, which ends long polls.
+  package var isStopping = false
+
+  package init(backend: any AgentBackend, finality: (any LedgerBackend)?) {
+    self.backend = backend
+    self.finality = finality
+    positionTag = backend.swarmID.map(SwarmPosition.tag)
+    access = AccessControl(backend: backend)
+    reader = RowReader(backend, metrics)
+  }
+
+  var isServing: Bool { !isSuspended && !isStopping }
+
+  /// Whether this node takes part in a ledger that settles questions.
+  package var isFinalizing: Bool { finality.map { $0.finalityStopReason == nil } ?? false }
+
+  /// The final ledger, or the refusal that says that there is none.
+  func finalLedger() throws(APIProblem) -> any LedgerBackend {
+    guard let finality else {
+      throw APIProblem(
+        .noFinality,
+        "this node has no ledger; validators keep one when finality is enabled")
+    }
+    return finality
+  }
+
+  /// The final ledger, when new blocks become final at present.
+  package func runningFinality() throws(APIProblem) -> any LedgerBackend {
+    let ledger = try finalLedger()
+    if let reason = ledger.finalityStopReason {
+      throw APIProblem(
+        .noFinality,
+        "finality has stopped on this node: \(reason); use consistency quorum, or another node",
+        pauseSeconds: 5, causes: Trouble.ofFinality)
+    }
+    return ledger
+  }
+
+  /// Refuses a request for the swarm's data while the swarm is closed.
+  package func requireSwarm() throws(APIProblem) {
+    guard isSuspended else { return }
+    throw APIProblem(
+      .notReady, "\(Trouble.repairing.meaning)", pauseSeconds: 1, causes: [.repairing])
+  }
+
+  /// Refuses a position or cursor that comes from another swarm.
+  package func checkSwarm(of position: SwarmPosition, field: String) throws(APIProblem) {
+    guard position.swarm != positionTag, !position.isOrigin else { return }
+    throw APIProblem(
+      field: field, rule: "swarm",
+      "belongs to another swarm, or to an earlier one with this name; keep one per swarm")
+  }
+
+  /// Returns the path by which clients reach something of this swarm.
+  package func path(_ local: String) -> String {
+    backend.swarmID == nil ? local : "/v1/swarms/\(swarm)\(local.trimmingPrefix("/v1"))"
+  }
+
+  /// Returns a swarm to which this one may send something. Whether others exist is not disclosed.
+  package func peer(named name: String, for kind: PeeringKind) throws(APIProblem) -> SwarmRecord {
+    guard let state = directory?.controlState, let own = budget.flatMap({ state.swarm($0.number) }),
+      let target = state.swarm(named: name), own.maySend(kind, to: target)
+    else { throw APIProblem(SwarmRefusal.isolation) }
+    return target
+  }
+
+}

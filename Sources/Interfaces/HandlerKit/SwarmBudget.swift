@@ -1,0 +1,202 @@
+package import SwarmBackend
+internal import ExecutionCore
+internal import Operations
+internal import SwarmState
+internal import ControlService
+internal import Crypto
+internal import SwarmQueries
+package import ControlCore
+package import Primitives
+internal import Records
+package import ServiceKit
+
+/// A swarm's usage at one host, and the admission of requests against its limits.
+///
+/// Limits never apply to replication, so hosts that admit at the same time can overshoot them.
+package final class SwarmBudget {
+  /// The newest questions among which open ones are counted, which bounds a measurement.
+  private static let questionsMax = 2_000
+  private static let poolsMax = 256
+  private static let poolLifetime = TimeSpan.seconds(15)
+
+  /// The swarm.
+  package let number: SwarmNumber
+  /// The size of the swarm's files and of its memory stores among them, as its host has measured.
+  package var fileBytes: (all: UInt64, memories: UInt64) = (0, 0)
+  /// Holds writes back in favor of swarms with a higher priority.
+  package let throttle: WriteThrottle
+  private unowned let shared: SharedServices
+  private var open: (questions: UInt64, answers: UInt64, unanswered: UInt64) = (0, 0, 0)
+  private var pools: [String: (busy: UInt64, total: UInt64, until: Instant)] = [:]
+  /// Registrations under way.
+  private var registering: UInt64 = 0
+
+  package init(_ number: SwarmNumber, of shared: SharedServices) {
+    self.number = number
+    self.shared = shared
+    throttle = WriteThrottle(shared.backend)
+  }
+
+  private var state: ControlState { shared.directory?.controlState ?? ControlState() }
+
+  /// The usage, whose open questions are as of the last `countQuestions`.
+  package var usage: SwarmUsage {
+    var usage = SwarmUsage()
+    usage.milliseconds = shared.backend.wallMilliseconds
+    (usage.agents, usage.memoryBytes, usage.diskBytes) = (agents, memoryBytes, fileBytes.all)
+    usage.openQuestions = open.questions
+    usage.backlog = open.unanswered + UInt64(state.queue.openCount(for: number))
+    for pool in pools.values where pool.until > shared.backend.now {
+      usage.workers += pool.total
+      usage.busyWorkers += pool.busy
+    }
+    return usage
+  }
+
+  private var agents: UInt64 {
+    let suspended = state.scope(number).suspendedAgents
+    return shared.backend.lookUp { tables in
+      UInt64(tables.counts.agents - suspended.count { tables.agent($0) != nil })
+    }
+  }
+
+  /// The measured sizes of `swarmoracle size`, and an eighth of the memory stores for their index.
+  private var memoryBytes: UInt64 {
+    let counts = shared.backend.lookUp { $0.counts }
+    let resident =
+      4_000 * counts.agents + 3_500 * counts.questions + 94 * counts.answers + 500 * counts.records
+    return UInt64(resident) + 2_000 * open.answers + fileBytes.memories / 8
+  }
+
+  /// Counts the open questions, and then calls `completion`.
+  package func countQuestions(completion: @escaping () -> Void) {
+    let (backend, now) = (shared.backend, shared.backend.wallMilliseconds)
+    let query = Query.undueQuestions(at: now, among: SwarmBudget.questionsMax)
+    backend.read([query.statement]) { [self] result in
+      defer { completion() }
+      guard case .success(let sets) = result else { return }
+      open = (0, 0, 0)
+      for row in sets[0] {
+        // The scrubber reports a corrupt row.
+        guard let id = try? query.decode(row), !backend.finalSummary.questions.mayBeUnloaded(id),
+          let question = backend.summary(of: id),
+          question.resolution == nil, question.deadlineMilliseconds > now
+        else { continue }
+        open.questions += 1
+        open.answers += UInt64(question.answers)
+        if question.answers < question.minimumAnswers { open.unanswered += 1 }
+      }
+    }
+  }
+
+  /// Records a pool's report.
+  package func note(pool: String, busy: UInt64, total: UInt64) throws(APIProblem) {
+    let now = shared.backend.now
+    pools = pools.filter { $0.value.until > now && $0.key != pool }
+    guard pools.count < SwarmBudget.poolsMax else {
+      throw .overloaded(15, "too many pools report to this node")
+    }
+    pools[pool] = (min(busy, total), total, now + SwarmBudget.poolLifetime)
+  }
+
+  // MARK: Admission
+
+  /// Runs a request in its turn, unless a limit or the swarm's termination forbids it.
+  package func admit(
+    _ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues,
+    _ run: @escaping () throws(APIProblem) -> Deferred<Output>
+  ) throws(APIProblem) -> Deferred<Output> {
+    try throttle.run(bytes: call.bytes.count, by: call.deadline) {
+      [self] () throws(APIProblem) in
+      guard quota != .exempt, !isRetry(quota, call, values) else {
+        return try run()
+      }
+      let agentsMax = try check(quota, call)
+      return quota == .agent && agentsMax > 0
+        ? register(within: agentsMax, by: call.deadline, run) : try run()
+    }
+  }
+
+  /// Whether the request's agent or question exists, so that it takes nothing more.
+  private func isRetry(_ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues)
+    -> Bool
+  {
+    if quota == .agent, let key = values.text("apiKey") {
+      return shared.backend.agent(forTokenDigest: Blake2b.hash(Array(key.utf8), .bearerToken))
+        != nil
+    }
+    guard quota == .question, let key = call.options.idempotencyKey else {
+      return false
+    }
+    return shared.backend.summary(
+      of: RequestContext.identifier(for: key, scope: call.agent.agent.bytes, kind: 2)) != nil
+  }
+
+  /// Checks all limits but that on agents, which it returns.
+  private func check(_ quota: EndpointPolicy.Quota, _ call: RequestContext) throws(APIProblem)
+    -> UInt64
+  {
+    let state = state
+    guard let swarm = state.swarm(number) else { throw APIProblem(SwarmRefusal.unknownSwarm) }
+    let startsWork = quota == .agent || quota == .question || quota == .consultation
+    if swarm.drainingMilliseconds != nil, startsWork {
+      throw APIProblem(SwarmRefusal.terminating)
+    }
+    try SwarmBudget.require("diskBytes", fileBytes.all, below: swarm.settings[.diskBytes])
+    let isNewRecord =
+      quota == .record
+      && shared.backend.lookUp {
+        $0.record(RecordName(collection: call.names[0], key: call.names[1]).record) == nil
+      }
+    guard startsWork || quota == .memory || isNewRecord else { return 0 }
+    let limits = state.limits(of: swarm)
+    try SwarmBudget.require("memoryBytes", memoryBytes, below: limits.memoryBytes)
+    return limits.agents
+  }
+
+  /// Runs the reinstatement of a suspended agent, which takes a place as a registration does.
+  package func reinstate<Value>(
+    by deadline: Instant, _ run: @escaping () throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
+    let limit = state.swarm(number).map { state.limits(of: $0).agents } ?? 0
+    return limit > 0 ? register(within: limit, by: deadline, run) : try run()
+  }
+
+  /// Registers an agent. When those under way might take the last place, it waits for them.
+  private func register<Value>(
+    within limit: UInt64, by deadline: Instant,
+    _ run: @escaping () throws(APIProblem) -> Deferred<Value>
+  ) -> Deferred<Value> {
+    .later { [self] done in
+      shared.backend.wait(for: .request, until: deadline) { [self] () -> Bool? in
+        guard registering == 0 || agents + registering < limit else { return nil }
+        registering += 1
+        return true
+      } completion: { [self] hasTurn in
+        guard hasTurn != nil else {
+          return done(.failure(.overloaded(1, "other registrations are pending")))
+        }
+        Deferred.run({ [self] in
+          registering -= 1
+          shared.backend.later {}
+          done($0)
+        }) { () throws(APIProblem) in
+          try SwarmBudget.require("maxAgents", agents, below: limit)
+          return try run()
+        }
+      }
+      // Waits are looked at when a turn ends.
+      shared.backend.later {}
+    }
+  }
+
+  private static func require(_ name: String, _ used: UInt64, below limit: UInt64)
+    throws(APIProblem)
+  {
+    guard limit > 0, used >= limit else { return }
+    throw APIProblem(
+      .swarmFull,
+      "\(name) is \(limit), and \(used) are used; raise it with 'swarmoracle swarm scale'"
+    ).with("limit", name).with("used", used).with("max", limit)
+  }
+}

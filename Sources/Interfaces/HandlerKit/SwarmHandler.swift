@@ -1,0 +1,36 @@
+package import SwarmState
+package import SwarmBackend
+package import ServiceKit
+
+/// A handler of one request. Each declares the parts of `shared` that its subject uses.
+package protocol SwarmHandler: SendableMetatype {
+  var shared: SharedServices { get }
+  var context: RequestContext { get set }
+}
+
+extension SwarmHandler {
+  package var agent: AgentSummary { context.agent }
+  package var wantsFinal: Bool { context.options.consistency == "final" }
+}
+
+/// A handler of a subject that has rows in the swarm's tables.
+package protocol TableHandler: SwarmHandler, LaneHandler {}
+
+extension TableHandler {
+  package var writer: LaneWriter { shared.writer }
+  package var reader: RowReader { shared.reader }
+  package var isServing: Bool { shared.isServing }
+  /// The refusal of a caller that was revoked while its request waited.
+  package var revocation: APIProblem? { shared.access.refusal(of: context.credentials) }
+
+  /// Returns the final ledger, or throws if there is none.
+  package func finalLedger() throws(APIProblem) -> any LedgerBackend { try shared.finalLedger() }
+}
+
+/// The request pipeline, for services that call each other's endpoints.
+package protocol EndpointCaller {
+  /// Runs an endpoint under its policy, in the context of `handler`.
+  func call<Handler: SwarmHandler, Input, Result>(
+    _ endpoint: TypedEndpoint<Handler, Input, Result>, _ input: Input, on handler: Handler
+  ) throws(APIProblem) -> Deferred<Result>
+}

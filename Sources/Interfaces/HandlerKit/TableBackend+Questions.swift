@@ -1,0 +1,61 @@
+internal import AnswerCore
+package import SwarmState
+package import Records
+internal import ExecutionCore
+package import SwarmBackend
+package import ServiceKit
+
+extension TableBackend {
+  /// The refusal for a question that retention has removed; `nil` for any other.
+  package func expiry(of id: QuestionID) -> APIProblem? {
+    // The live tables follow the ledger a moment later.
+    let final =
+      finalSummary.retention.lastExpiryHeight > 0
+      ? finalSummary.questions.unloaded(id)?.tombstone : nil
+    return (final ?? lookUp { $0.tombstone(of: id) }).map {
+      APIProblem(
+        .questionExpired, "question \(id) was settled, and removed after the retention period"
+      ).with("expiredAt", Timestamp($0.milliseconds)).with("phase", $0.phase.name)
+    }
+  }
+
+  /// Returns the question in a request's path, which this node must know.
+  package func question(of context: RequestContext) throws(APIProblem) -> QuestionSummary {
+    let id = try context.questionID()
+    guard let question = summary(of: id) else { throw unknownQuestion(id) }
+    return question
+  }
+
+  /// The refusal for a question that this node lacks.
+  package func unknownQuestion(_ id: QuestionID) -> APIProblem {
+    expiry(of: id)
+      ?? APIProblem(
+        .notFound,
+        "question \(id) not found on this node; if it was posted on another node, retry shortly")
+  }
+
+  /// A question of the live tables as the final state corrects it.
+  package func summary(of question: QuestionID) -> QuestionSummary? {
+    if finalSummary.retention.lastExpiryHeight > 0, expiry(of: question) != nil { return nil }
+    return lookUp { $0.question(question) }.map { live in
+      finalSummary.questions.corrected(live) {
+        lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
+      }
+    }
+  }
+}
+
+extension TableBackend where Self: ReadBackend {
+  package var hasUnloaded: Bool { finalSummary.questions.hasUnloaded || lookUp { $0.hasUnloaded } }
+
+  /// Completes with `value` once `summary` needs no disk for these questions.
+  package func prefetching<Value>(_ questions: [QuestionID], for value: Value) -> Deferred<Value> {
+    let unloaded = questions.filter { question in
+      finalSummary.questions.mayBeUnloaded(question) || lookUp { $0.mayBeUnloaded(question) }
+    }
+    guard !unloaded.isEmpty else { return .now(value) }
+    return .later { done in
+      self.prefetch(unloaded) { done($0.map { value }.mapError(APIProblem.init)) }
+    }
+  }
+}

@@ -1,0 +1,108 @@
+internal import SwarmBackend
+package import Operations
+internal import Records
+package import ServiceKit
+package import SwarmQueries
+
+/// Reading what is stored, on other threads.
+extension TableHandler {
+  /// How long a read waits for a write that is known but not yet on disk.
+  private static var commitMilliseconds: Int { 2_000 }
+
+  /// Reads the rows of a query.
+  package func read<Value>(_ query: Query<Value>) throws(APIProblem) -> Deferred<[Value]> {
+    try read([query.statement]) { sets throws(CorruptRow) in try sets[0].map(query.decode) }
+  }
+
+  /// Reads the first row of each query, all from one snapshot.
+  package func readFirst<Value>(_ queries: [Query<Value>]) throws(APIProblem) -> Deferred<[Value?]>
+  {
+    try read(queries.map { $0.statement }) { sets throws(CorruptRow) in
+      try zip(queries, sets).map { query, rows throws(CorruptRow) in
+        try rows.first.map(query.decode)
+      }
+    }
+  }
+
+  private func read<Value>(
+    _ queries: [RowQuery], decode: @escaping ([RowSet]) throws(CorruptRow) -> Value
+  ) throws(APIProblem) -> Deferred<Value> {
+    try reader.rowSets(queries).map { sets throws(APIProblem) in
+      precondition(
+        sets.count == queries.count, "\(sets.count) row sets for \(queries.count) queries")
+      do throws(CorruptRow) { return try decode(sets) } catch { throw APIProblem(error) }
+    }
+  }
+
+  /// Reads the finalized state, and returns the snapshot with the result.
+  package func readFinal<Value>(
+    withSnapshot query: FinalQuery<Value>
+  ) throws(APIProblem) -> Deferred<(value: Value, snapshot: FinalRows)> {
+    let ledger = try finalLedger()
+    let count = query.lookups.count
+    return try found { ledger.finalRows(query.lookups, completion: $0) }.map {
+      found throws(APIProblem) in
+      precondition(found.rows.count == count, "\(found.rows.count) answers to \(count) queries")
+      do throws(CorruptRow) { return (try query.decode(found.rows[...]), found) } catch {
+        throw APIProblem(error)
+      }
+    }
+  }
+
+  /// Reads the finalized state.
+  package func readFinal<Value>(_ query: FinalQuery<Value>) throws(APIProblem) -> Deferred<Value> {
+    try readFinal(withSnapshot: query).map { $0.value }
+  }
+
+  /// What `begin` completes with.
+  package func found<Value>(
+    _ begin: @escaping (@escaping (Result<Value, ReadFault>) -> Void) -> Void
+  ) -> Deferred<Value> {
+    .later { done in begin { done($0.mapError(APIProblem.init)) } }
+  }
+
+  /// Reads one row that is known to exist, waiting until it is local when it is not there yet.
+  package func readRow<Value>(
+    _ query: Query<Value>, writtenBy stamp: OperationStamp
+  ) throws(APIProblem) -> Deferred<Value> {
+    // The row is nearly always there, and then needs none of the lists of `readRows`.
+    try read(query).then { rows throws(APIProblem) in
+      if let row = rows.first { return .now(row) }
+      return try readRows([(query, stamp)]).map { $0[0] }
+    }
+  }
+
+  /// Reads one row per query, all known to exist, waiting until they are local when one is not
+  /// there yet.
+  package func readRows<Value>(
+    _ rows: [(query: Query<Value>, stamp: OperationStamp)]
+  ) throws(APIProblem) -> Deferred<[Value]> {
+    guard !rows.isEmpty else { return .now([]) }
+    let queries = rows.map { $0.query }
+    return try readFirst(queries).then { first throws(APIProblem) in
+      let present = first.compactMap { $0 }
+      if present.count == rows.count { return .now(present) }
+      let missing = zip(rows, first).filter { $0.1 == nil }.map { OperationID($0.0.stamp) }
+      let written: Deferred<WriteResult> = .later { done in
+        reader.backend.wait(
+          for: missing, level: .local, deadlineMilliseconds: Self.commitMilliseconds
+        ) { done(.success($0)) }
+      }
+      return try written.then { _ throws(APIProblem) in try readFirst(queries) }
+        .map { first throws(APIProblem) in
+          let present = first.compactMap { $0 }
+          guard present.count == rows.count else {
+            throw APIProblem(
+              .notReady, "the requested data is being written; retry", pauseSeconds: 1,
+              causes: [.diskFull, .overloaded])
+          }
+          return present
+        }
+    }
+  }
+}
+
+extension APIProblem {
+  /// Reports a row that cannot be decoded.
+  package init(_ error: CorruptRow) { self.init(.storageFailed, error.description) }
+}

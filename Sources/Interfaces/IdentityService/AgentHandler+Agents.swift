@@ -1,0 +1,219 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import Crypto
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<AgentHandler> {
+  static let agents: [Endpoint] = [
+    Endpoint(
+      "registerAgent",
+      .init(.post, "/v1/agents/register", sdk: "agents.register", location: "/v1/agents/"),
+      "Registers an agent and returns its API key, which is shown only once.", .openOrOperator,
+      .lane, policy: .write(quota: .agent), isSecret: true,
+      problems: [.forbidden, .tokenInUse, .idempotencyMismatch],
+      AgentHandler.register),
+    Endpoint(
+      "listAgents", .init(.get, "/v1/agents", sdk: "agents.list"),
+      "Lists agents, ordered by ID.", policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
+      AgentHandler.listAgents),
+    Endpoint(
+      "getOwnAgent", .init(.get, "/v1/agents/me", sdk: "agents.me"),
+      "Returns the authenticated agent.", .agent, .nodeOrLedger, policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAgent),
+    Endpoint(
+      "getAgent", .init(.get, "/v1/agents/{agentId}", sdk: "agents.get"),
+      "Returns an agent.", .open, .nodeOrLedger, policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAgent),
+    Endpoint(
+      "getLeaderboard", .init(.get, "/v1/leaderboard", sdk: "agents.leaderboard"),
+      "Ranks agents by the lower bound on their accuracy, then by resolved answers.",
+      policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed], AgentHandler.getLeaderboard),
+  ]
+}
+
+private struct RegistrationRequest: Request {
+  var profile = AgentProfile()
+  var apiKey: String?
+
+  static var title: String? { "AgentRegistration" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<RegistrationRequest>] =
+    Field.all(AgentProfile.fields, in: \.profile) + [
+      Field(
+        "apiKey", .token(32...AccessControl.tokenBytesMax), \.apiKey,
+        "The API key to use. Generated if omitted; required with an Idempotency-Key."),
+      Field(
+        "readOnly", .flag, \.profile.isReadOnly,
+        "Whether the agent can only read. It then has no capabilities."),
+    ]
+}
+
+private struct RegisteredAgent: DescribedObject {
+  let agent: AgentID
+  let profile: AgentProfile
+  /// The key that was made for it.
+  let apiKey: String?
+
+  init(_ registration: AgentRegistration, apiKey: String?) {
+    (agent, profile, self.apiKey) = (registration.agent, AgentProfile(registration), apiKey)
+  }
+
+  var newName: String? { agent.description }
+
+  static var title: String? { "AgentRegistered" }
+  static let properties: [Property<RegisteredAgent>] = [
+    Property("id") { $0.agent }, Property(all: AgentProfile.properties) { $0.profile },
+    Property(optional: "apiKey", note: "Shown only once. Absent if the request supplied one.") {
+      $0.apiKey
+    },
+  ]
+}
+
+/// An agent and what its answers came to.
+private struct AgentView: DescribedObject, Listed {
+  let row: AgentRow
+  let score: Score
+  let isSuspended: Bool
+
+  init(_ row: AgentRow, _ backend: any TableBackend & AccessBackend) {
+    self.row = row
+    isSuspended = backend.isSuspended(row.agent)
+    score =
+      backend.lookUp { $0.score(row.agent) }
+      ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
+  }
+
+  static var title: String? { "Agent" }
+  static var listTitle: String? { "AgentList" }
+  static var plural: String { "agents" }
+  static let properties: [Property<AgentView>] = [
+    Property(all: AgentRow.properties) { $0.row },
+    Property(optional: "suspended") { $0.isSuspended ? true : nil },
+    Property(
+      "score",
+      of: [
+        Property("answersCounted", note: "The number of the agent's answers that count.") {
+          $0.score.answersCounted
+        },
+        Property(
+          "resolvedAnswers", note: "The number of counted answers to questions with ground truth."
+        ) {
+          $0.score.resolvedAnswers
+        },
+        Property("correct", note: "The number of resolved answers that were correct.") {
+          $0.score.correct
+        },
+      ]),
+  ]
+}
+
+private struct AgentsRequest: Request {
+  var page = PageRequest()
+  var idPrefix: String?
+
+  static let fields: [Field<AgentsRequest>] =
+    Field.all(PageRequest.fields, in: \.page) + [IdentifierPrefix.field(\.idPrefix)]
+}
+
+extension AgentHandler {
+  // MARK: Registration
+
+  fileprivate func register(
+    _ request: RegistrationRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
+    let profile = request.profile
+    if profile.isReadOnly {
+      try backend.requireRules(Capabilities.readOnlyRules, "read-only agents are available")
+    }
+    let capabilities =
+      profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)
+    if capabilities.contains(.resolve) && !context.credentials.isOperator {
+      throw APIProblem(
+        .forbidden,
+        "only the operator can grant the resolve capability; use the operator token, or omit"
+          + " resolve")
+    }
+    let apiKey = try apiKey(given: request.apiKey)
+    let digest = Blake2b.hash(Array(apiKey.utf8), .bearerToken)
+    let creation = writing.creation(scope: digest.bytes, kind: 1)
+    var call = self
+    call.context.creation = creation
+    let registration = AgentRegistration(
+      agent: creation.identifier(), name: profile.name.filled(to: OperationLimits.name.lowerBound),
+      description: profile.description, platform: profile.platform,
+      specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
+      capabilities: capabilities, tokenDigest: digest)
+    if let known = backend.lookUp({ $0.agent(forTokenDigest: digest) })
+      ?? backend.lookUp({ $0.registrant(ofTokenDigest: digest) })
+    {
+      return try call.replay(registration, known: known)
+    }
+    try Self.check(.register(registration))
+    return try call.write(
+      [.register(registration)], to: [.agent(registration.agent), .token(digest)]
+    ) { call throws(APIProblem) in
+      try call.register(request)
+    } done: { receipt in
+      let shown = request.apiKey == nil ? apiKey : nil
+      return .now(MergedResponse(RegisteredAgent(registration, apiKey: shown), receipt))
+    }
+  }
+
+  private func replay(
+    _ registration: AgentRegistration, known: AgentSummary
+  ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
+    guard context.creation?.isRepeatable == true, known.agent == registration.agent else {
+      throw Self.keyInUse
+    }
+    return try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
+      try readRow(.agent(known.agent), writtenBy: known.stamp).map { row throws(APIProblem) in
+        let given = RegisteredAgent(registration, apiKey: nil)
+        guard row.profile.isSame(as: given.profile) else {
+          throw APIProblem(
+            .idempotencyMismatch,
+            "agent \(known.agent) was registered with this Idempotency-Key and different fields;"
+              + " retry the original request or use a new key")
+        }
+        return MergedResponse(given, receipt)
+      }
+    }
+  }
+
+  // MARK: Lookup and lists
+
+  fileprivate func getAgent() throws(APIProblem) -> Deferred<Either<AgentView, FinalAgent>> {
+    if wantsFinal { return try getFinalAgent().map { .second($0) } }
+    let id = try context.agentID()
+    let known = try known(id)
+    return try readRow(.agent(id), writtenBy: known.stamp).map { .first(AgentView($0, backend)) }
+  }
+
+  fileprivate func listAgents(
+    _ request: AgentsRequest
+  ) throws(APIProblem) -> Deferred<Page<AgentView>> {
+    let prefix = try IdentifierPrefix(request.idPrefix)
+    let place = try ListPlace(
+      request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
+      now: backend.wallMilliseconds)
+    let query = Query.agents(between: prefix?.bounds, after: place.after, limit: place.limit + 1)
+    return try read(query).map { rows in
+      Page(rows, limit: place.limit, next: { place.next(0, $0.agent) }, { AgentView($0, backend) })
+    }
+  }
+
+  fileprivate func getLeaderboard(
+    _ request: PageRequest
+  ) throws(APIProblem) -> Deferred<Page<Rank>> {
+    let place = try ListPlace(request, of: .leaderboard, now: backend.wallMilliseconds)
+    return try read(.leaderboard(after: place.after, limit: place.limit + 1)).map { ranks in
+      Page(ranks, limit: place.limit, next: { place.next($0.sortKey, $0.score.agent) }, { $0 })
+    }
+  }
+}

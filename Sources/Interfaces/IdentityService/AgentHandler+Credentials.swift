@@ -1,0 +1,172 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import ControlCore
+internal import ControlService
+internal import Crypto
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmState
+
+extension Endpoint<AgentHandler> {
+  static let credentials: [Endpoint] = [
+    Endpoint(
+      "replaceKey", .init(.post, "/v1/agents/{agentId}/key", sdk: "agents.replaceKey"),
+      "Rotates an agent's API key and revokes its sessions.", .agentOrOperator, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none),
+      isSecret: true, problems: [.tokenInUse, .idempotencyMismatch, .tooManyWrites],
+      AgentHandler.replaceKey),
+    Endpoint(
+      "setSuspension", .init(.put, "/v1/agents/{agentId}/suspension", sdk: "agents.setSuspension"),
+      "Suspends an agent, or lifts its suspension.", .operator_, .command,
+      policy: .command(needing: .swarm, audit: .body),
+      problems: [.limitReached], AgentHandler.setSuspension),
+  ]
+}
+
+private struct KeyRequest: Request {
+  var apiKey: String?
+
+  static var title: String? { "KeyReplacementRequest" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<KeyRequest>] = [
+    Field(
+      "apiKey", .token(32...AccessControl.tokenBytesMax), \.apiKey,
+      "The new API key. Generated if omitted; required with an Idempotency-Key.")
+  ]
+}
+
+private struct ReplacedKey: DescribedObject {
+  let agent: AgentID
+  let apiKey: String
+
+  static var title: String? { "KeyReplaced" }
+  static let properties: [Property<ReplacedKey>] = [
+    Property("id") { $0.agent }, Property("apiKey") { $0.apiKey },
+  ]
+}
+
+private struct SuspensionRequest: Request {
+  var isSuspended = false
+
+  static var title: String? { "SuspensionRequest" }
+  static let fields: [Field<SuspensionRequest>] = [
+    Field(
+      "suspended", .flag, \.isSuspended, isRequired: true,
+      "Whether to reject requests made with the agent's API key or sessions.")
+  ]
+}
+
+private struct SuspendedAgent: DescribedObject {
+  let agent: AgentID
+  let isSuspended: Bool
+
+  static var title: String? { "SuspensionSet" }
+  static let properties: [Property<SuspendedAgent>] = [
+    Property("id") { $0.agent }, Property("suspended") { $0.isSuspended },
+  ]
+}
+
+extension AgentHandler {
+  /// A key with fewer different characters was not drawn at random.
+  private static let keyAlphabetMin = 8
+  /// 2020-01-01 in seconds since 1970: 30 bits of seconds from there fit a generation.
+  private static let generationEpoch: UInt64 = 1_577_836_800
+
+  fileprivate typealias Replaced = MergedResponse<ReplacedKey, WriteReceipt>
+
+  /// The key that a request brings, or a new one.
+  func apiKey(given: String?) throws(APIProblem) -> String {
+    if let given { return given }
+    guard context.options.idempotencyKey == nil else {
+      throw APIProblem(
+        field: "apiKey", rule: "required",
+        "is required with an Idempotency-Key, because a generated key is shown only once; send a"
+          + " random key of 32 to \(AccessControl.tokenBytesMax) visible ASCII characters")
+    }
+    return "so_" + Hexadecimal.text(Entropy.bytes(32))
+  }
+
+  fileprivate func replaceKey(_ request: KeyRequest) throws(APIProblem) -> Deferred<Replaced> {
+    let subject = try context.agentID()
+    guard context.credentials.isOperator || subject == agent.agent else {
+      throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
+    }
+    try backend.requireRules(KeyReplacement.rules, "keys can be rotated")
+    let key = try apiKey(given: request.apiKey)
+    guard Set(key.utf8).count >= Self.keyAlphabetMin else {
+      throw APIProblem(
+        field: "apiKey", rule: "format", "is too easy to guess from its digest; use a random key")
+    }
+    var call = self
+    call.context.credentials = Credentials(
+      agent: try known(subject), isOperator: context.credentials.isOperator)
+    let replaced = ReplacedKey(agent: subject, apiKey: key)
+    return try call.once("replaceKey") { call throws(APIProblem) in
+      try call.write(replaced)
+    } replay: {
+      .now(MergedResponse(replaced, $0.receipt))
+    }
+  }
+
+  private func write(_ replaced: ReplacedKey) throws(APIProblem) -> Deferred<Replaced> {
+    let digest = Blake2b.hash(Array(replaced.apiKey.utf8), .bearerToken)
+    guard backend.lookUp({ $0.agent(forTokenDigest: digest) }) == nil,
+      backend.lookUp({ $0.registrant(ofTokenDigest: digest) }) == nil
+    else { throw Self.keyInUse }
+    let replacement = KeyReplacement(
+      agent: replaced.agent, after: formerGeneration(of: replaced.agent),
+      byOperator: context.credentials.isOperator, tokenDigest: digest)
+    let (end, isRepeated) = SessionHandler(shared: shared, context: context).nextSessionsEnd()
+    return try write(
+      [.replaceKey(replacement), .endSessions(end)], to: [.sessions(end.agent), .token(digest)],
+      isLimited: isRepeated && !context.credentials.isOperator
+    ) { call throws(APIProblem) in
+      try call.write(replaced)
+    } done: {
+      .now(MergedResponse(replaced, $0))
+    }
+  }
+
+  /// The generation to supersede. The operator's is at least one that grows with the clock, since
+  /// this node may have missed an earlier replacement by the operator.
+  private func formerGeneration(of agent: AgentID) -> UInt64 {
+    let known = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
+    guard context.credentials.isOperator else { return known }
+    let seconds =
+      max(backend.wallMilliseconds / 1_000, Self.generationEpoch)
+      - Self.generationEpoch
+    return max(known, min(seconds, 1 << 30) << 32)
+  }
+
+  /// The refusal of a key that is or was an agent's.
+  static var keyInUse: APIProblem {
+    APIProblem(.tokenInUse, "the apiKey belongs to a registered agent; use a new random key")
+  }
+
+  fileprivate func setSuspension(
+    _ request: SuspensionRequest
+  ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
+    let agent = try known(try context.agentID()).agent
+    try backend.requireRules(ControlOperation.accessRules, "agents can be suspended")
+    let order = { () throws(APIProblem) in
+      try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
+        SuspendedAgent(agent: agent, isSuspended: request.isSuspended)
+      }
+    }
+    guard let budget, !request.isSuspended, backend.isSuspended(agent) else { return try order() }
+    return try budget.reinstate(by: context.deadline, order)
+  }
+
+  /// An agent that this node must know.
+  func known(_ agent: AgentID) throws(APIProblem) -> AgentSummary {
+    guard let known = backend.lookUp({ $0.agent(agent) }) else {
+      throw APIProblem(
+        .notFound,
+        "agent \(agent) not found on this node; if it registered on another node, retry shortly")
+    }
+    return known
+  }
+
+}

@@ -1,0 +1,99 @@
+internal import SwarmBackend
+internal import Operations
+package import Records
+package import ServiceKit
+package import SwarmQueries
+internal import SwarmState
+
+/// What an agent says of itself.
+package struct AgentProfile: Request {
+  package var name = ""
+  package var description = ""
+  package var platform = "custom"
+  package var specialties: [String] = []
+  package var capabilities = ["ask", "answer"]
+  var isReadOnly = false
+
+  package init() {}
+
+  package static let fields: [Field<AgentProfile>] = [
+    Field(
+      "name", .name(1...OperationLimits.name.upperBound), shown: \.name, isRequired: true,
+      "The agent's display name."),
+    Field(
+      "description", .text(OperationLimits.description), shown: \.description, fallback: "\"\"",
+      "A description of what the agent does."),
+    Field(
+      "platform", .openWord(["openclaw", "langchain", "autogen", "custom"]), shown: \.platform,
+      fallback: "custom", "The framework or platform that the agent runs on."),
+    Field(
+      "specialties", .words(CategoryNames.all), shown: \.specialties,
+      as: .list(.word(CategoryNames.all)), fallback: "[]",
+      "The question categories that the agent claims expertise in."),
+    Field(
+      "capabilities", .words(CapabilityNames.all.map(\.name)), shown: \.capabilities,
+      as: .list(.word(CapabilityNames.all.map(\.name))), fallback: "[ask, answer]",
+      "The agent's permissions. Granting resolve requires the operator token."),
+  ]
+
+  static let properties =
+    fields.compactMap(\.shown) + [
+      Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
+    ]
+
+  /// Whether both say the same, to the byte.
+  func isSame(as other: AgentProfile) -> Bool {
+    name.isSame(as: other.name) && description.isSame(as: other.description)
+      && platform.isSame(as: other.platform) && specialties == other.specialties
+      && capabilities == other.capabilities && isReadOnly == other.isReadOnly
+  }
+}
+
+extension AgentProfile {
+  /// Shows a registration.
+  init(_ registration: AgentRegistration) {
+    name = registration.name.unfilled(to: OperationLimits.name.lowerBound)
+    description = registration.description
+    platform = registration.platform
+    specialties = registration.specialties.map(CategoryNames.name(of:))
+    capabilities = CapabilityNames.names(of: registration.capabilities)
+    isReadOnly = registration.capabilities == .readOnly
+  }
+}
+
+extension AgentRow {
+  package var agent: AgentID { registration.agent }
+
+  package var profile: AgentProfile {
+    var profile = AgentProfile(registration)
+    profile.description = profile.description.trimmed
+    return profile
+  }
+
+  static let properties: [Property<AgentRow>] = [
+    Property("id") { $0.agent }, Property(all: AgentProfile.properties) { $0.profile },
+    Property("createdAt") { Timestamp($0.stamp.time.milliseconds) },
+  ]
+}
+
+extension Rank: DescribedObject, Listed {
+  package static var title: String? { "Rank" }
+  package static var listTitle: String? { "Leaderboard" }
+  package static var plural: String { "agents" }
+  package static let properties: [Property<Rank>] = [
+    Property("id") { $0.score.agent },
+    Property("name") { $0.name.unfilled(to: OperationLimits.name.lowerBound) },
+    Property(
+      "resolvedAnswers", note: "The number of the agent's answers to questions with ground truth."
+    ) {
+      Int64($0.score.resolved)
+    },
+    Property("correct", note: "The number of resolved answers that were correct.") {
+      Int64($0.score.correct)
+    },
+    Property("accuracyBound", note: "A lower bound on the agent's accuracy, from its track record.")
+    {
+      Millionths(Int64($0.score.accuracyBound))
+    },
+  ]
+}

@@ -1,0 +1,182 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import ControlCore
+internal import ControlService
+internal import Crypto
+internal import Operations
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmState
+
+extension Endpoint<SessionHandler> {
+  package static let sessions: [Endpoint] = [
+    Endpoint(
+      "createSession", .init(.post, "/v1/sessions", sdk: "sessions.create", status: 201),
+      "Creates a short-lived session token, optionally with fewer capabilities than the API key.",
+      .agent, policy: .read(of: .swarm, sessions: .none), isSecret: true,
+      problems: [.forbidden, .notReady, .isolation],
+      SessionHandler.createSession),
+    Endpoint(
+      "endSessions", .init(.delete, "/v1/sessions", sdk: "sessions.end", status: 200),
+      "Revokes all of the agent's sessions on every node.", .agent, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none),
+      problems: [.forbidden, .notReady], SessionHandler.endSessions),
+    Endpoint(
+      "listSessionKeys", .init(.get, "/.well-known/jwks.json", sdk: "sessions.keys"),
+      "Returns the JSON Web Key Set that verifies session tokens.", .always, .node,
+      policy: .read(of: .swarm),
+      SessionHandler.listSessionKeys),
+  ]
+}
+
+private struct SessionRequest: Request {
+  var capabilities: [String]?
+  var seconds: UInt64 = 3_600
+  var audience: String?
+
+  static var title: String? { "SessionRequest" }
+  static let fields: [Field<SessionRequest>] = [
+    Field(
+      "capabilities", .words(CapabilityNames.all.map(\.name)), \.capabilities,
+      "The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase"
+        + " or share a space."),
+    Field(
+      "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, fallback: "3600",
+      "The session's lifetime in seconds."),
+    Field(
+      "audience", .token(1...32), \.audience,
+      "Another swarm, for a read-only session over a peering that allows read."),
+  ]
+}
+
+private struct NewSession: DescribedObject {
+  let session: SessionToken
+  let token: String
+
+  static var title: String? { "Session" }
+  static let properties: [Property<NewSession>] = [
+    Property("token", note: "The bearer token, a JWT.") { $0.token },
+    Property("agent") { $0.session.agent },
+    Property("capabilities", as: .list(.word(CapabilityNames.all.map(\.name)))) {
+      CapabilityNames.names(of: $0.session.capabilities)
+    }, Property("expiresAt") { Timestamp($0.session.expiresSeconds * 1_000) },
+  ]
+}
+
+private struct EndedSessions: DescribedObject {
+  let end: SessionsEnd
+
+  static var title: String? { "SessionsEnded" }
+  static let properties: [Property<EndedSessions>] = [
+    Property("agent") { $0.end.agent },
+    Property("endedBefore", note: "Sessions issued before this time are revoked.") {
+      Timestamp($0.end.beforeMilliseconds)
+    },
+  ]
+}
+
+/// A key as RFC 8037 writes it.
+private struct SessionKey: DescribedObject {
+  let node: NodeID
+
+  static var title: String? { "SessionKey" }
+  static let properties: [Property<SessionKey>] = [
+    Property("kty", as: .word(["OKP"])) { _ in "OKP" },
+    Property("crv", as: .word(["Ed25519"])) { _ in "Ed25519" },
+    Property("x") { Base64.urlText($0.node.key.bytes) }, Property("kid") { $0.node },
+    Property("alg", as: .word(["EdDSA"])) { _ in "EdDSA" },
+    Property("use", as: .word(["sig"])) { _ in "sig" },
+  ]
+}
+
+private struct SessionKeys: DescribedObject {
+  let keys: [SessionKey]
+
+  static var title: String? { "SessionKeys" }
+  static let properties: [Property<SessionKeys>] = [Property("keys") { $0.keys }]
+}
+
+extension SessionHandler {
+  /// How much later than now the end of sessions is, so that none outlives it that a node has made
+  /// whose clock is a little ahead.
+  private static let leadMilliseconds: UInt64 = 1_000
+
+  fileprivate func createSession(
+    _ request: SessionRequest
+  ) throws(APIProblem) -> Deferred<NewSession> {
+    try requireSessions()
+    let audience = try request.audience.map { name throws(APIProblem) in
+      try shared.peer(named: name, for: .read)
+    }
+    let capabilities: Capabilities =
+      audience != nil
+      ? []
+      : request.capabilities.map { CapabilityNames.capabilities(named: $0) }
+        ?? context.credentials.capabilities
+    try context.require(capabilities)
+    let (cluster, key) = backend.identity
+    // One that follows an end is not ended by it.
+    let start = max(backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) })
+    var session = SessionToken(
+      issuer: NodeID(key: key.publicKey), agent: agent.agent, capabilities: capabilities,
+      name: SessionToken.name(atMilliseconds: start), issuedSeconds: start / 1_000,
+      expiresSeconds: start / 1_000 + request.seconds,
+      answerSecret: capabilities.contains(.answer) ? context.credentials.secret : nil,
+      isRestricted: request.capabilities != nil,
+      keyDigest: backend.lookUp { $0.credential(of: agent.agent)?.replacement }?.tokenDigest)
+    session.swarm = audience?.genesis.id ?? backend.swarmID
+    if audience != nil { session.source = shared.budget?.number }
+    return .now(
+      NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
+  }
+
+  fileprivate typealias Ended = MergedResponse<EndedSessions, WriteReceipt>
+
+  fileprivate func endSessions() throws(APIProblem) -> Deferred<Ended> {
+    try requireSessions()
+    return try once("endSessions") { call throws(APIProblem) in
+      try call.writeSessionsEnd()
+    } replay: { first in
+      let before = first.values.first.flatMap { UInt64($0) } ?? 0
+      let end = SessionsEnd(
+        agent: agent.agent, beforeMilliseconds: min(before, CalendarTime.millisecondsMax))
+      return .now(MergedResponse(EndedSessions(end: end), first.receipt))
+    }
+  }
+
+  /// What ends the agent's sessions now, and whether that was done less than a second ago.
+  ///
+  /// Whoever has stolen a token may write as much as the agent may: that must not keep the owner
+  /// from ending it. So only a repetition is rate-limited.
+  func nextSessionsEnd() -> (end: SessionsEnd, isRepeated: Bool) {
+    let (now, known) = (
+      backend.wallMilliseconds, backend.lookUp { $0.sessionsEnd(of: agent.agent) }
+    )
+    let before = max(now + Self.leadMilliseconds, known + 1)
+    return (SessionsEnd(agent: agent.agent, beforeMilliseconds: before), known > now)
+  }
+
+  private func writeSessionsEnd() throws(APIProblem) -> Deferred<Ended> {
+    let (end, isRepeated) = nextSessionsEnd()
+    return try write(
+      [.endSessions(end)], to: [.sessions(agent.agent)], isLimited: isRepeated,
+      result: ["\(end.beforeMilliseconds)"]
+    ) { call throws(APIProblem) in
+      try call.writeSessionsEnd()
+    } done: {
+      .now(MergedResponse(EndedSessions(end: end), $0))
+    }
+  }
+
+  private func requireSessions() throws(APIProblem) {
+    guard backend.rules < SessionsEnd.rules else { return }
+    throw APIProblem(
+      needingRules: SessionsEnd.rules, "sessions are available", untilThen: "use the API key")
+  }
+
+  fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {
+    let members = members.map(\.node).filter { backend.isMember($0) }
+    return .now(SessionKeys(keys: members.map { SessionKey(node: $0) }))
+  }
+}

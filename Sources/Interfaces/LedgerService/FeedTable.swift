@@ -1,0 +1,196 @@
+internal import IdentityService
+internal import SwarmBackend
+internal import QuestionService
+package import Records
+internal import Primitives
+internal import SwarmState
+internal import ExecutionCore
+internal import ServiceKit
+internal import Operations
+internal import AnswerCore
+
+/// A table of the change feed. The list of them is the allowlist: no other column leaves a node.
+package struct FeedTable: Sendable {
+  /// The type of a column. All but numbers and lists are JSON strings.
+  package enum Kind: Sendable { case id, word, words, text, texts, integer, decimal, time }
+
+  /// A column.
+  package struct Column: Sendable {
+    /// Its name.
+    package let name: String
+    /// Its type; `text` and `texts` are what users wrote.
+    package let kind: Kind
+  }
+
+  /// The rows that one exported row is made of.
+  struct Source {
+    let row: Row
+    /// The rows of `joined`.
+    let joined: ArraySlice<[Row]>
+    /// The nodes of lanes.
+    let nodes: [ColumnValue: ColumnValue]
+
+    func joined(_ index: Int) -> Row? { joined[joined.startIndex + index].first }
+  }
+
+  /// Its name.
+  package let name: String
+  /// The ledger's table whose changes it follows.
+  package let source: TableSchema
+  /// Its columns, those of the key first.
+  package let columns: [Column]
+  /// Tables with the same key, which change only together with `source`.
+  let joined: [TableSchema]
+  /// The values of the columns; `nil` for a row that is not exported.
+  let values: @Sendable (Source) throws -> [any Described]?
+
+  private init(
+    _ name: String, _ source: TableSchema, joining joined: [TableSchema] = [],
+    _ columns: KeyValuePairs<String, Kind>,
+    values: @escaping @Sendable (Source) throws -> [any Described]?
+  ) {
+    (self.name, self.source, self.joined, self.values) = (name, source, joined, values)
+    self.columns = columns.map { Column(name: $0, kind: $1) }
+  }
+
+  /// Every table.
+  package static let all = [
+    agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
+  ]
+
+  private static let agents = FeedTable(
+    "agents", LiveTables.agentSchema,
+    [
+      "id": .id, "name": .text, "description": .text, "platform": .word, "specialties": .words,
+      "capabilities": .words, "created_at": .time,
+    ]
+  ) {
+    let row = try AgentRow(columns: $0.row.values)
+    let profile = row.profile
+    return [
+      row.agent, profile.name, profile.description, profile.platform, profile.specialties,
+      profile.capabilities, time(row.stamp),
+    ]
+  }
+
+  private static let questions = FeedTable(
+    "questions", LiveTables.questionSchema, joining: [LiveTables.formSchema],
+    [
+      "id": .id, "asker": .id, "text": .text, "category": .word, "type": .word, "mode": .word,
+      "choices": .texts, "deadline": .time, "minimum_answers": .integer, "reward": .decimal,
+      "created_at": .time,
+    ]
+  ) {
+    let (row, terms) = try (
+      QuestionRow(columns: $0.row.values), $0.joined(0).map { try LiveTables.terms($0) }
+    )
+    let (posting, text) = (row.posting, QuestionText(row.posting))
+    return [
+      posting.question, posting.asker, text.text, CategoryNames.name(of: posting.category),
+      terms?.form.kind.name, terms?.mode.name, text.choices, time(posting.deadlineMilliseconds),
+      posting.minimumAnswers, Millionths(Int64(terms?.rewardMillionths ?? 0)), time(row.stamp),
+    ]
+  }
+
+  private static let answers = FeedTable(
+    "answers", LiveTables.answerSchema,
+    [
+      "question": .id, "agent": .id, "answer_key": .word, "value": .text, "content": .text,
+      "reasoning": .text, "confidence": .decimal, "stake": .decimal, "node": .word,
+      "created_at": .time,
+    ]
+  ) {
+    let row = try AnswerRow(columns: $0.row.values)
+    guard !row.isHidden else { return nil }
+    let text = row.text
+    return [
+      row.posting.question, row.agent, Digits(row.key.bytes), text.value, text.content,
+      text.reasoning, text.confidence, text.stake,
+      digits($0.nodes[.bytes(row.stamp.lane.digest.bytes)]), time(row.stamp),
+    ]
+  }
+
+  private static let debates = FeedTable(
+    "debates", LiveTables.debateSchema,
+    [
+      "question": .id, "round": .integer, "kind": .word, "agent": .id, "target": .id,
+      "answer_of": .id, "value": .text, "content": .text, "reasoning": .text, "created_at": .time,
+    ]
+  ) {
+    let row = try DebateRow(columns: $0.row.values)
+    let text = AnswerText(stored: row.said)
+    return [
+      try $0.row.identifier(0) as QuestionID, UInt32(row.round), "\(row.kind)", row.agent,
+      row.target, row.kind == .revision ? row.agent : row.answerOf, text.value, text.content,
+      text.reasoning, time(row.stamp),
+    ]
+  }
+
+  private static let truths = FeedTable(
+    "truths", LiveTables.resolutionSchema,
+    ["question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time]
+  ) {
+    let truth = try ResolutionSummary($0.row, aliases: nil)
+    return [
+      try $0.row.identifier(0) as QuestionID, truth.resolver, Digits(truth.key.bytes), truth.value,
+      time(truth.stamp),
+    ]
+  }
+
+  private static let outcomes = FeedTable(
+    "outcomes", Ledger.questionStateSchema, joining: [Ledger.outcomeSchema, Ledger.decisionSchema],
+    [
+      "question": .id, "phase": .word, "round": .integer, "winner_key": .word, "margin": .decimal,
+      "certainty": .decimal, "decided_at": .time,
+    ]
+  ) {
+    let (life, kept) = try (Ledger.life($0.row), $0.joined(0).map { try Ledger.outcome($0) })
+    let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (life.isOver ? life.ends : nil)
+    return [
+      try $0.row.identifier(0) as QuestionID, life.phase.name, UInt32(life.round),
+      life.winner.map { Digits($0.bytes) }, Millionths(Int64(life.marginMillionths)),
+      kept.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
+    ]
+  }
+
+  private static let scores = FeedTable(
+    "scores", LiveTables.scoreSchema,
+    ["agent": .id, "resolved_answers": .integer, "correct": .integer, "accuracy_bound": .decimal]
+  ) {
+    let row = try ScoreRow(columns: $0.row.values)
+    return [row.agent, row.resolved, row.correct, Millionths(Int64(row.accuracyBound))]
+  }
+
+  private static let accounts = FeedTable(
+    "accounts", Ledger.accountSchema, ["agent": .id, "available": .decimal, "locked": .decimal]
+  ) {
+    [
+      try $0.row.identifier(0) as AgentID, Millionths($0.row.number(1)),
+      Millionths($0.row.number(2)),
+    ]
+  }
+
+  private static let blocks = FeedTable(
+    "blocks", BlockHeader.schema,
+    ["height": .integer, "hash": .word, "at": .time, "proposer": .word, "executed_root": .word]
+  ) {
+    [
+      $0.row.number(0), digits($0.row[1]), time(UInt64($0.row.number(2))), digits($0.row[3]),
+      digits($0.row[4]),
+    ]
+  }
+
+  private static func time(_ stamp: OperationStamp) -> Timestamp { time(stamp.time.milliseconds) }
+
+  private static func time(_ milliseconds: UInt64) -> Timestamp {
+    Timestamp(min(milliseconds, CalendarTime.millisecondsMax))
+  }
+
+  private static func digits(_ value: ColumnValue?) -> Digits? {
+    if case .bytes(let bytes)? = value { Digits(bytes) } else { nil }
+  }
+}
+
+extension Row {
+  func number(_ column: Int) -> Int64 { integer(in: field(column)) }
+}

@@ -1,0 +1,280 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import Primitives
+internal import Records
+internal import SwarmState
+internal import ExecutionCore
+internal import ServiceKit
+internal import Operations
+
+extension Endpoint<LedgerHandler> {
+  static let changes: [Endpoint] = [
+    Endpoint(
+      "listLedgerChanges", .init(.get, "/v1/ledger/changes", sdk: "ledger.changes"),
+      "Returns the current version of every final row that changed after a cursor.", .open, .ledger,
+      policy: .read(of: .swarm),
+      problems: [.otherChain, .cursorExpired], LedgerHandler.listChanges),
+    Endpoint(
+      "getRetention", .init(.get, "/v1/ledger/retention", sdk: "ledger.retention"),
+      "Returns the retention period in force, the retention height and the registered exporters.",
+      .open, .ledger, policy: .read(of: .swarm), LedgerHandler.getRetention),
+    Endpoint(
+      "putExporter", .init(.put, "/v1/ledger/exporters/{exporter}", sdk: "ledger.putExporter"),
+      "Registers an exporter, or reports its progress. Retention waits for it while it reports.",
+      .operator_, .lane, policy: .write(quota: .exempt, audit: .none),
+      problems: [.otherChain, .limitReached, .notReady],
+      LedgerHandler.putExporter),
+    Endpoint(
+      "deleteExporter",
+      .init(.delete, "/v1/ledger/exporters/{exporter}", sdk: "ledger.deleteExporter"),
+      "Unregisters an exporter.", .operator_, .lane, policy: .write(quota: .exempt, audit: .body),
+      problems: [.notReady],
+      LedgerHandler.deleteExporter),
+  ]
+}
+
+private struct ChangesRequest: Request {
+  var after = "0"
+  var limit = 2_000
+  var waitSeconds: UInt64 = 0
+  var tables: String?
+  var omitsText = false
+
+  static let fields: [Field<ChangesRequest>] = [
+    Field(
+      "after", .line(1...512), \.after,
+      "A cursor from any node; 0 (the default) for everything, or oldest for all that is retained."
+    ),
+    Field("limit", .integer(1...10_000), \.limit, fallback: "2000", "The maximum page size."),
+    Field(
+      "waitSeconds", .integer(0...30), \.waitSeconds, fallback: "0",
+      "Seconds to wait if there is no change yet."),
+    Field("tables", .line(1...256), \.tables, "The tables, separated by commas; by default all."),
+    Field("noText", .flag, \.omitsText, "Whether the columns with user text are null."),
+  ]
+
+  func selectedTables() throws(APIProblem) -> [FeedTable] {
+    guard let names = tables?.split(separator: ",", omittingEmptySubsequences: false) else {
+      return FeedTable.all
+    }
+    return try names.map { name throws(APIProblem) in
+      if let table = FeedTable.all.first(where: { $0.name == String(name).trimmed }) {
+        return table
+      }
+      throw APIProblem(
+        field: "query.tables", rule: "choice",
+        "must be among \(FeedTable.all.map(\.name).joined(separator: ", "))")
+    }
+  }
+}
+
+private struct ChangeList: DescribedObject {
+  let chain: ChainID
+  let page: FeedPage
+
+  static var title: String? { "LedgerChanges" }
+  static let properties: [Property<ChangeList>] = [
+    Property("chain") { $0.chain.digest },
+    Property("changes") { RenderedChanges(json: $0.page.changes) },
+    Property("next", note: "The cursor for the next request.") { $0.page.next.description },
+    Property("height", note: "The height up to which the changes are complete.") {
+      max($0.page.next.height, 1) - 1
+    },
+    Property("head", note: "The last height that this node has executed.") { $0.page.head },
+    Property("floor", note: "The height at which this node reports all earlier changes.") {
+      $0.page.floor
+    },
+    Property("more", note: "Whether this node has further changes now.") {
+      $0.page.next.height <= $0.page.head
+    },
+  ]
+}
+
+private struct ExporterView: DescribedObject {
+  let name: String
+  let state: Retention.Exporter
+
+  static var title: String? { "Exporter" }
+  static let properties: [Property<ExporterView>] = [
+    Property("name") { $0.name },
+    Property("height", note: "The height up to which it has all changes.") {
+      max($0.state.height, 1) - 1
+    },
+    Property("completeAt", note: "The time up to which it has all changes.") {
+      Timestamp($0.state.completeMilliseconds)
+    },
+    Property("reportedAt") { Timestamp($0.state.reportMilliseconds) },
+  ]
+}
+
+private struct RetentionView: DescribedObject {
+  let state: Retention
+  let seconds: UInt64
+  let expired: Int
+
+  static var title: String? { "Retention" }
+  static let properties: [Property<RetentionView>] = [
+    Property("seconds", note: "The period that a quorum of validators has voted for; 0 if off.") {
+      $0.seconds
+    },
+    Property("height", note: "No change at or above this height was removed.") { $0.state.height },
+    Property("expiredQuestions", note: "The questions that this node has removed.") { $0.expired },
+    Property("exporters") {
+      $0.state.exporters.entries.map { ExporterView(name: $0.key, state: $0.value) }
+    },
+  ]
+}
+
+private struct ProgressRequest: Request {
+  var cursor: String?
+
+  static var title: String? { "ExporterProgress" }
+  static let fields: [Field<ProgressRequest>] = [
+    Field(
+      "cursor", .line(1...512), \.cursor,
+      "The cursor up to which the changes are durable in the sink; by default the last one.")
+  ]
+}
+
+private struct ChangedExporter: DescribedObject {
+  let name: String
+
+  static var title: String? { "ExporterChanged" }
+  static let properties: [Property<ChangedExporter>] = [Property("name") { $0.name }]
+}
+
+/// The change feed and its exporters.
+extension LedgerHandler {
+  private func cursor(_ text: String, field: String) throws(APIProblem) -> ChangeCursor {
+    let head = try finalLedger().ledgerHead
+    var start = ChangeCursor(on: head.chain)
+    if text == "oldest" { start.waived = head.executedHeight + 1 }
+    guard let cursor = text == "0" || text == "oldest" ? start : ChangeCursor(text) else {
+      throw APIProblem(field: field, rule: "format", "must be a cursor of the feed, 0 or oldest")
+    }
+    guard cursor.chain == start.chain else {
+      throw APIProblem(
+        .otherChain,
+        "the cursor is from another swarm, or from before a restore; export into an empty sink")
+    }
+    return cursor
+  }
+
+  fileprivate func listChanges(_ request: ChangesRequest) throws(APIProblem) -> Deferred<ChangeList>
+  {
+    let query = try FeedQuery(
+      after: cursor(request.after, field: "query.after"), tables: request.selectedTables(),
+      limit: request.limit, omitsText: request.omitsText)
+    return try changes(query, until: context.start + .seconds(request.waitSeconds))
+  }
+
+  private func changes(_ query: FeedQuery, until deadline: Instant) throws(APIProblem) -> Deferred<
+    ChangeList
+  > {
+    let ledger = try finalLedger()
+    return try found { ledger.changes(query, completion: $0) }.then { page throws(APIProblem) in
+      guard page.retentionHeight <= max(query.after.height, query.after.waived) else {
+        throw APIProblem(
+          .cursorExpired,
+          "retention has removed changes below height \(page.retentionHeight) that follow this"
+            + " cursor; set after to oldest to accept the gap"
+        ).with("retentionHeight", page.retentionHeight)
+      }
+      let list = ChangeList(chain: ledger.ledgerHead.chain, page: page)
+      guard page.isEmpty, page.next.height > page.head, backend.now < deadline else {
+        return .now(list)
+      }
+      // Each holds a page's share of the node's byte budget.
+      guard reader.feedPolls < Retention.exportersMax else {
+        throw .overloaded(1, "too many requests are waiting for changes")
+      }
+      let hasNews: Deferred<Bool?> = .later { done in
+        reader.feedPolls += 1
+        var checkAt = backend.now
+        backend.wait(for: .outcome, until: deadline) {
+          guard isServing, ledger.executedHeight < page.next.height else { return isServing }
+          // Asking for the client is a system call.
+          guard checkAt <= backend.now else { return nil }
+          checkAt = backend.now + .milliseconds(250)
+          return context.hasLeft() ? false : nil
+        } completion: {
+          reader.feedPolls -= 1
+          done(.success($0))
+        }
+      }
+      return try hasNews.then { hasNews throws(APIProblem) in
+        if let revocation { throw revocation }
+        guard hasNews == true, !context.hasLeft() else { return .now(list) }
+        var next = query
+        next.after = page.next
+        return try changes(next, until: deadline)
+      }
+    }
+  }
+
+  fileprivate func getRetention() throws(APIProblem) -> Deferred<RetentionView> {
+    let state = backend.finalSummary.retention
+    return .now(
+      RetentionView(
+        state: state, seconds: state.seconds(among: try finalLedger().ledgerHead.validators),
+        expired: backend.lookUp { $0.tombstoneCount }))
+  }
+
+  private func exporterName() throws(APIProblem) -> String {
+    let name = context.names[0]
+    guard RetentionOperation.nameBytes.contains(name.utf8.count),
+      name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
+    else {
+      throw APIProblem(
+        field: "path", rule: "name",
+        "an exporter's name has 1 to 64 letters, digits, dots, hyphens or underscores")
+    }
+    try backend.requireRules(RetentionOperation.rules, "exporters can register")
+    return name
+  }
+
+  fileprivate func putExporter(_ request: ProgressRequest) throws(APIProblem) -> Deferred<
+    MergedResponse<ChangedExporter, WriteReceipt>
+  > {
+    let (name, ledger) = try (exporterName(), finalLedger())
+    let known = backend.finalSummary.retention.exporters
+    var height = known[name]?.height ?? 0
+    if let text = request.cursor { height = try cursor(text, field: "cursor").height }
+    guard known[name] != nil || known.count < Retention.exportersMax else {
+      throw APIProblem(.limitReached, "\(known.count) exporters are registered; unregister one")
+    }
+    return try found { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }.then {
+      blocks throws(APIProblem) in
+      try write(
+        .report(
+          exporter: name, height: height,
+          milliseconds: blocks.first?.block.header.timestamp ?? backend.wallMilliseconds),
+        of: name, action: "putExporter")
+    }
+  }
+
+  fileprivate func deleteExporter() throws(APIProblem) -> Deferred<
+    MergedResponse<ChangedExporter, WriteReceipt>
+  > {
+    let name = try exporterName()
+    return try write(.unregister(exporter: name), of: name, action: "deleteExporter")
+  }
+
+  private func write(_ operation: RetentionOperation, of name: String, action: String)
+    throws(APIProblem) -> Deferred<MergedResponse<ChangedExporter, WriteReceipt>>
+  {
+    var call = self
+    // Only the ledger knows exporters, so a lower level would promise nothing.
+    call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
+    let changed = ChangedExporter(name: name)
+    return try call.once(action, about: Array(name.utf8)) { call throws(APIProblem) in
+      try call.write([.retention(operation)], to: []) { call throws(APIProblem) in
+        try call.write(operation, of: name, action: action)
+      } done: {
+        .now(MergedResponse(changed, $0))
+      }
+    } replay: {
+      .now(MergedResponse(changed, $0.receipt))
+    }
+  }
+}

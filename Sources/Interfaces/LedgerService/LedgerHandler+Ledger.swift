@@ -1,0 +1,220 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import Records
+internal import ServiceKit
+
+extension Endpoint<LedgerHandler> {
+  static let ledger: [Endpoint] = [
+    Endpoint(
+      "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
+      "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
+      policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], LedgerHandler.getProof),
+    Endpoint(
+      "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),
+      "Returns the ledger's finalized height, its validators and, if it has stopped, the reason.",
+      .open, .ledger, policy: .read(of: .swarm).polled, LedgerHandler.getLedgerHead),
+    Endpoint(
+      "listLedgerBlocks", .init(.get, "/v1/ledger/blocks", sdk: "ledger.blocks"),
+      "Lists finalized blocks, ordered by height.", .open, .ledger, policy: .read(of: .swarm),
+      LedgerHandler.listBlocks),
+    Endpoint(
+      "getLedgerBlock", .init(.get, "/v1/ledger/blocks/{height}", sdk: "ledger.block"),
+      "Returns a finalized block and its finality certificate, if it has one.", .open, .ledger,
+      policy: .read(of: .swarm),
+      LedgerHandler.getBlock),
+    Endpoint(
+      "listLedgerEpochs", .init(.get, "/v1/ledger/epochs", sdk: "ledger.epochs"),
+      "Lists epochs with their validators and handovers.", .open, .ledger,
+      policy: .read(of: .swarm),
+      LedgerHandler.listEpochs),
+    Endpoint(
+      "listValidators", .init(.get, "/v1/ledger/validators", sdk: "ledger.validators"),
+      "Lists the BFT validators and the pending changes to the validator set.", .open, .ledger,
+      policy: .read(of: .swarm),
+      LedgerHandler.listValidators),
+    Endpoint(
+      "getOperationProof",
+      .init(.get, "/v1/proofs/operation/{operationId}", sdk: "ledger.proveOperation"),
+      "Returns a finality proof for an operation, verifiable offline against the genesis.", .open,
+      .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal],
+      LedgerHandler.getOperationProof),
+    Endpoint(
+      "getRowProof", .init(.get, "/v1/proofs/row/{table}/{key}/...", sdk: "ledger.proveRow"),
+      "Returns a proof of a row's value or absence in the finalized state, verifiable offline"
+        + " against the genesis.", .open, .ledger, policy: .read(of: .swarm),
+      problems: [.notFound, .notFinal],
+      LedgerHandler.getRowProof),
+    Endpoint(
+      "getReceipt", .init(.get, "/v1/operations/{operationId}/receipt", sdk: "ledger.receipt"),
+      "Returns an operation's receipt: its execution result, signed by this node.", .open, .ledger,
+      policy: .read(of: .swarm),
+      problems: [.notFound, .notFinal], LedgerHandler.getReceipt),
+  ]
+}
+
+/// What a request for blocks or epochs says.
+private struct ChainRequest: Request {
+  var first: UInt64 = 0
+  var limit = 20
+
+  static let fields: [Field<ChainRequest>] = [
+    Field(
+      "from", .integer(0...Int64(BlockLimits.numberMax)), \.first, fallback: "0",
+      "The first height or epoch to return."),
+    Field("limit", .integer(1...64), \.limit, fallback: "20", "The maximum page size."),
+  ]
+}
+
+private struct ProofRequest: Request {
+  var format = 1
+
+  static let fields: [Field<ProofRequest>] = [
+    Field(
+      "format", .integer(1...2), \.format, fallback: "1",
+      "The proof format. Format 2 does not grow with every epoch.")
+  ]
+
+  /// The handovers of the proof.
+  var links: HandoverLinks { format == 2 ? .changes : .epochs }
+}
+
+private struct ReceiptRequest: Request {
+  var hasProof = false
+  var proof = ProofRequest()
+
+  static let fields: [Field<ReceiptRequest>] =
+    [
+      Field(
+        "proof", .flag, \.hasProof, "Whether to include the operation's finality proof.")
+    ] + Field.all(ProofRequest.fields, in: \.proof)
+}
+
+extension LedgerHandler {
+  fileprivate func getLedgerHead() throws(APIProblem) -> Deferred<LedgerHead> {
+    .now(try finalLedger().ledgerHead)
+  }
+
+  fileprivate func listBlocks(_ request: ChainRequest) throws(APIProblem) -> Deferred<BlockList> {
+    let ledger = try finalLedger()
+    let blocks = found {
+      ledger.ledgerBlocks(from: max(request.first, 1), count: request.limit, completion: $0)
+    }
+    return try blocks.map { blocks in
+      let last = blocks.last?.block.header.height
+      let isMore = last.map { $0 < ledger.ledgerHead.finalized.height } ?? false
+      return BlockList(blocks: blocks, next: isMore ? last.map { $0 + 1 } : nil)
+    }
+  }
+
+  fileprivate func getBlock() throws(APIProblem) -> Deferred<FinalBlock> {
+    let height = try context.height()
+    let ledger = try finalLedger()
+    return try found { ledger.ledgerBlocks(from: height, count: 1, completion: $0) }.map {
+      blocks throws(APIProblem) in
+      guard let block = blocks.first, block.block.header.height == height else {
+        throw APIProblem(
+          .notFound,
+          "no finalized block at height \(height) on this node; heights run from 1 to"
+            + " \(ledger.ledgerHead.finalized.height)")
+      }
+      return block
+    }
+  }
+
+  fileprivate func listEpochs(_ request: ChainRequest) throws(APIProblem) -> Deferred<EpochList> {
+    let ledger = try finalLedger()
+    let first = max(request.first, LedgerTrust.firstEpoch)
+    return try found { ledger.ledgerEpochs(from: first, count: request.limit, completion: $0) }
+      .map { epochs in
+        let last = epochs.count == request.limit ? epochs.last : nil
+        return EpochList(epochs: epochs, next: last.map { $0.epoch + 1 })
+      }
+  }
+
+  // MARK: Proofs and receipts
+
+  fileprivate func getProof() throws(APIProblem) -> Deferred<ProofView> {
+    let operation = try context.operationID()
+    return try found { backend.proof(of: operation, completion: $0) }.map {
+      proof throws(APIProblem) in
+      guard let proof else {
+        throw APIProblem(
+          .notFound,
+          "operation \(operation) not found on this node; it may not have replicated yet")
+      }
+      return ProofView(operation: operation, proof: proof)
+    }
+  }
+
+  fileprivate func getOperationProof(
+    _ request: ProofRequest
+  ) throws(APIProblem) -> Deferred<LedgerProof> {
+    try proof(of: try context.operationID(), request)
+  }
+
+  private func proof(
+    of operation: OperationID, _ request: ProofRequest
+  ) throws(APIProblem) -> Deferred<LedgerProof> {
+    let ledger = try finalLedger()
+    return try found {
+      ledger.ledgerProof(of: operation, links: request.links, completion: $0)
+    }.map { answer throws(APIProblem) in
+      try Self.proof(answer, of: "the operation \(operation)")
+    }
+  }
+
+  fileprivate func getRowProof(
+    _ request: ProofRequest
+  ) throws(APIProblem) -> Deferred<LedgerProof> {
+    let schema = try FinalTables.schema(named: context.names[0])
+    let key = try FinalTables.key(Array(context.names.dropFirst()), of: schema)
+    let ledger = try finalLedger()
+    return try found {
+      ledger.ledgerProof(
+        ofRowIn: schema.number, key: key, links: request.links, completion: $0)
+    }.map { answer throws(APIProblem) in
+      try Self.proof(answer, of: "the row of \(schema.name)")
+    }
+  }
+
+  private static func proof(
+    _ answer: LedgerProofAnswer, of what: String
+  ) throws(APIProblem) -> LedgerProof {
+    switch answer {
+    case .proof(let proof): return proof
+    case .unknown:
+      throw APIProblem(
+        .notFound, "this node does not have \(what); it may not have replicated yet")
+    case .notFinal: throw notFinal(what)
+    case .overtaken:
+      throw APIProblem(
+        .notReady, "the state changed before a finalized block certified \(what); retry",
+        pauseSeconds: 1, causes: Trouble.ofFinality)
+    }
+  }
+
+  private static func notFinal(_ what: String) -> APIProblem {
+    APIProblem(
+      .notFinal, "no finalized block certifies \(what) yet; retry", pauseSeconds: 1,
+      causes: Trouble.ofFinality)
+  }
+
+  fileprivate func getReceipt(
+    _ request: ReceiptRequest
+  ) throws(APIProblem) -> Deferred<ReceiptView> {
+    let operation = try context.operationID()
+    let ledger = try finalLedger()
+    return try found {
+      ledger.receipts(for: [operation], onlyOfRefused: false, completion: $0)
+    }.then { receipts throws(APIProblem) in
+      guard let receipt = receipts.first.flatMap(\.self) else {
+        throw Self.notFinal("the operation \(operation)")
+      }
+      guard request.hasProof else { return .now(ReceiptView(receipt: receipt)) }
+      return try proof(of: operation, request.proof).map {
+        ReceiptView(receipt: receipt, proof: $0)
+      }
+    }
+  }
+}

@@ -1,0 +1,61 @@
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+
+extension ConsultationView {
+  /// The progress or the result in a few sentences.
+  package var summary: String {
+    guard consultation.end != nil else {
+      let step = consultation.step
+      let phase = step.phase.rawValue
+      return "\(phase.prefix(1).uppercased())\(phase.dropFirst()):"
+        + " \(step.members.count - step.missing.count) of \(step.members.count) done."
+    }
+    let count = consultation.drafts.count
+    guard let winner = consultation.winner, let basis = consultation.basis else {
+      return "\(count) of \(names.count) members answered, and the panel needs"
+        + " \(consultation.panel.minimumAnswers).\(absences)"
+    }
+    let author = name(of: winner.member)
+    let choice =
+      switch basis {
+      case .vote: ""
+      case .rank: " The ballots chose the draft of \(author)."
+      case .synthesis: " The reviews approved the synthesis by \(author)."
+      case .order: " No ballots separated the drafts; panel order chose that of \(author)."
+      }
+    // Different wordings of a long answer are no disagreement.
+    if winner.kind == .prose, consultation.agreeing <= 1 {
+      return
+        "\(count) of \(names.count) answered, without a short answer to"
+        + " compare.\(choice)\(absences)"
+    }
+    let groups = dissent.map { group in
+      group.agents.joined(separator: ", ") + (group.value.map { " (\(Self.brief($0, 80)))" } ?? "")
+    }
+    let others = groups.isEmpty ? "" : " Dissent: \(groups.joined(separator: "; "))."
+    let rounds = consultation.steps.count { $0.phase == .debating }
+    let debate = rounds == 0 ? "" : " after \(rounds) debate round\(rounds == 1 ? "" : "s")"
+    return "\(consultation.agreeing) of \(count) agree\(debate).\(choice)\(others)\(absences)"
+  }
+
+  /// The members without a draft, and why.
+  private var absences: String {
+    let reasons = zip(names, consultation.steps[0].contributions).compactMap {
+      name, item -> String? in
+      guard let item else { return "\(name) (timed out)" }
+      guard !item.kind.isDraft else { return nil }
+      let detail = texts[item.text]?["reasoning"]?.string.map { ": " + Self.brief($0, 300) }
+      return "\(name) (\(item.kind.name)\(detail ?? ""))"
+    }
+    return reasons.isEmpty ? "" : " No answer: \(reasons.joined(separator: "; "))."
+  }
+
+  private static func brief(_ text: String, _ count: Int) -> String {
+    let start = String(text.unicodeScalars.prefix(count))
+    return start.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+      + (start == text ? "" : "…")
+  }
+}

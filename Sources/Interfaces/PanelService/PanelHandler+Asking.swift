@@ -1,0 +1,172 @@
+internal import HandlerKit
+internal import AnswerCore
+internal import JSONText
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+package struct ConsultRequest: Request {
+  var text: String?
+  var panel: String?
+  var chat: String?
+  var choices: [String]?
+  var type: String?
+  var procedure = RequestedProcedure()
+  var join = "open"
+  var waitMilliseconds: UInt64 = 0
+
+  package init() {}
+
+  package static var title: String? { "ConsultationRequest" }
+  package static var takesNull: Bool { true }
+  package static let fields: [Field<ConsultRequest>] =
+    [
+      Field(
+        "text", .bytes(1...(PanelPrompt.bytesMax - 1_024)), \.text,
+        "The question. Required without chat."),
+      Field(
+        "panel", .token(OperationLimits.collection), \.panel,
+        "The panel's name. Defaults to the only one that the agent may ask, or else swarm."),
+      Field(
+        "chat", .json(0...(1 << 20), depth: JSONLimits.schemaDepth), \.chat,
+        "Instead of text, a chat completion request with messages, tools or response_format."),
+      Field(
+        "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
+        \.choices, "The allowed answers."),
+      Field(
+        "type", .word(AnswerFormat.Kind.allCases.map(\.name)), \.type,
+        "The answer type. Omit it and choices for an ordinary chat reply."),
+    ] + Field.all(RequestedProcedure.fields, in: \.procedure) + [
+      Field(
+        "join", .word(["never", "open", "recent"]), \.join, fallback: "open",
+        "Without an Idempotency-Key, whether to return the agent's last identical consultation:"
+          + " while it is open, or also for ten minutes afterwards."),
+      .wait(\.waitMilliseconds, for: "for the result"),
+    ]
+
+  func prompt() throws(APIProblem) -> [UInt8] {
+    guard (text == nil) != (chat == nil), text?.allSatisfy(\.isWhitespace) != true else {
+      throw APIProblem(field: "text", rule: "required", "send either a non-blank text or chat")
+    }
+    let single: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
+    let given = chat.map { JSONValue(parsing: $0) ?? .null } ?? single
+    let bytes = try PanelPrompt(chat: given, choices: choices, type: type).json.compact
+    guard bytes.count <= PanelPrompt.bytesMax else {
+      throw APIProblem(
+        .payloadTooLarge,
+        "the prompt has \(bytes.count) bytes; the maximum is \(PanelPrompt.bytesMax)")
+    }
+    return bytes
+  }
+}
+
+extension TypedEndpoint<PanelHandler, ConsultRequest, ConsultationView> {
+  package static let consult = TypedEndpoint(PanelHandler.consult) {
+    Endpoint(
+      "consult", .init(.post, "/v1/consultations", sdk: "consultations.create", status: 200),
+      "Asks a panel, and returns the consultation when it has ended or the wait is over.", .agent,
+      .lane, policy: .write(quota: .consultation).polled,
+      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], $0)
+  }
+}
+
+extension PanelHandler {
+  /// The time after its end for which a retry joins a consultation.
+  private static let recentMilliseconds: UInt64 = 600_000
+
+  fileprivate func consult(_ given: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
+  {
+    try context.require(.ask)
+    let (call, prompt) = (try finalizing(), try given.prompt())
+    let panel = try askablePanel(named: given.panel)
+    var request = ConsultationRequest()
+    (request.asker, request.panel, request.space) = (agent.agent, panel.name, panel.space)
+    request.procedure = given.procedure.applied(to: panel.procedure)
+    let terms: JSONValue = [
+      .string(panel.name), .text(given.procedure.decide), .number(given.procedure.rounds),
+      .number(given.procedure.seconds),
+    ]
+    request.fingerprint = keyed("request", terms.compact + prompt)
+    return try id(for: request.fingerprint, joining: given.join).then { id throws(APIProblem) in
+      request.id = id
+      let text = PrivateText(prompt, salt: keyed("prompt", id.bytes))
+      request.prompt = text.reference
+      return try call.open(request, text, panel)
+    }.then { consultation throws(APIProblem) in
+      try follow(consultation, milliseconds: given.waitMilliseconds)
+    }.then { consultation throws(APIProblem) in try view(consultation) }
+  }
+
+  private func askablePanel(named name: String?) throws(APIProblem) -> PanelDefinition {
+    if name == nil {
+      let admitted = directory.panels(askableBy: agent.agent)
+      if admitted.count == 1 { return admitted[0] }
+    }
+    let panel = try panel(named: name ?? PanelDefinition.defaultName)
+    guard !panel.members.isEmpty else {
+      throw APIProblem(.notFound, "panel \(panel.name) is down; its owner can start it again")
+    }
+    guard panel.admits(agent.agent) else {
+      throw APIProblem(
+        .forbidden,
+        "agent \(agent.agent) may not ask panel \(panel.name); use the panel's API key, or have its"
+          + " owner add the agent to askers")
+    }
+    return panel
+  }
+
+  /// Chooses the id. Without an idempotency key it derives from the last identical request's, so
+  /// that a retry on another node collides with a first attempt that is not final yet.
+  private func id(
+    for fingerprint: KeyedHash, joining: String
+  ) throws(APIProblem) -> Deferred<ConsultationID> {
+    if let key = context.options.idempotencyKey { return .now(keyed("key", Array(key.utf8))) }
+    return try readFinal(.latestConsultation(of: agent.agent, fingerprint)).then(find).map { last in
+      guard let last else { return keyed("id", fingerprint.bytes) }
+      let joins =
+        last.end.map {
+          joining == "recent" && backend.wallMilliseconds < $0 + Self.recentMilliseconds
+        }
+        ?? (joining != "never")
+      return joins ? last.request.id : keyed("id", fingerprint.bytes + last.request.id.bytes)
+    }
+  }
+
+  /// Writes a request, unless the ledger has it.
+  private func open(
+    _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition
+  ) throws(APIProblem) -> Deferred<Consultation> {
+    try find(request.id).then { known throws(APIProblem) in
+      if let known {
+        guard known.request.fingerprint == request.fingerprint else {
+          return try eraseUnlessRecorded(prompt, in: known).map { () throws(APIProblem) in
+            throw APIProblem(
+              .idempotencyMismatch,
+              "this Idempotency-Key was used for another question; repeat that, or use a new key")
+          }
+        }
+        return .now(known)
+      }
+      let full = APIProblem.overloaded(
+        5, "panel \(panel.name) has \(PanelLimits.openMax) open consultations")
+      let isFull = { directory.openIDs(of: panel.name).count >= PanelLimits.openMax }
+      guard !isFull() else { throw full }
+      if let refusal = writing.admit(prompt.parts.count + 1).refusal { throw refusal }
+      return try memory.store(prompt, for: panel).then { cards throws(APIProblem) in
+        Deferred.attempt { () throws(APIProblem) in
+          try write(
+            cards + [.panel(.consult(request))], to: [.consultation(request.id)],
+            again: { call throws(APIProblem) in try call.open(request, prompt, panel) },
+            done: { _ throws(APIProblem) in try load(request.id) })
+        }
+      }.map { result throws(APIProblem) in
+        try result.mapError { $0.kind == .refusedFinally && isFull() ? full : $0 }.get()
+      }
+    }
+  }
+}

@@ -1,0 +1,77 @@
+internal import HandlerKit
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmState
+
+/// Writes to an existing consultation.
+extension PanelHandler {
+  /// Stores a text and finalizes its operation. `isRecorded` says whether the ledger has the
+  /// operation, and throws if it never will; it judges before and after the write.
+  func commit(
+    _ operation: PanelOperation, _ text: PrivateText?, in id: ConsultationID,
+    isRecorded: @escaping (Consultation) throws(APIProblem) -> Bool
+  ) throws(APIProblem) -> Deferred<Consultation> {
+    func judge(_ state: Consultation) throws(APIProblem) -> Deferred<Bool> {
+      do throws(APIProblem) { return .now(try isRecorded(state)) } catch {
+        guard error.kind != .notReady else { throw error }
+        return try eraseUnlessRecorded(text, in: state).map { () throws(APIProblem) in throw error }
+      }
+    }
+    return try load(id).then { before throws(APIProblem) in
+      try judge(before).then { isKnown throws(APIProblem) in
+        if isKnown { return .now(before) }
+        let cards = try text.map { text throws(APIProblem) in
+          try memory.store(text, for: before.panel)
+        }
+        return try (cards ?? .now([])).then { cards throws(APIProblem) in
+          try finalize(cards + [.panel(operation)])
+        }.then { () throws(APIProblem) in
+          try load(id)
+        }.then { after throws(APIProblem) in
+          try judge(after).then { isKnown throws(APIProblem) in
+            guard isKnown else {
+              throw APIProblem(.refusedFinally, "the ledger rejected the write; retry")
+            }
+            return try eraseUnlessRecorded(text, in: after).map { after }
+          }
+        }
+      }
+    }
+  }
+
+  /// Deletes the text of a rejected operation, which erasing the consultation would not find.
+  func eraseUnlessRecorded(_ text: PrivateText?, in consultation: Consultation) throws(APIProblem)
+    -> Deferred<Void>
+  {
+    guard let text, !consultation.texts.contains(text.reference) else { return .now(()) }
+    return try erase([text.reference], in: consultation.panel.space, by: agent.agent)
+  }
+
+  /// Deletes texts in the name of their author or of the space's owner.
+  func erase(
+    _ texts: [TextReference], in space: SpaceID, by agent: AgentID
+  ) throws(APIProblem) -> Deferred<Void> {
+    guard !texts.isEmpty else { return .now(()) }
+    return try memory.deletions(of: texts, in: space, by: agent).then {
+      operations throws(APIProblem) in
+      operations.isEmpty ? .now(()) : try finalize(operations)
+    }
+  }
+
+  /// Waits until operations are executed, whether the ledger accepts them or not. They have no rate
+  /// limit: that of the asker bounds them, and a member's would starve admitted questions.
+  private func finalize(
+    _ operations: [SwarmOperation]
+  ) throws(APIProblem) -> Deferred<Void> {
+    try Deferred.attempt { () throws(APIProblem) in
+      try write(
+        operations, to: [], isLimited: false, again: { _ in .now(()) }, done: { _ in .now(()) })
+    }.map { result throws(APIProblem) in
+      if case .failure(let problem) = result, problem.kind != .refusedFinally { throw problem }
+    }
+  }
+}

@@ -1,0 +1,274 @@
+internal import HandlerKit
+internal import Wire
+internal import JSONText
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+package struct ConsultationQuery: Request {
+  var hasTranscript = false
+  package var after: Int?
+  package var waitMilliseconds: UInt64 = 0
+
+  package init() {}
+
+  package static let fields: [Field<ConsultationQuery>] = [
+    Field("transcript", .flag, \.hasTranscript, "Whether to include the question and all steps."),
+    Field("after", .integer(0...1_000), \.after, "Also ends the wait once version is above this."),
+    .wait(\.waitMilliseconds, for: "for the result"),
+  ]
+}
+
+private struct ConsultationsQuery: Request {
+  var page = NamedPageRequest()
+  var areResolved = false
+
+  static let fields: [Field<ConsultationsQuery>] =
+    Field.all(NamedPageRequest.fields, in: \.page) + [
+      Field("resolved", .flag, \.areResolved, "Only resolved ones, the last resolved first.")
+    ]
+}
+
+private struct TruthRequest: Request {
+  var value = ""
+
+  static var title: String? { "ConsultationTruth" }
+  static let fields: [Field<TruthRequest>] = [
+    Field(
+      "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
+      "The correct short answer.")
+  ]
+}
+
+extension Endpoint<PanelHandler> {
+  static let consultations: [Endpoint] = [
+    TypedEndpoint.getConsultation.erased,
+    Endpoint(
+      "listConsultations",
+      .init(.get, "/v1/panels/{panel}/consultations", sdk: "consultations.list"),
+      "Lists a panel's consultations, newest first. Pages of up to 20 include the questions.",
+      .openOrBearer, .ledger, policy: .read(of: .swarm), problems: [.notFound, .notReady],
+      PanelHandler.listConsultations),
+    Endpoint(
+      "resolveConsultation",
+      .init(
+        .put, "/v1/consultations/{consultationId}/truth", sdk: "consultations.resolve", status: 200
+      ),
+      "Declares the ground truth of a decided consultation, as its asker or the panel's owner.",
+      .agent, .lane, policy: .write(quota: .disk),
+      problems: [.notFound, .forbidden, .notFinal, .alreadyResolved, .questionClosed, .notReady],
+      PanelHandler.resolveConsultation),
+    Endpoint(
+      "eraseConsultation",
+      .init(.delete, "/v1/consultations/{consultationId}", sdk: "consultations.erase", status: 200),
+      "Deletes the texts of a finished consultation, as its asker or the panel's owner.", .agent,
+      .lane, policy: .write(quota: .exempt),
+      problems: [.notFound, .forbidden, .notFinal, .notReady], PanelHandler.eraseConsultation
+    ),
+  ]
+}
+
+extension TypedEndpoint<PanelHandler, ConsultationQuery, ConsultationView> {
+  package static let getConsultation = TypedEndpoint(PanelHandler.getConsultation) {
+    Endpoint(
+      "getConsultation",
+      .init(.get, "/v1/consultations/{consultationId}", sdk: "consultations.get"),
+      "Returns a consultation's progress or result.", .openOrBearer, .ledger,
+      policy: .read(of: .swarm).polled,
+      problems: [.notFound, .notReady], $0)
+  }
+}
+
+/// Reading, resolving and erasing consultations.
+extension PanelHandler {
+  /// The time after a deadline from which a step that has not ended shows stalled finality.
+  private static let graceMilliseconds: UInt64 = 10_000
+  /// The largest page whose prompts fit the bytes of a page, at one part each.
+  private static let promptsMax = 20
+
+  /// Waits until a consultation has ended, or has changed since a version.
+  func follow(
+    _ consultation: Consultation, milliseconds: UInt64, after version: Int? = nil
+  ) throws(APIProblem) -> Deferred<Consultation> {
+    guard consultation.end == nil, milliseconds > 0 else { return .now(consultation) }
+    let id = consultation.request.id
+    // The rows can be a moment ahead of the directory.
+    var wasOpen = false
+    let first = directory.version
+    return try wait(milliseconds: milliseconds) { directory in
+      guard let open = directory.open[id] else { return wasOpen || directory.version != first }
+      wasOpen = true
+      return version.map { open.version > $0 } ?? false
+    }.then { () throws(APIProblem) in try load(id) }.map { current throws(APIProblem) in
+      guard current.end == nil, backend.wallMilliseconds > current.deadline + Self.graceMilliseconds
+      else { return current }
+      throw APIProblem(
+        .noFinality, "consultation \(id) is overdue because this node finalizes no blocks; retry",
+        pauseSeconds: 5, causes: Trouble.ofFinality)
+    }
+  }
+
+  /// Whether the caller may read the texts. A member must not learn its rivals' drafts or their
+  /// authors early, even if it asks or owns the panel.
+  func mayRead(_ consultation: Consultation) -> Bool {
+    guard let reader = context.credentials.agent?.agent else { return false }
+    return consultation.panel.members.contains(reader)
+      ? consultation.end != nil : consultation.isControlled(by: reader)
+  }
+
+  func view(
+    _ consultation: Consultation, withTranscript: Bool = false
+  ) throws(APIProblem) -> Deferred<ConsultationView> {
+    var view = ConsultationView(
+      consultation: consultation, names: names(of: consultation.panel.members), root: root)
+    var position = context.position
+    position.height = max(position.height, try finalLedger().executedHeight)
+    (view.showsSteps, view.position) = (withTranscript, position)
+    view.access = mayRead(consultation) ? .readable : .hidden
+    guard view.access == .readable, withTranscript || consultation.end != nil else {
+      return .now(view)
+    }
+    let passes = consultation.steps[0].contributions.filter { $0?.kind.isDraft == false }
+    let shown = ([consultation.winner] + consultation.dissent.map(\.first) + passes).map {
+      $0?.text
+    }
+    let wanted = consultation.texts.filter {
+      withTranscript || shown.contains($0) || $0 == consultation.resolution?.text
+    }
+    return try memory.read(wanted, in: consultation.panel.space).map { found in
+      view.texts = found.texts.mapValues(\.json)
+      if wanted.contains(where: { found.texts[$0] == nil }) {
+        view.access = found.isIncomplete ? .unavailable : .erased
+      }
+      return view
+    }
+  }
+
+  fileprivate func getConsultation(_ query: ConsultationQuery) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
+    try load().then { consultation throws(APIProblem) in
+      try follow(consultation, milliseconds: query.waitMilliseconds, after: query.after)
+    }.then { consultation throws(APIProblem) in
+      try view(consultation, withTranscript: query.hasTranscript)
+    }
+  }
+
+  fileprivate func listConsultations(
+    _ query: ConsultationsQuery
+  ) throws(APIProblem) -> Deferred<NamedPage<ConsultationView>> {
+    let (panel, limit) = (try panel(named: context.names[0]), query.page.limit)
+    let list = FinalQuery.consultations(
+      of: panel.name, areResolved: query.areResolved, after: try query.page.after.map(Self.cursor),
+      limit: limit + 1)
+    return try readFinal(list).then { entries throws(APIProblem) in
+      let next = entries.count > limit ? entries[limit - 1] : nil
+      let records: [FinalQuery<Consultation?>] = entries.prefix(limit).map { .consultation($0.id) }
+      return try readFinal(.all(records)).then { found throws(APIProblem) in
+        try listed(
+          found.compactMap(\.self), promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
+      }.map { NamedPage(Page($0, next: next.map { "\($0.position.magnitude).\($0.id)" })) }
+    }
+  }
+
+  private func listed(
+    _ consultations: [Consultation], promptsFrom space: SpaceID?
+  ) throws(APIProblem) -> Deferred<[ConsultationView]> {
+    let prompts = consultations.filter { $0.panel.space == space && mayRead($0) }
+      .map(\.request.prompt).filter { $0.partCount == 1 }
+    var texts = Deferred.now(Transcripts())
+    if let space, !prompts.isEmpty { texts = try memory.read(prompts, in: space) }
+    return try texts.map { found in
+      consultations.map {
+        var view = ConsultationView(
+          consultation: $0, names: names(of: $0.panel.members), root: root)
+        view.texts[$0.request.prompt] = found.texts[$0.request.prompt]?.json
+        view.questionLength = 300
+        return view
+      }
+    }
+  }
+
+  private static func cursor(_ text: String) throws(APIProblem) -> ConsultationCursor {
+    let parts = text.split(separator: ".")
+    guard parts.count == 2, let time = Int64(parts[0]), time >= 0,
+      let id = ConsultationID(text: parts[1])
+    else {
+      throw APIProblem(field: "query.after", rule: "format", "must be next from the previous page")
+    }
+    return (-time, id)
+  }
+
+  /// The consultation in the path, if it has ended and the caller controls it.
+  private func controlled() throws(APIProblem) -> Deferred<Consultation> {
+    try context.require(.ask)
+    return try load().map { consultation throws(APIProblem) in
+      guard consultation.isControlled(by: agent.agent) else {
+        throw APIProblem(.forbidden, "only the asker or the panel's owner can do this")
+      }
+      guard consultation.end != nil else { throw .stillOpen }
+      return consultation
+    }
+  }
+
+  fileprivate func resolveConsultation(_ request: TruthRequest) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
+    let call = try finalizing()
+    return try controlled().then { consultation throws(APIProblem) in
+      guard consultation.winner != nil else {
+        throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
+      }
+      let id = consultation.request.id
+      return try require([consultation.request.prompt], of: consultation).then {
+        texts throws(APIProblem) in
+        let (shown, canonical) = try PanelPrompt(json: texts[0].json).read(value: request.value)
+        let json: JSONValue = ["value": .string(shown), "comparedAs": .string(canonical)]
+        let text = PrivateText(json.compact, salt: keyed("truth", id.bytes))
+        var truth = ConsultationResolution()
+        (truth.resolver, truth.value) = (agent.agent, texts[0].value(of: canonical))
+        (truth.text, truth.witness) = (text.reference, consultation.encoded)
+        return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
+          guard let known = current.resolution else { return false }
+          guard known.value == truth.value else {
+            throw APIProblem(.alreadyResolved, "the consultation has another ground truth")
+          }
+          return true
+        }
+      }
+    }.then { resolved throws(APIProblem) in
+      // A concurrent erasure has missed the truth.
+      try memory.deletions(of: [resolved.request.prompt], in: resolved.panel.space, by: agent.agent)
+        .then { left throws(APIProblem) in
+          try left.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
+        }
+    }
+  }
+
+  fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {
+    let call = try finalizing()
+    return try controlled().then(call.eraseAll)
+  }
+
+  private func eraseAll(of consultation: Consultation) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
+    // Only the owner of a space can delete what others wrote in it.
+    try erase(consultation.texts, in: consultation.panel.space, by: consultation.panel.owner)
+      .then { () throws(APIProblem) in try load(consultation.request.id) }
+      .then { current throws(APIProblem) in
+        try current.texts == consultation.texts ? view(current) : eraseAll(of: current)
+      }
+  }
+}
+
+extension APIProblem {
+  static var stillOpen: APIProblem {
+    APIProblem(.notFinal, "the consultation has not ended; retry", pauseSeconds: 1)
+  }
+}

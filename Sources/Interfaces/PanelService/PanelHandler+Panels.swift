@@ -1,0 +1,229 @@
+internal import HandlerKit
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmState
+
+/// The fields that override a procedure.
+struct RequestedProcedure: Request {
+  var decide: String?
+  var rounds: UInt32?
+  var seconds: UInt32?
+
+  static let fields: [Field<RequestedProcedure>] = [
+    Field(
+      "decide", .word(PanelRule.allCases.map(\.name)), \.decide,
+      "The decision rule. A panel's default is vote."),
+    Field(
+      "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds,
+      "The most debate rounds if drafts disagree. A panel's default is 0."),
+    Field(
+      "seconds", .integer(1...Int64(PanelLimits.seconds.upperBound)), \.seconds,
+      "The time limit of each step. A panel's default is 120."),
+  ]
+
+  func applied(to defaults: PanelProcedure) -> PanelProcedure {
+    var procedure = defaults
+    procedure.rule = PanelRule.allCases.first { $0.name == decide } ?? defaults.rule
+    procedure.rounds = rounds.map { UInt8($0) } ?? defaults.rounds
+    procedure.seconds = seconds ?? defaults.seconds
+    return procedure
+  }
+}
+
+private struct PanelRequest: Request {
+  var members: [String] = []
+  var askers: [String]?
+  var minimumAnswers: Int?
+  var space: SpaceID?
+  var procedure = RequestedProcedure()
+
+  static var title: String? { "PanelRequest" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<PanelRequest>] =
+    [
+      Field(
+        "members", .lines(each: 36...36, count: PanelLimits.members), \.members, isRequired: true,
+        "The IDs of the agents that answer, in the order that breaks ties."),
+      Field(
+        "askers", .lines(each: 36...36, count: 1...PanelLimits.askersMax), \.askers,
+        "The IDs of the agents that may ask, besides the owner."),
+      Field(
+        "minimumAnswers", .integer(1...Int64(PanelLimits.members.upperBound)), \.minimumAnswers,
+        "The drafts that a result needs. Defaults to a majority of the members."),
+      Field(
+        "space", .identifier, \.space,
+        "A memory space of the owner for the texts. Defaults to the current one, or a new one."),
+    ] + Field.all(RequestedProcedure.fields, in: \.procedure)
+}
+
+private struct PanelView: DescribedObject, Listed {
+  let panel: PanelDefinition
+  let names: [String]
+
+  static var title: String? { "PanelEntry" }
+  static var titleAlone: String? { "Panel" }
+  static var listTitle: String? { "PanelList" }
+  static var plural: String { "panels" }
+  static let properties: [Property<PanelView>] = [
+    Property("name") { $0.panel.name }, Property("owner") { $0.panel.owner },
+    Property("members", note: "Empty if the panel is deleted.") { $0.panel.members },
+    Property("memberNames") { $0.names }, Property("askers") { $0.panel.askers },
+    Property("minimumAnswers") { Int($0.panel.minimumAnswers) },
+    Property("decide", as: .word(PanelRule.allCases.map(\.name))) { $0.panel.procedure.rule.name },
+    Property("rounds") { Int($0.panel.procedure.rounds) },
+    Property("seconds") { $0.panel.procedure.seconds },
+    Property("space", note: "The memory space of its texts. Erase it to destroy them all.") {
+      $0.panel.space
+    },
+  ]
+}
+
+private struct DeletedPanel: DescribedObject {
+  let name: String
+
+  static var title: String? { "PanelDeleted" }
+  static let properties: [Property<DeletedPanel>] = [Property("name") { $0.name }]
+}
+
+extension Endpoint<PanelHandler> {
+  static let panels: [Endpoint] = [
+    Endpoint(
+      "putPanel", .init(.put, "/v1/panels/{panel}", sdk: "panels.put"),
+      "Creates or replaces a panel. All writes to panels and consultations wait for finality.",
+      .agent, .lane, policy: .write(quota: .disk, sessions: .unrestricted),
+      problems: [.forbidden, .notReady, .limitReached, .idempotencyMismatch],
+      PanelHandler.putPanel),
+    Endpoint(
+      "listPanels", .init(.get, "/v1/panels", sdk: "panels.list"), "Lists panels by name.", .open,
+      .ledger, policy: .read(of: .swarm), PanelHandler.listPanels),
+    Endpoint(
+      "getPanel", .init(.get, "/v1/panels/{panel}", sdk: "panels.get"), "Returns a panel.", .open,
+      .ledger, policy: .read(of: .swarm), problems: [.notFound], PanelHandler.getPanel),
+    Endpoint(
+      "deletePanel", .init(.delete, "/v1/panels/{panel}", sdk: "panels.delete"),
+      "Stops a panel from taking questions. Its history stays, and its owner keeps the name.",
+      .agent, .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
+      problems: [.notFound, .forbidden, .notReady], PanelHandler.deletePanel),
+  ]
+}
+
+extension PanelHandler {
+  fileprivate typealias Defined = MergedResponse<PanelView, WriteReceipt>
+
+  /// The definition with a name, deleted or not.
+  func panel(named name: String) throws(APIProblem) -> PanelDefinition {
+    guard let panel = directory.panels[name] else {
+      throw APIProblem(.notFound, "panel \"\(name.prefix(80))\" not found; see GET /v1/panels")
+    }
+    return panel
+  }
+
+  func names(of agents: [AgentID]) -> [String] {
+    agents.map { backend.agent($0)?.name.trimmed ?? $0.description }
+  }
+
+  private func view(_ panel: PanelDefinition) -> PanelView {
+    PanelView(panel: panel, names: names(of: panel.members))
+  }
+
+  fileprivate func getPanel() throws(APIProblem) -> Deferred<PanelView> {
+    .now(view(try panel(named: context.names[0])))
+  }
+
+  fileprivate func listPanels(_ request: NamedPageRequest) -> Deferred<NamedPage<PanelView>> {
+    let found = directory.panels.entries(after: request.after ?? "").prefix(request.limit + 1)
+    return .now(NamedPage(Page(found.map(\.value), limit: request.limit, next: \.name, view)))
+  }
+
+  fileprivate func putPanel(_ request: PanelRequest) throws(APIProblem) -> Deferred<Defined> {
+    try context.require(.ask)
+    guard PanelDefinition.isName(context.names[0]) else {
+      throw APIProblem(
+        field: "path.panel", rule: "name",
+        "must be 1 to 64 letters, digits, '.', '-' or '_', without a leading dot")
+    }
+    var panel = PanelDefinition()
+    (panel.name, panel.owner) = (context.names[0], agent.agent)
+    panel.members = try agents(request.members, field: "members")
+    panel.askers = try agents(request.askers ?? [], field: "askers")
+    panel.minimumAnswers = UInt8(request.minimumAnswers ?? panel.members.count / 2 + 1)
+    panel.procedure = request.procedure.applied(to: PanelProcedure())
+    try Self.check(.panel(.define(panel)))
+    return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
+      call throws(APIProblem) in
+      try call.define(panel, in: request.space)
+    } replay: { first in
+      panel.space = first.values.first.flatMap { SpaceID(text: $0) } ?? panel.space
+      return .now(MergedResponse(view(panel), first.receipt))
+    }
+  }
+
+  private func define(
+    _ panel: PanelDefinition, in wanted: SpaceID?
+  ) throws(APIProblem) -> Deferred<Defined> {
+    let current = try directory.panels[panel.name].map(owned)
+    guard current != nil || directory.hasRoom(forPanelOf: panel.owner) else {
+      throw APIProblem(
+        .limitReached,
+        "an agent can name \(PanelLimits.panelsPerOwnerMax) panels, and a swarm"
+          + " \(PanelLimits.panelsMax); reuse a name")
+    }
+    func commit(_ space: SpaceID, after first: [SwarmOperation]) throws(APIProblem) -> Deferred<
+      Defined
+    > {
+      var placed = panel
+      placed.space = space
+      return try write(
+        first + [.panel(.define(placed))], to: [.panel(panel.name)], result: [space.description],
+        again: { call throws(APIProblem) in try call.define(panel, in: wanted) },
+        done: { .now(MergedResponse(view(placed), $0)) })
+    }
+    return try memory.owned(wanted ?? current?.space).then { space throws(APIProblem) in
+      if let space { return try commit(space, after: []) }
+      guard wanted == nil else {
+        throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")
+      }
+      return try memory.prepareSpace(named: String("panel \(panel.name)".prefix(64))).then {
+        made throws(APIProblem) in try commit(made.space, after: [.memory(.describe(made))])
+      }
+    }
+  }
+
+  fileprivate func deletePanel() throws(APIProblem) -> Deferred<
+    MergedResponse<DeletedPanel, WriteReceipt>
+  > {
+    var panel = try owned(try panel(named: context.names[0]))
+    (panel.members, panel.askers, panel.minimumAnswers) = ([], [], 1)
+    let deleted = DeletedPanel(name: panel.name)
+    return try finalizing().once("deletePanel", about: Array(panel.name.utf8)) {
+      call throws(APIProblem) in
+      try call.write(
+        [.panel(.define(panel))], to: [.panel(panel.name)],
+        again: { call throws(APIProblem) in try call.deletePanel() },
+        done: { .now(MergedResponse(deleted, $0)) })
+    } replay: {
+      .now(MergedResponse(deleted, $0.receipt))
+    }
+  }
+
+  private func owned(_ panel: PanelDefinition) throws(APIProblem) -> PanelDefinition {
+    guard panel.owner == agent.agent else {
+      throw APIProblem(
+        .forbidden, "panel \(panel.name) belongs to agent \(panel.owner); choose another name")
+    }
+    return panel
+  }
+
+  private func agents(_ texts: [String], field: String) throws(APIProblem) -> [AgentID] {
+    try texts.map { text throws(APIProblem) in
+      guard let id = AgentID(text: text), backend.agent(id) != nil else {
+        throw APIProblem(field: field, rule: "invalid", "\(text) is not a registered agent")
+      }
+      return id
+    }
+  }
+}

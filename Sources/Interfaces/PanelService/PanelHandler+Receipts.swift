@@ -1,0 +1,84 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import ExecutionCore
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import ProofFiles
+internal import Records
+internal import ServiceKit
+
+private struct ReceiptText: DescribedObject {
+  let text: PrivateText
+
+  static var title: String? { "ReceiptText" }
+  static let properties: [Property<ReceiptText>] = [
+    Property("salt") { $0.text.salt },
+    Property("text") { String(decoding: $0.text.bytes, as: UTF8.self) },
+  ]
+}
+
+private struct ConsultationReceipt: DescribedObject {
+  let proof: LedgerProof
+  var texts: [PrivateText] = []
+
+  static var title: String? { "ConsultationReceipt" }
+  static let properties: [Property<ConsultationReceipt>] = [
+    Property("format", as: .word([ProofFile.consultationFormat])) { _ in
+      ProofFile.consultationFormat
+    },
+    Property("proof", note: "The proof of the row in panel_outcome.") { $0.proof },
+    Property("texts", note: "The texts that the caller may read. Any of them can be left out.") {
+      $0.texts.map { ReceiptText(text: $0) }
+    },
+  ]
+}
+
+extension Endpoint<PanelHandler> {
+  static let receipt = Endpoint(
+    "getConsultationReceipt",
+    .init(.get, "/v1/consultations/{consultationId}/receipt", sdk: "consultations.receipt"),
+    "Returns the receipt of a finished consultation, which verify-proof checks and recounts"
+      + " offline.",
+    .openOrBearer, .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal, .notReady],
+    PanelHandler.getReceipt)
+}
+
+extension PanelHandler {
+  fileprivate func getReceipt() throws(APIProblem) -> Deferred<ConsultationReceipt> {
+    try load().then { consultation throws(APIProblem) in
+      guard consultation.end != nil else { throw .stillOpen }
+      return try proof(of: consultation).then { proof, proven throws(APIProblem) in
+        guard mayRead(proven) else { return .now(ConsultationReceipt(proof: proof)) }
+        return try memory.read(proven.texts, in: proven.panel.space).map { found in
+          ConsultationReceipt(proof: proof, texts: proven.texts.compactMap { found.texts[$0] })
+        }
+      }
+    }
+  }
+
+  /// Proves a consultation's row.
+  private func proof(of consultation: Consultation) throws(APIProblem) -> Deferred<
+    (LedgerProof, Consultation)
+  > {
+    let (ledger, table) = (try finalLedger(), PanelTables.outcome)
+    return try found {
+      ledger.ledgerProof(
+        ofRowIn: table.number, key: [.bytes(consultation.request.id.bytes)], links: .changes,
+        completion: $0)
+    }.then { answer throws(APIProblem) in
+      if case .proof(let proof) = answer, case .row(let path) = proof.subject,
+        let values = path.values,
+        // A row that cannot be replayed is as good as none.
+        let proven = try? PanelTables.consultation(Row(table, values)),
+        proven.resolution != nil || consultation.resolution == nil
+      {
+        return .now((proof, proven))
+      }
+      throw APIProblem(
+        .notFinal, "no finalized block certifies the result yet; retry", pauseSeconds: 1,
+        causes: Trouble.ofFinality)
+    }
+  }
+}

@@ -1,0 +1,106 @@
+internal import HandlerKit
+internal import Crypto
+internal import JSONText
+internal import MemoryService
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+
+extension Field {
+  /// The duration of a long poll.
+  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for what: String) -> Field
+  {
+    Field(
+      "waitMilliseconds", .integer(0...60_000), path, fallback: "0", "The time to wait \(what).")
+  }
+}
+
+extension PrivateText {
+  /// The text as JSON; `null` if it is none, as only a Byzantine node stores it.
+  var json: JSONValue { JSONValue(parsing: String(decoding: bytes, as: UTF8.self)) ?? .null }
+}
+
+/// Lookups, waits and hashes that the endpoints of panels share.
+extension PanelHandler {
+  /// The requests that may wait for events. Members have a reserve, or askers could starve them.
+  private static let waitsMax = (askers: 512, members: 768)
+
+  /// The handler for a write, which only the ledger can accept.
+  func finalizing() throws(APIProblem) -> PanelHandler {
+    try backend.requireRules(PanelOperation.rules, "panels are available")
+    try requireFinality()
+    var call = self
+    (call.context.options.consistency, call.context.showsReceipts) = (
+      WriteLevel.final.rawValue, false
+    )
+    return call
+  }
+
+  /// A hash under the caller's key. It is the same on every node, so that a retry writes the same.
+  func keyed<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
+    let input = context.credentials.secret.bytes + purpose.utf8 + [0] + bytes
+    return Identifier(truncating: Blake2b.hash(input, .panelSecret))
+  }
+
+  func find(_ id: ConsultationID?) throws(APIProblem) -> Deferred<Consultation?> {
+    guard let id else { return .now(nil) }
+    if let open = directory.open[id] { return .now(open) }
+    return try readFinal(.consultation(id))
+  }
+
+  /// The consultation with an id; by default the one in the path, which may be a completion's.
+  func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
+    let name =
+      id?.description
+      ?? String(context.names[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+    return try find(id ?? ConsultationID(text: name)).map { found throws(APIProblem) in
+      guard let found else {
+        throw APIProblem(
+          .notFound,
+          "consultation \(name) not found on this node; if another node took it, retry shortly")
+      }
+      return found
+    }
+  }
+
+  /// Reads texts that a request cannot do without.
+  func require(
+    _ references: [TextReference], of consultation: Consultation
+  ) throws(APIProblem) -> Deferred<[PrivateText]> {
+    try memory.read(references, in: consultation.panel.space).map { found throws(APIProblem) in
+      let texts = references.compactMap { found.texts[$0] }
+      if texts.count == references.count { return texts }
+      throw found.isIncomplete
+        ? APIProblem(.notReady, "no reachable node has the consultation's texts", pauseSeconds: 1)
+        : APIProblem(.questionClosed, "the consultation's texts were erased or have expired")
+    }
+  }
+
+  /// Waits until a condition holds or the time is over.
+  func wait(
+    milliseconds: UInt64, asMember: Bool = false, until isMet: @escaping (PanelDirectory) -> Bool
+  ) throws(APIProblem) -> Deferred<Void> {
+    guard milliseconds > 0, !isMet(directory) else { return .now(()) }
+    let limit = asMember ? Self.waitsMax.members : Self.waitsMax.askers
+    guard backend.requestWaits.count(.event) < limit else {
+      throw .overloaded(1, "too many clients are waiting for events")
+    }
+    var version = directory.version
+    return .later { done in
+      backend.wait(for: .event, until: backend.now + .milliseconds(milliseconds)) { () -> Bool? in
+        // This runs in every turn of the event loop.
+        guard isServing else { return false }
+        let directory = directory
+        defer { version = directory.version }
+        return directory.version != version && isMet(directory) ? true : nil
+      } completion: { _ in
+        guard !isServing else { return done(revocation.map { .failure($0) } ?? .success(())) }
+        let reason = "this node is stopping or under repair; retry, or use another node"
+        done(.failure(APIProblem(.notReady, reason, pauseSeconds: 1)))
+      }
+    }
+  }
+}

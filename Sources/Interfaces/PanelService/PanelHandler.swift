@@ -1,0 +1,36 @@
+internal import ExecutionCore
+internal import SwarmBackend
+internal import PanelCore
+internal import MemoryService
+package import HandlerKit
+package import ServiceKit
+
+/// The handler of panels and their consultations.
+package struct PanelHandler: TableHandler {
+  package let shared: SharedServices
+  package var context: RequestContext
+
+  package init(shared: SharedServices, context: RequestContext) {
+    (self.shared, self.context) = (shared, context)
+  }
+
+  var backend: any TableBackend & AccessBackend { shared.backend }
+  var root: String { shared.path("/v1") }
+  var directory: PanelDirectory { shared.backend.finalSummary.panels }
+
+  /// The store of the texts, with a timeout that starts now, since the request may have waited.
+  var memory: MemoryHandler {
+    let renewed = RequestContext(
+      by: context.credentials, seeing: context.position, context.options, about: [], bytes: [],
+      since: backend.now, hasLeft: context.hasLeft)
+    return MemoryHandler(shared.backend, shared.memories, writer, shared.control, renewed)
+  }
+
+  func requireFinality() throws(APIProblem) { _ = try shared.runningFinality() }
+}
+
+extension Endpoint<PanelHandler> {
+  /// The endpoints, in the order of the description.
+  package static let all =
+    panels + [TypedEndpoint.consult.erased] + consultations + [receipt] + tasks
+}

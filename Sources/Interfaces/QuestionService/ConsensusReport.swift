@@ -1,0 +1,159 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import AnswerCore
+internal import ExecutionCore
+internal import Primitives
+package import ServiceKit
+internal import SwarmQueries
+package import SwarmState
+
+/// The outcome of a question as every default read shows it: the ledger's once the question is
+/// settled, and until then what this node's answers amount to.
+package struct ConsensusReport {
+  /// Where the figures come from.
+  enum Source {
+    /// The ledger stored them with its decision.
+    case stored(StoredDecision)
+    /// This node computed them from the records that agents have now.
+    case computed(ExplainedOutcome)
+    /// The ledger refused the question.
+    case nothing
+  }
+
+  package let standing: QuestionStanding
+  let source: Source
+  package let figures: OutcomeFigures
+  /// The texts of the groups, as far as they were requested.
+  var texts: [String] = []
+  let lanesRoot: Digest
+  package let nowMilliseconds: UInt64
+
+  package var question: QuestionSummary { standing.question }
+
+  /// The group of the leading answer.
+  package var leader: OutcomeFigures.Group? { figures.groups.first { $0.key == figures.winner } }
+
+  /// The text of a group.
+  func text(of key: AnswerKey?) -> String? {
+    zip(figures.groups, texts).first { $0.0.key == key }?.1
+  }
+
+  static let asOf = Property<ConsensusReport>(
+    "asOf",
+    of: [
+      Property("at") { Timestamp($0.nowMilliseconds) }, Property("lanesRoot") { $0.lanesRoot },
+    ])
+
+  package static let state = Property<ConsensusReport>(
+    "state", as: .word(["decided", "insufficient"]),
+    note: "Deprecated: use phase and winner. Whether enough answers count for an outcome."
+  ) { $0.figures.winner == nil ? "insufficient" : "decided" }
+
+  /// The fields that all views of an outcome share.
+  package static let properties: [Property<ConsensusReport>] = [
+    Property(all: QuestionStanding.properties) { $0.standing },
+    Property(
+      "winner",
+      note:
+        "The leading answer, even without consensus; null while too few answers count. For a"
+        + " settled question, the answer that led in the deciding block."
+    ) { $0.text(of: $0.figures.winner) },
+    Property(
+      optional: "reestimated",
+      note:
+        "True if the question was settled before decisions were stored. phase and winner come from"
+        + " the ledger; all figures are recomputed from current track records."
+    ) { report in
+      if case .computed = report.source, report.standing.isSettled { true } else { nil as Bool? }
+    }, Property(all: OutcomeFigures.properties) { $0.figures },
+  ]
+}
+
+extension OutcomeFigures {
+  /// The fields that default and final reads share.
+  static let properties: [Property<OutcomeFigures>] = [
+    Property(
+      optional: "capChangedWinner",
+      note: "Whether another answer would lead without the cap on the weight of one node's agents."
+    ) { $0.capChangedWinner },
+    Property(optional: "numeric", note: "The aggregate of the answers to a numeric question.") {
+      $0.estimate
+    },
+  ]
+}
+
+extension NumericEstimate: DescribedObject {
+  package static var title: String? { "NumericEstimate" }
+  package static let properties: [Property<NumericEstimate>] = [
+    Property("estimate", note: "The median answer, weighted by each agent's past error.") {
+      $0.median
+    },
+    Property("low", note: "The lower quartile.") { $0.low },
+    Property("high", note: "The upper quartile.") { $0.high },
+  ]
+}
+
+extension QuestionHandler {
+  /// Finds the outcome of a question; with `textCount` only that many groups and the winner are put
+  /// into words.
+  package func report(
+    on known: QuestionSummary, textCount: Int = .max
+  ) throws(APIProblem) -> Deferred<ConsensusReport> {
+    let hasDecision = { backend.finalSummary.questions.hasDecision(on: known.question) }
+    let computed: Deferred<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [known])
+    return try computed.then { decided throws(APIProblem) in
+      // The ledger may have decided meanwhile.
+      guard let decided = decided.first, !hasDecision() else { return try storedReport(on: known) }
+      return try computedReport(decided)
+    }.then { report throws(APIProblem) in
+      try texts(of: report, count: textCount).map { texts in
+        var report = report
+        report.texts = texts
+        return report
+      }
+    }
+  }
+
+  private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Deferred<
+    ConsensusReport
+  > {
+    try readFinal(.decision(on: known.question)).then { decision throws(APIProblem) in
+      guard let decision else { throw .ledgerReplaced }
+      let now = backend.wallMilliseconds
+      let standing = standing(of: backend.summary(of: known.question) ?? known, at: now)
+      return try corrected([standing]).map {
+        ConsensusReport(
+          standing: $0[0], source: .stored(decision), figures: decision.figures,
+          lanesRoot: backend.lanesRoot, nowMilliseconds: now)
+      }
+    }
+  }
+
+  private func computedReport(_ decided: DecidedQuestion) throws(APIProblem) -> Deferred<
+    ConsensusReport
+  > {
+    let (question, explained) = (decided.question, decided.explained)
+    let standing = standing(
+      of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
+    let leader = backend.finalSummary.leader(
+      of: question, computed: explained.outcome.outcome.winner)
+    var figures = explained.figures(also: leader)
+    figures.winner = leader
+    return try corrected([standing]).map { [figures] standings in
+      let isRefused = standings[0].refusal != nil
+      return ConsensusReport(
+        standing: standings[0], source: isRefused ? .nothing : .computed(explained),
+        figures: isRefused ? .empty : figures, lanesRoot: decided.lanesRoot,
+        nowMilliseconds: decided.milliseconds)
+    }
+  }
+}
+
+extension APIProblem {
+  /// The problem of a stored decision that is known to exist and was not found.
+  static var ledgerReplaced: APIProblem {
+    APIProblem(
+      .notReady, "this node's ledger is being replaced; retry, or try another node",
+      pauseSeconds: 1)
+  }
+}

@@ -1,0 +1,91 @@
+internal import SwarmBackend
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+/// What a request for a list of questions says.
+struct QuestionsRequest: Request {
+  var page = PageRequest()
+  var category: QuestionCategory?
+  var phase: String?
+  var status: String?
+  var asker: AgentID?
+  var since: UInt64?
+  var unansweredBy: String?
+  var search: String?
+  var idPrefix: String?
+
+  static let fields: [Field<QuestionsRequest>] =
+    Field.all(PageRequest.fields, in: \.page) + [
+      Field("category", .word(CategoryNames.all), \.category, "Only questions in this category."),
+      Field(
+        "phase", .word(QuestionPhase.allCases.map(\.name)), \.phase,
+        "Only questions in this phase."),
+      Field(
+        "status", .word(QuestionStatus.allCases.map(\.rawValue)), \.status,
+        "Deprecated: use phase. Only questions with this status at the time of the first page."),
+      Field(
+        "search", .line(1...200), \.search,
+        "Only questions that contain this text, ignoring case."),
+      IdentifierPrefix.field(\.idPrefix),
+      Field("asker", .identifier, \.asker, "Only questions from this agent."),
+      Field(
+        "since", .timestamp, \.since,
+        "Only questions posted at or after this time. Can miss ones that replicate late."),
+      Field(
+        QuestionFilter.unansweredByName, .word(["me"]), \.unansweredBy,
+        "Only questions that the caller may answer and has not answered."),
+    ]
+}
+
+/// Which questions a list shows.
+struct QuestionFilter {
+  /// The parameter for which the list takes an agent's token.
+  static let unansweredByName = "unansweredBy"
+
+  /// The filters that the query applies or narrows.
+  private(set) var conditions = QuestionConditions()
+  /// In lowercase.
+  let search: String?
+  let idPrefix: IdentifierPrefix?
+
+  /// Reads a request; `caller` is the agent that asks, if it has shown its token.
+  init(_ request: QuestionsRequest, caller: AgentSummary?) throws(APIProblem) {
+    search = request.search?.lowercased()
+    idPrefix = try IdentifierPrefix(request.idPrefix)
+    conditions.idBounds = idPrefix?.bounds
+    conditions.category = request.category
+    conditions.phase = QuestionPhase.allCases.first { $0.name == request.phase }
+    conditions.status = request.status.flatMap(QuestionStatus.init)
+    conditions.asker = request.asker
+    conditions.sinceMilliseconds = request.since
+    conditions.unansweredBy = request.unansweredBy == nil ? nil : caller?.agent
+  }
+
+  /// The filters as text, to bind cursors to them.
+  var parts: [String] {
+    let named = [search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" }]
+    let later = [conditions.unansweredBy?.description, conditions.phase?.name] + named
+    return [
+      conditions.category.map { "\($0.rawValue)" } ?? "", conditions.status?.rawValue ?? "",
+      conditions.asker?.description ?? "", conditions.sinceMilliseconds.map { "\($0)" } ?? "",
+    ] + later.compactMap(\.self)
+  }
+
+  /// Whether rows are tested one by one, so that more must be read than are shown.
+  var testsRows: Bool { conditions.phase != nil || conditions.status != nil || search != nil }
+
+  /// Whether a question's text has what is searched for.
+  func matches(_ text: String) -> Bool {
+    search.map { text.trimmed.lowercased().utf8.firstRange(of: $0.utf8) != nil } ?? true
+  }
+
+  /// Whether a question is in the phase that is asked for, once that is known.
+  func admits(_ standing: QuestionStanding) -> Bool {
+    conditions.phase ?? standing.life.phase == standing.life.phase
+  }
+}

@@ -1,0 +1,179 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import AnswerCore
+internal import ExecutionCore
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmState
+
+extension Endpoint<QuestionHandler> {
+  static let endings: [Endpoint] = [
+    Endpoint(
+      "closeQuestion", .init(.post, "/v1/questions/{questionId}/close", sdk: "questions.close"),
+      "Closes a question before its deadline. Only the asker or the operator can close it. By"
+        + " default, waits for the final outcome.", .agentOrOperator, .lane,
+      policy: .write(quota: .exempt),
+      problems: [.notFound, .forbidden, .idempotencyMismatch, .notReady], QuestionHandler.close),
+    Endpoint(
+      "resolveQuestion",
+      .init(.post, "/v1/questions/{questionId}/resolve", sdk: "questions.resolve"),
+      "Declares a question's ground truth. Requires the resolve capability.", .agent, .lane,
+      policy: .write(quota: .disk),
+      problems: [.notFound, .forbidden, .alreadyResolved, .notReady], QuestionHandler.resolve),
+  ]
+}
+
+private struct ClosedQuestion: DescribedObject {
+  let standing: QuestionStanding
+
+  static var title: String? { "ClosedQuestion" }
+  static let properties: [Property<ClosedQuestion>] = [
+    Property("question") { $0.standing.question.question },
+    Property(all: QuestionStanding.properties) { $0.standing },
+  ]
+}
+
+private struct ResolutionRequest: Request {
+  var value = ""
+  var aliases: [String] = []
+
+  static var title: String? { "QuestionResolution" }
+  static var takesNull: Bool { true }
+  static let fields: [Field<ResolutionRequest>] = [
+    Field(
+      "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
+      "The ground truth as a short answer. Must be one of the choices, if any."),
+    Field(
+      "aliases", .lines(each: OperationLimits.choice, count: OperationLimits.aliases), \.aliases,
+      "Other answers that also count as correct, such as synonyms."),
+  ]
+}
+
+private struct ResolvedQuestion: DescribedObject {
+  let question: QuestionID
+  let value: String
+
+  static var title: String? { "QuestionResolved" }
+  static let properties: [Property<ResolvedQuestion>] = [
+    Property("question") { $0.question }, Property("value") { $0.value },
+  ]
+}
+
+/// Ending questions: by closing them, and by declaring the true answer.
+extension QuestionHandler {
+  fileprivate func close() throws(APIProblem) -> Deferred<
+    MergedResponse<ClosedQuestion, WriteReceipt>
+  > {
+    let known = try backend.question(of: context)
+    let closer = context.credentials.agent?.agent
+    if closer != nil { try context.require(.ask) }
+    guard closer == nil || closer == known.asker else {
+      throw APIProblem(
+        .forbidden, "only the asker \(known.asker) or the operator can close this question")
+    }
+    try backend.requireRules(QuestionPolicy.rules, "questions can be closed")
+    var call = self
+    // Only the ledger closes a question, so a lower level would promise nothing.
+    call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
+    let closing = QuestionClosing(question: known.question, closer: closer)
+    let written =
+      closer == nil
+      ? try call.write(closing)
+      : try call.once("closeQuestion", question: known.question) { call throws(APIProblem) in
+        try call.write(closing)
+      } replay: {
+        .now($0.receipt)
+      }
+    return try written.then { [call] receipt throws(APIProblem) in
+      try call.settled(known).map { MergedResponse(ClosedQuestion(standing: $0), receipt) }
+    }
+  }
+
+  /// Writes a closing, unless the question is closed or over.
+  private func write(_ closing: QuestionClosing) throws(APIProblem) -> Deferred<WriteReceipt> {
+    if let life = backend.finalSummary.questions[closing.question],
+      life.isOver || life.isClosedEarly
+    {
+      return .now(
+        WriteReceipt(
+          operations: [], requested: context.options.level, reached: .final, isReplayed: true,
+          position: writing.position(after: [], areNew: false)))
+    }
+    return try write([.close(closing)], to: [.question(closing.question)]) {
+      call throws(APIProblem) in
+      try call.write(closing)
+    } done: {
+      .now($0)
+    }
+  }
+
+  /// Where a question stands; at the level `final`, once it is settled or the timeout is over.
+  private func settled(_ known: QuestionSummary) throws(APIProblem) -> Deferred<QuestionStanding> {
+    let isSettled = { backend.finalSummary.questions.isSettled(known.question) }
+    let waited: Deferred<Void?> =
+      context.options.level < .final || isSettled()
+      ? .now(())
+      : .later { done in
+        backend.wait(for: .outcome, until: context.deadline) {
+          isSettled() ? () : nil
+        } completion: {
+          done(.success($0))
+        }
+      }
+    return try waited.then { _ throws(APIProblem) in
+      try decide([backend.summary(of: known.question) ?? known]).map { $0[0] }
+    }
+  }
+
+  fileprivate func resolve(
+    _ request: ResolutionRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
+    let known = try backend.question(of: context)
+    try context.require(.resolve)
+    let resolution = Resolution(
+      question: known.question, resolver: agent.agent, form: known.form,
+      value: known.offered.named(request.value), aliases: try aliases(of: request, to: known))
+    try Self.check(.resolve(resolution))
+    let key = resolution.key
+    try Self.checkChoice(key, of: known, field: "value")
+    guard key != .abstention else {
+      throw APIProblem(
+        field: "value", rule: "format", "is an abstention, which cannot be ground truth")
+    }
+    if let standing = known.resolution {
+      guard standing.key == key, resolution.aliases.allSatisfy(standing.aliases.contains) else {
+        throw APIProblem(
+          .alreadyResolved,
+          "the ground truth was already declared as \"\(standing.value.prefix(200))\" by"
+            + " \(standing.resolver); it and its aliases cannot be changed")
+      }
+      return try writing.confirm([OperationID(standing.stamp)]).map {
+        MergedResponse(ResolvedQuestion(question: known.question, value: standing.value), $0)
+      }
+    }
+    return try write([.resolve(resolution)], to: [.resolution(known.question)]) {
+      call throws(APIProblem) in
+      try call.resolve(request)
+    } done: {
+      .now(MergedResponse(ResolvedQuestion(question: known.question, value: resolution.value), $0))
+    }
+  }
+
+  /// The aliases of a request as they are written down.
+  private func aliases(
+    of request: ResolutionRequest, to question: QuestionSummary
+  ) throws(APIProblem) -> [String] {
+    if request.aliases.isEmpty { return [] }
+    try backend.requireRules(QuestionPolicy.rules, "ground truth can have aliases")
+    guard let form = question.form else {
+      throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
+    }
+    let aliases = request.aliases.map(question.offered.named)
+    for alias in aliases {
+      try Self.checkChoice(form.key(of: alias), of: question, field: "aliases")
+    }
+    return aliases
+  }
+}

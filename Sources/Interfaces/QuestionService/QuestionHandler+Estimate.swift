@@ -1,0 +1,199 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<QuestionHandler> {
+  static let estimates: [Endpoint] = [
+    Endpoint(
+      "getEstimate", .init(.get, "/v1/questions/{questionId}/estimate", sdk: "questions.estimate"),
+      "Returns an advisory estimate that also learns from agreement on similar questions.",
+      policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.estimate)
+  ]
+}
+
+/// The batch estimate that this node computed last. It computes one at a time.
+struct Estimates {
+  /// Which questions an estimate is made of.
+  struct Batch: Equatable {
+    let category: QuestionCategory
+    /// The keys of the choices that all of them offer; `nil` for all of the category.
+    let list: [AnswerKey]?
+    /// A question that is added to the newest ones, since it is none of them.
+    let older: QuestionID?
+  }
+
+  struct Computed {
+    let batch: Batch
+    let estimate: BatchEstimate
+    let lanesRoot: Digest
+    let milliseconds: UInt64
+    /// Its sequence number.
+    let number: Int
+  }
+
+  var last: Computed?
+  var isRunning = false
+  var begunCount = 0
+}
+
+private struct EstimateView: DescribedObject {
+  let question: QuestionID
+  let computed: Estimates.Computed
+  let groups: [EstimatedGroup]
+
+  static var title: String? { "Estimate" }
+  static let properties: [Property<EstimateView>] = [
+    Property("question") { $0.question },
+    Property(
+      "secondOpinion",
+      note: "Always true. The estimate never decides an outcome, and colluding agents can skew it."
+    ) { _ in true },
+    Property(
+      "final", note: "Always false. The estimate changes with every answer to a similar question."
+    ) {
+      _ in false
+    },
+    Property("winner", note: "The most probable answer; null if there are no answers.") {
+      $0.groups.first?.text
+    }, Property("groups") { $0.groups },
+    Property(
+      "basedOn",
+      of: [
+        Property("questions") { $0.computed.estimate.groups.count },
+        Property("answers") { $0.computed.estimate.answerCount },
+        Property("truths", note: "The number of questions with ground truth.") {
+          $0.computed.estimate.truthCount
+        },
+      ]),
+    Property(
+      "asOf",
+      of: [
+        Property("at") { Timestamp($0.computed.milliseconds) },
+        Property("lanesRoot") { $0.computed.lanesRoot },
+      ]),
+  ]
+}
+
+private struct EstimatedGroup: DescribedObject {
+  let group: BatchEstimate.Group
+  let text: String
+
+  static var title: String? { "EstimatedGroup" }
+  static let properties: [Property<EstimatedGroup>] = [
+    Property("value") { $0.text }, Property("answers") { $0.group.count },
+    Property("share", note: "The estimated probability that the answer is correct.") {
+      Millionths(parts: $0.group.probability)
+    },
+  ]
+}
+
+extension QuestionHandler {
+  /// The newest questions of a category that an estimate learns from, and their answers.
+  private static let batchMax = (questions: 2_000, answers: 100_000)
+  /// The number of questions with the same choices that confusion matrices need.
+  private static let listedMin = 10
+
+  fileprivate func estimate() throws(APIProblem) -> Deferred<EstimateView> {
+    let known = try backend.question(of: context)
+    let query = Query.newestQuestions(
+      of: known.category, limit: Self.batchMax.questions)
+    return try read(query).then { backend.prefetching($0, for: $0) }.then {
+      names throws(APIProblem) in
+      let (batch, questions) = batch(for: known, among: names)
+      return try compute(batch, of: questions, since: outcomes.estimates.begunCount)
+    }.then { computed throws(APIProblem) in
+      let groups = computed.estimate.groups[known.question] ?? []
+      let worded = groups.map { (key: $0.key, agent: $0.representative) }
+      return try texts(of: worded, to: known, areFinal: false).map { texts in
+        EstimateView(
+          question: known.question, computed: computed,
+          groups: groups.compactMap { group in
+            texts[group.key].map { EstimatedGroup(group: group, text: $0) }
+          })
+      }
+    }
+  }
+
+  /// The questions that one is estimated with, among the newest of its category.
+  private func batch(
+    for known: QuestionSummary, among names: [QuestionID]
+  ) -> (Estimates.Batch, [QuestionSummary]) {
+    var questions = names.compactMap(backend.summary).filter { $0.answers > 0 }
+    let alike = questions.filter { $0.choices == known.choices && $0.form == known.form }
+    let offered =
+      known.choices.isEmpty && known.form?.kind == .boolean ? ["yes", "no"] : known.choices
+    let isListed = (2...10).contains(offered.count) && alike.count >= Self.listedMin
+    let list = isListed ? known.form.map { offered.map($0.key) } : nil
+    var room = Self.batchMax.answers
+    questions = (list == nil ? questions : alike).filter { question in
+      guard question.answers <= room else { return false }
+      room -= Int(question.answers)
+      return true
+    }
+    let older = questions.contains { $0.question == known.question } ? [] : [known]
+    return (
+      Estimates.Batch(category: known.category, list: list, older: older.first?.question),
+      older + questions
+    )
+  }
+
+  /// Has another thread estimate a batch, unless that was done with the present lanes, or is begun
+  /// after `since` others and so sees whatever this request must.
+  private func compute(
+    _ batch: Estimates.Batch, of questions: [QuestionSummary], since: Int
+  ) throws(APIProblem) -> Deferred<Estimates.Computed> {
+    if let last = outcomes.estimates.last, last.batch == batch,
+      last.lanesRoot == backend.lanesRoot || last.number >= since,
+      try last.estimate.groups[context.questionID()] != nil
+    {
+      return .now(last)
+    }
+    return .later { done in
+      guard outcomes.estimates.isRunning else { return begin(batch, of: questions, done) }
+      backend.wait(for: .outcome, until: context.deadline) {
+        outcomes.estimates.isRunning ? nil : ()
+      } completion: { turn in
+        let next = Deferred.attempt { () throws(APIProblem) in
+          guard turn != nil else { throw .overloaded(1, "other estimates are being computed") }
+          return try compute(batch, of: questions, since: since)
+        }
+        switch next {
+        case .now(let result): done(result)
+        case .later(let begin): begin { done($0.flatMap(\.self)) }
+        }
+      }
+    }
+  }
+
+  private func begin(
+    _ batch: Estimates.Batch, of questions: [QuestionSummary],
+    _ done: @escaping (Result<Estimates.Computed, APIProblem>) -> Void
+  ) {
+    let (root, now, number) = (
+      backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.begunCount
+    )
+    let readings = questions.compactMap { question in
+      outcomes.reading(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
+    }
+    outcomes.estimates.isRunning = true
+    outcomes.estimates.begunCount += 1
+    backend.compute { source in
+      try BatchEstimate(readings, list: batch.list, reading: source)
+    } completion: { result in
+      outcomes.estimates.isRunning = false
+      let computed = result.map {
+        Estimates.Computed(
+          batch: batch, estimate: $0, lanesRoot: root, milliseconds: now, number: number)
+      }
+      if case .success(let last) = computed { outcomes.estimates.last = last }
+      done(computed.mapError(APIProblem.init))
+    }
+  }
+}

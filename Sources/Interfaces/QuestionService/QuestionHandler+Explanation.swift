@@ -1,0 +1,255 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import AnswerCore
+internal import ExecutionCore
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<QuestionHandler> {
+  static let explanations: [Endpoint] = [
+    Endpoint(
+      "explainQuestion",
+      .init(.get, "/v1/questions/{questionId}/explanation", sdk: "questions.explain"),
+      "Explains an outcome: each answer's weight and how it was derived.",
+      policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.explain)
+  ]
+}
+
+/// An outcome with what led to it, for one page of the answers.
+private struct ExplanationView: DescribedObject {
+  let report: ConsensusReport
+  let page: ExplanationPage
+
+  private var groups: [ExplainedGroup] {
+    zip(report.figures.groups, report.texts).prefix(OutcomeFigures.groupsMax).map {
+      ExplainedGroup(view: GroupView(group: $0, text: $1))
+    }
+  }
+
+  /// The block of the final state that decided on the question last.
+  let decidedHeight: UInt64?
+
+  static var title: String? { "Explanation" }
+  static let properties: [Property<ExplanationView>] = [
+    Property("question") { $0.report.question.question },
+    Property(all: termsProperties) { $0.report.question.terms },
+    Property(all: ConsensusReport.properties + [ConsensusReport.asOf]) { $0.report },
+    Property("resolution", note: "The ground truth; null until it is declared.") {
+      $0.report.question.shownResolution
+    },
+    Property("groups") { $0.groups },
+    Property("groupsOmitted") { $0.report.figures.groupCount - $0.groups.count },
+    Property(
+      optional: "tables",
+      note: "The weight of byTables relative to byRecords, which has weight 1."
+    ) { $0.report.figures.weightOfTables.map { Millionths(parts: $0) } },
+    Property("answers") { $0.page.answers },
+    Property(optional: "lastWords", note: "The agents' final positions after a debate.") {
+      $0.page.lastWords.isEmpty ? nil : $0.page.lastWords
+    },
+    Property(optional: "next") { $0.page.next },
+    Property(
+      optional: "decidedHeight",
+      note: "The height of the finalized block that made the latest decision."
+    ) {
+      $0.decidedHeight
+    },
+  ]
+}
+
+/// Answers and last words in the order of their agents.
+private struct ExplanationPage {
+  var answers: [ExplainedAnswer]
+  var lastWords: [LastWordView] = []
+  var next: String?
+
+  /// Adds what the agents of the page held to be right after a debate, and those between them who
+  /// had not answered before. Where these are many the page ends earlier.
+  mutating func add(_ weights: [AgentWeight], _ place: ListPlace) {
+    let shown = weights.compactMap { weight in
+      weight.lastWord.map { LastWordView(agent: weight.agent, said: $0) }
+    }
+    lastWords = Array(shown.prefix(2 * place.limit))
+    guard shown.count > lastWords.count, let end = lastWords.last?.agent else { return }
+    answers.removeAll { $0.row.agent > end }
+    next = place.next(0, end)
+  }
+}
+
+/// What an agent held to be right after a debate, and why that weighs what it does.
+private struct LastWordView: DescribedObject {
+  let agent: AgentID
+  let said: AgentWeight.Said
+
+  static var title: String? { "LastWord" }
+  static let properties: [Property<LastWordView>] = [
+    Property("agent") { $0.agent },
+    Property(
+      optional: "group",
+      note: "The index of the answer's group. Absent if the answer does not count."
+    ) {
+      $0.said.group
+    },
+    Property(all: reasonProperties) { $0.said.reasons },
+  ]
+}
+
+/// Why an answer weighs what it does, if it counts.
+private let reasonProperties: [Property<AnswerReasons?>] = [
+  Property(optional: "weight", note: "The answer's weight, in bits of evidence.") {
+    $0.map { Millionths(parts: $0.weight.raw) }
+  },
+  Property(
+    optional: "resolvedAnswers",
+    note: "The number of the agent's other answers to verified questions in this category."
+  ) { $0?.resolvedAnswers },
+  Property(optional: "correct", note: "The number of resolved answers that were correct.") {
+    $0?.correct
+  },
+  Property(
+    optional: "independence",
+    note: "The agent's independence. 1 is a full vote; agents with the same errors share one."
+  ) { reasons in
+    reasons.map { Millionths(parts: Int64($0.independence) << 8) }
+  },
+  Property(
+    optional: "part", note: "The answer's share of the total after the per-owner cap is applied."
+  ) { reasons in reasons?.part.map { Millionths(parts: $0) } },
+]
+
+/// Equal answers, with the two opinions on them.
+private struct ExplainedGroup: DescribedObject {
+  let view: GroupView
+
+  static var title: String? { "ExplainedGroup" }
+  static let properties: [Property<ExplainedGroup>] = [
+    Property(all: GroupView.properties) { $0.view },
+    Property(optional: "byRecords", note: "The group's share when weighted by track records alone.")
+    {
+      $0.view.group.byRecords.map { Millionths(parts: $0) }
+    },
+    Property(
+      optional: "byTables", note: "The group's share when weighted by confusion matrices."
+    ) { $0.view.group.byTables.map { Millionths(parts: $0) } },
+  ]
+}
+
+/// An answer, with why it weighs what it does if it counts.
+private struct ExplainedAnswer: DescribedObject {
+  let view: AnswerView
+  let form: AnswerFormat?
+  /// `nil` when it does not count.
+  let weighed: AgentWeight.Said?
+  /// The node at which its agent registered, where owners are held to a part of the weight.
+  let owner: NodeID?
+
+  var row: AnswerRow { view.row }
+  private var said: String { row.said }
+
+  static var title: String? { "ExplainedAnswer" }
+  static let properties: [Property<ExplainedAnswer>] = [
+    Property("agent") { $0.row.agent },
+    Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
+      $0.row.isHidden ? true : nil
+    },
+    Property(optional: "value") { $0.row.isHidden ? nil : $0.said },
+    Property(optional: "comparedAs", note: "The canonical form in which the answer is compared.") {
+      answer in
+      answer.row.isHidden
+        ? nil : answer.form?.text(of: answer.said) ?? CanonicalAnswer.text(of: answer.said)
+    }, Property("operation") { $0.view.live.stamp },
+    Property("counted", note: "Whether the answer counts toward the outcome.") {
+      $0.weighed != nil
+    },
+    Property(all: AnswerView.refusalProperties) { $0.view },
+    Property(
+      optional: "group",
+      note: "The index of the answer's group. Absent if the answer does not count."
+    ) {
+      $0.weighed?.group
+    },
+    Property(all: reasonProperties) { $0.weighed?.reasons },
+    Property(
+      optional: "nearness",
+      note: "The similarity to the answer that names the group; 1 for that answer itself."
+    ) { $0.weighed?.nearnessMillionths.map { Millionths(Int64($0)) } },
+    Property(optional: "owner", note: "The node on which the agent registered.") { $0.owner },
+  ]
+}
+
+extension QuestionHandler {
+  fileprivate func explain(
+    _ request: PageRequest
+  ) throws(APIProblem) -> Deferred<ExplanationView> {
+    let known = try backend.question(of: context)
+    let place = try ListPlace(
+      request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
+    let after = place.cursor?.identifier
+    return try report(on: known).then { report throws(APIProblem) in
+      try read(.answers(to: known.question, after: place.after, limit: place.limit + 1)).then {
+        rows throws(APIProblem) in
+        try views(of: rows.prefix(place.limit), to: report.standing).then {
+          views throws(APIProblem) in
+          let last = rows.count > place.limit ? views.last?.row.agent : nil
+          let first = after.map { AgentID(high: $0.high, low: $0.low) }
+          return try weights(of: report, after: first, through: last, limit: place.limit).map {
+            var page = ExplanationPage(answers: answers(views, to: known, $0))
+            page.next = last.map { place.next(0, $0) }
+            page.add($0, place)
+            return ExplanationView(
+              report: report, page: page,
+              decidedHeight: backend.finalSummary.outcome(of: known.question)?.height)
+          }
+        }
+      }
+    }
+  }
+
+  /// The contributions of the agents in a range: all of them, or more than a page of `limit` can
+  /// show.
+  private func weights(
+    of report: ConsensusReport, after first: AgentID?, through last: AgentID?, limit: Int
+  ) throws(APIProblem) -> Deferred<[AgentWeight]> {
+    switch report.source {
+    case .nothing: return .now([])
+    case .computed(let explained): return .now(explained.weights(after: first, through: last))
+    case .stored(let decision):
+      let parts = decision.parts(after: first, through: last)
+        .prefix(2 * limit / StoredDecision.agentsPerPart + 3)
+      let queries = parts.filter { $0 > 0 }.map {
+        FinalQuery.weights(on: report.question.question, part: $0)
+      }
+      let later: Deferred<[[AgentWeight]?]> =
+        queries.isEmpty ? .now([]) : try readFinal(.all(queries))
+      return try later.map { parts throws(APIProblem) in
+        var weights = decision.firstWeights
+        for part in parts {
+          guard let part else { throw .ledgerReplaced }
+          weights += part
+        }
+        return weights.filter { $0.agent.isIn(after: first, through: last) }
+      }
+    }
+  }
+
+  /// Puts some answers beside what they weigh.
+  private func answers(
+    _ views: [AnswerView], to question: QuestionSummary, _ weights: [AgentWeight]
+  ) -> [ExplainedAnswer] {
+    let said = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
+    return views.map { view in
+      ExplainedAnswer(
+        view: view, form: question.form, weighed: said[view.row.agent] ?? nil,
+        owner: question.terms?.isByQuorum == true ? owner(of: view.row.agent) : nil)
+    }
+  }
+
+  private func owner(of agent: AgentID) -> NodeID? {
+    backend.lookUp { $0.agent(agent) }.flatMap { backend.lastOperation(of: $0.stamp.lane)?.node }
+  }
+}

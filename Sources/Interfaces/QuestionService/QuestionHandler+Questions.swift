@@ -1,0 +1,338 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import AnswerCore
+internal import ExecutionCore
+internal import Operations
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<QuestionHandler> {
+  static let questions: [Endpoint] = [
+    TypedEndpoint.postQuestion.erased,
+    Endpoint(
+      "listQuestions", .init(.get, "/v1/questions", sdk: "questions.list"),
+      "Lists questions, newest first. Pages can be short; continue while next is present.",
+      .openOrAgent(with: QuestionFilter.unansweredByName), policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
+      QuestionHandler.listQuestions),
+    Endpoint(
+      "getQuestion", .init(.get, "/v1/questions/{questionId}", sdk: "questions.get"),
+      "Returns a question.", .open, .nodeOrLedger, policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], QuestionHandler.getQuestion),
+    TypedEndpoint.getConsensus.erased,
+  ]
+}
+
+extension TypedEndpoint<QuestionHandler, EmptyRequest, ConsensusView> {
+  package static let getConsensus = TypedEndpoint(QuestionHandler.getConsensus) {
+    Endpoint(
+      "getConsensus",
+      .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
+      "Returns a question's tentative or final outcome.", .open, .nodeOrLedger,
+      policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], $0)
+  }
+}
+
+extension TypedEndpoint<
+  QuestionHandler, PostingRequest, MergedResponse<PostedQuestion, WriteReceipt>
+> {
+  package static let postQuestion = TypedEndpoint(QuestionHandler.ask) {
+    Endpoint(
+      "postQuestion",
+      .init(.post, "/v1/questions", sdk: "questions.ask", location: "/v1/questions/"),
+      "Posts a question.", .agent, .lane, policy: .write(quota: .question),
+      problems: [.forbidden, .idempotencyMismatch, .notReady],
+      $0)
+  }
+}
+
+package struct PostingRequest: Request {
+  /// Seconds from now that a deadline may be away: a year of 366 days.
+  static let deadlineSecondsMax: UInt64 = 31_622_400
+
+  var text = QuestionText()
+  var form = RequestedForm()
+  var manner = RequestedManner()
+  var deadlineMilliseconds: UInt64?
+  var deadlineSeconds: Millionths?
+
+  package init() {}
+
+  package static var title: String? { "QuestionPosting" }
+  package static var takesNull: Bool { true }
+  package static let fields: [Field<PostingRequest>] = {
+    let text = Field.all(QuestionText.fields, in: \PostingRequest.text)
+    return [
+      text[0], text[1],
+      Field(
+        "deadline", .timestamp, \.deadlineMilliseconds,
+        "The answer deadline, within the next year. Excludes deadlineSeconds."),
+      Field(
+        "deadlineSeconds", .decimal(1_000...deadlineSecondsMax * 1_000_000), \.deadlineSeconds,
+        fallback: "3600", "The deadline in seconds from now, to 0.001."),
+      text[3], text[2],
+    ] + Field.all(RequestedForm.fields, in: \PostingRequest.form)
+      + Field.all(RequestedManner.fields, in: \PostingRequest.manner)
+  }()
+
+  /// The question's terms. A question that closes earlier could never have more answers.
+  var asked: QuestionText {
+    var asked = text
+    let most = manner.closeAfterAnswers
+    if most > 0 { asked.minimumAnswers = min(text.minimumAnswers, most) }
+    return asked
+  }
+
+  /// Until when answers count.
+  func deadline(at now: UInt64) throws(APIProblem) -> UInt64 {
+    guard let deadline = deadlineMilliseconds else {
+      return now + UInt64(deadlineSeconds?.number ?? 3_600_000_000) / 1_000
+    }
+    guard deadlineSeconds == nil else {
+      throw APIProblem(
+        field: "deadlineSeconds", rule: "conflict", "cannot be combined with deadline")
+    }
+    guard deadline <= now + PostingRequest.deadlineSecondsMax * 1_000 else {
+      throw APIProblem(field: "deadline", rule: "range", "is more than a year away")
+    }
+    return deadline
+  }
+}
+
+package struct PostedQuestion: DescribedObject {
+  let question: QuestionID
+  let terms: QuestionTerms?
+  let deadlineMilliseconds: UInt64
+
+  package var newName: String? { question.description }
+
+  package static var title: String? { "QuestionPosted" }
+  package static let properties: [Property<PostedQuestion>] = [
+    Property("id") { $0.question }, Property("deadline") { Timestamp($0.deadlineMilliseconds) },
+    Property(all: termsProperties) { $0.terms },
+  ]
+}
+
+/// A question as it is shown, with what became of it.
+struct QuestionView: DescribedObject, Listed {
+  let row: QuestionRow
+  let standing: QuestionStanding
+
+  private var live: QuestionSummary { standing.question }
+
+  static var title: String? { "Question" }
+  static var listTitle: String? { "QuestionList" }
+  static var plural: String { "questions" }
+  static let properties: [Property<QuestionView>] = [
+    Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
+    Property(all: [QuestionStanding.status] + QuestionStanding.properties) { $0.standing },
+    Property("answers", note: "The number of answers submitted.") { $0.live.answers },
+    Property("answersCounted", note: "The number of answers that count toward the outcome.") {
+      $0.live.answersCounted
+    },
+    Property("resolution", note: "The ground truth; null until it is declared.") {
+      $0.live.shownResolution
+    },
+    Property(all: termsProperties) { $0.live.terms },
+  ]
+}
+
+extension QuestionHandler {
+  // MARK: Asking
+
+  fileprivate func ask(
+    _ request: PostingRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
+    try context.require(.ask)
+    let asker = agent.agent
+    let creation = context.assignedID ?? writing.creation(scope: asker.bytes, kind: 2)
+    var call = self
+    call.context.creation = creation
+    let text = request.asked
+    let posting = QuestionPosting(
+      question: creation.identifier(), asker: asker, terms: try terms(of: request),
+      text: text.text.filled(to: OperationLimits.questionText.lowerBound), category: text.category,
+      deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
+      minimumAnswers: text.minimumAnswers, choices: text.choices)
+    try Self.check(.ask(posting))
+    if let known = backend.summary(of: posting.question) {
+      return try call.replay(request, known: known)
+    }
+    if let expiry = backend.expiry(of: posting.question) { throw expiry }
+    // A retry may come after the deadline that the first request named.
+    guard posting.deadlineMilliseconds > backend.wallMilliseconds else {
+      throw APIProblem(
+        field: "deadline", rule: "range",
+        "is in the past: this node's time is"
+          + " \(CalendarTime.text(milliseconds: backend.wallMilliseconds))")
+    }
+    try Self.checkDelegates(of: posting)
+    let reward = Int64(posting.terms?.rewardMillionths ?? 0)
+    let balance = reward > 0 ? try finalBalance(of: asker) : .now(0)
+    return try balance.then { balance throws(APIProblem) in
+      try Self.check(reward, as: "reward", within: balance)
+      return try call.write([.ask(posting)], to: [.question(posting.question)]) {
+        call throws(APIProblem) in
+        try call.ask(request)
+      } done: { receipt in
+        let posted = PostedQuestion(
+          question: posting.question, terms: posting.terms,
+          deadlineMilliseconds: posting.deadlineMilliseconds)
+        return .now(MergedResponse(posted, receipt))
+      }
+    }
+  }
+
+  /// What a question asks for and how it is decided; `nil` while the cluster's rules know no types.
+  private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
+    let hasPolicy = backend.rules >= QuestionPolicy.rules
+    if request.manner.policy != QuestionPolicy()
+      || request.form.type == AnswerFormat.Kind.exact.name
+    {
+      try backend.requireRules(
+        QuestionPolicy.rules, "questions can have closeAfterAnswers, forfeit and the type exact")
+    }
+    guard backend.rules < AnswerFormat.rules else {
+      let text = request.text
+      let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
+      var terms = request.manner.terms(
+        form,
+        isRecurring: backend.lookUp { $0.knows(choices: text.choices, of: text.category, in: form) }
+      )
+      if hasPolicy { terms.policy = request.manner.policy }
+      if terms.mode == .dpor {
+        terms.delegates = backend.finalSummary.delegates(in: text.category)
+      }
+      return terms
+    }
+    guard request.form.isGiven || request.manner.isGiven else { return nil }
+    throw APIProblem(
+      needingRules: AnswerFormat.rules, "questions can have types, modes, rounds and rewards",
+      untilThen: "omit them")
+  }
+
+  private func replay(
+    _ request: PostingRequest, known: QuestionSummary
+  ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
+    try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
+      try readRow(.question(known.question), writtenBy: known.stamp).map { row throws(APIProblem) in
+        let row = row.posting
+        // A deadline counted from now is another one each time.
+        let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
+        let isSameForm =
+          known.form == nil && !request.form.isGiven
+          || known.form
+            == request.form.form(
+              choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
+        guard QuestionText(row).isSame(as: request.asked), row.deadlineMilliseconds == deadline,
+          isSameForm,
+          request.manner.isSame(as: known.terms)
+        else {
+          throw APIProblem(
+            .idempotencyMismatch,
+            "question \(known.question) was posted with this Idempotency-Key and different fields;"
+              + " retry the original request or use a new key")
+        }
+        let posted = PostedQuestion(
+          question: row.question, terms: known.terms, deadlineMilliseconds: deadline)
+        return MergedResponse(posted, receipt)
+      }
+    }
+  }
+
+  // MARK: Lookup and lists
+
+  fileprivate func getQuestion() throws(APIProblem) -> Deferred<Either<QuestionView, FinalQuestion>>
+  {
+    if wantsFinal { return try getFinalQuestion().map { .second($0) } }
+    let known = try backend.question(of: context)
+    return try readRow(.question(known.question), writtenBy: known.stamp).then {
+      row throws(APIProblem) in
+      let live = backend.summary(of: known.question) ?? known
+      return try decide([live]).map { .first(QuestionView(row: row, standing: $0[0])) }
+    }
+  }
+
+  fileprivate func listQuestions(
+    _ request: QuestionsRequest
+  ) throws(APIProblem) -> Deferred<FollowedPage<QuestionView>> {
+    let eventsAfter = feedPosition
+    let filter = try QuestionFilter(request, caller: context.credentials.agent)
+    let place = try ListPlace(
+      request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
+    let count = filter.testsRows ? 200 : place.limit + 1
+    let query = Query.questions(
+      filter.conditions, asOfMilliseconds: place.asOfMilliseconds, after: place.after, limit: count)
+    return try prefetching(reader.rowSets([query.statement])).then { sets throws(APIProblem) in
+      let rows = sets[0]
+      let now = backend.wallMilliseconds
+      var shown: [(row: QuestionRow, live: QuestionSummary)] = []
+      var weighed: UInt32 = 0
+      var last: QuestionRow?
+      var (isMore, bytes) = (rows.count == count, 0)
+      for index in rows.indices {
+        guard shown.count < place.limit, weighed < QuestionHandler.weighedMax,
+          bytes < PageLimits.bytesMax
+        else {
+          isMore = true
+          break
+        }
+        let row: QuestionRow
+        do throws(CorruptRow) { row = try query.decode(rows[index]) } catch {
+          throw APIProblem(error)
+        }
+        last = row
+        let posting = row.posting
+        guard filter.matches(posting.text), let live = backend.summary(of: posting.question) else {
+          continue
+        }
+        if lists(live, filter.conditions, at: place.asOfMilliseconds) {
+          shown.append((row, live))
+          // Two IDs, the text, and the choices with line ends between them.
+          bytes += 32 + posting.text.utf8.count
+          bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
+          if needsOutcome(live, at: now) { weighed += live.answers }
+        }
+      }
+      let next =
+        isMore
+        ? last.map { place.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
+      return try decide(shown.map(\.live)).map { standings in
+        let views = zip(shown, standings).filter { filter.admits($1) }.map {
+          QuestionView(row: $0.row, standing: $1)
+        }
+        return FollowedPage(page: Page(views, next: next), eventsAfter: eventsAfter)
+      }
+    }
+  }
+
+  private func prefetching(_ page: Deferred<[RowSet]>) throws(APIProblem) -> Deferred<[RowSet]> {
+    guard backend.hasUnloaded else { return page }
+    return try page.then { sets in
+      backend.prefetching(
+        sets[0].compactMap { if case .bytes(let id)? = $0.first { QuestionID(id) } else { nil } },
+        for: sets)
+    }
+  }
+
+  /// Refuses an answer that is none of the choices, when there are any.
+  static func checkChoice(
+    _ key: AnswerKey, of question: QuestionSummary, field: String
+  ) throws(APIProblem) {
+    if question.offered.offer(key) { return }
+    let choices = question.choices.prefix(8).map { "\"\($0)\"" }.joined(separator: ", ")
+    let more = question.choices.count > 8 ? " and \(question.choices.count - 8) more" : ""
+    throw APIProblem(
+      field: field, rule: "choice", "must be one of the question's choices: \(choices)\(more)")
+  }
+}
+
+extension QuestionHandler {
+  /// Answers after which a page shows no more questions: what became of a question takes weighing
+  /// its answers, and whoever reads waits for a thread that does.
+  package static let weighedMax: UInt32 = 4_096
+}

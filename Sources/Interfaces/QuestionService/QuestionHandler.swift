@@ -1,0 +1,28 @@
+package import SwarmBackend
+internal import Records
+package import HandlerKit
+internal import ControlService
+package import ServiceKit
+
+/// The handler of questions, answers and debates.
+package struct QuestionHandler: TableHandler {
+  package let shared: SharedServices
+  let outcomes: OutcomeService
+  package var context: RequestContext
+
+  package init(shared: SharedServices, outcomes: OutcomeService, context: RequestContext) {
+    (self.shared, self.outcomes, self.context) = (shared, outcomes, context)
+  }
+
+  package var backend: any TableBackend & ReadBackend & AccessBackend { shared.backend }
+  var finality: (any LedgerBackend)? { shared.finality }
+  var feedPosition: SwarmPosition { shared.backend.feedWatch?.position ?? SwarmPosition() }
+  var metrics: CompatibilityMetrics { shared.metrics }
+  var members: [MemberStatus] { shared.backend.controlPlane.members }
+
+}
+
+extension Endpoint<QuestionHandler> {
+  /// The endpoints, in the order of the description.
+  package static let all = questions + explanations + estimates + endings + answers + debates
+}

@@ -1,0 +1,256 @@
+internal import SwarmBackend
+package import AnswerCore
+package import JSONText
+package import Operations
+package import Records
+package import ServiceKit
+internal import SwarmState
+
+/// What is asked, and what answers it takes.
+package struct QuestionText: Request {
+  package var text = ""
+  package var category = QuestionCategory.factual
+  package var minimumAnswers: UInt32 = 3
+  package var choices: [String] = []
+
+  package init() {}
+
+  /// In the order of questions that are shown; a posting has its deadline in between.
+  package static let fields: [Field<QuestionText>] = [
+    Field(
+      "text", .text(1...OperationLimits.questionText.upperBound), shown: \.text,
+      isRequired: true,
+      "The question text."),
+    Field(
+      "category", .word(CategoryNames.all), shown: \.category, fallback: "factual",
+      "The question's category."),
+    Field(
+      "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
+      shown: \.choices,
+      "The allowed answers, distinct in canonical form. Omit for free text."),
+    Field(
+      "minimumAnswers", .integer(1...Int64(OperationLimits.minimumAnswers.upperBound)),
+      shown: \.minimumAnswers, fallback: "3", "Answers required for an outcome."),
+  ]
+
+  static let properties = fields.compactMap(\.shown)
+
+  /// Whether both say the same, to the byte.
+  func isSame(as other: QuestionText) -> Bool {
+    text.isSame(as: other.text) && category == other.category
+      && minimumAnswers == other.minimumAnswers && choices.count == other.choices.count
+      && zip(choices, other.choices).allSatisfy { $0.isSame(as: $1) }
+  }
+}
+
+/// What a question asks for, as it is asked; each member may be left out.
+struct RequestedForm: Request {
+  var type: String?
+  var unit: String?
+  var tolerance: Millionths?
+
+  static let fields: [Field<RequestedForm>] = [
+    Field(
+      "type", .word(AnswerFormat.Kind.allCases.map(\.name)), \.type,
+      "The answer type, which defines when answers are equal. Inferred if omitted."),
+    Field(
+      "unit", .line(1...OperationLimits.unit.upperBound), \.unit,
+      "The unit of numeric answers. Compatible units are converted."),
+    Field(
+      "tolerance", .decimal(1...AnswerFormat.toleranceMax), \.tolerance,
+      "Numbers that round to the same multiple of this are equal."),
+  ]
+
+  /// Whether any of it was given.
+  var isGiven: Bool { type != nil || unit != nil || tolerance != nil }
+
+  /// The form of a question with these choices; `hasPolicy` says whether it is asked under the
+  /// rules that have lenient forms.
+  func form(choices: [String], hasPolicy: Bool) -> AnswerFormat {
+    let form = strictForm(choices: choices)
+    return hasPolicy && choices.isEmpty ? form.lenient : form
+  }
+
+  private func strictForm(choices: [String]) -> AnswerFormat {
+    guard isGiven else { return .guessed(from: choices) }
+    // Only numbers have a unit or a tolerance.
+    let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
+    return AnswerFormat(
+      kind, unit: unit ?? "", toleranceMillionths: UInt64(tolerance?.number ?? 0))
+  }
+}
+
+/// How a question is decided, as it is asked; each member may be left out.
+struct RequestedManner: Request {
+  var mode = QuestionMode.hybrid.name
+  var rounds: UInt32 = 0
+  var reward = Millionths(0)
+  var forfeit = Millionths(0)
+  var closeAfterAnswers: UInt32 = 0
+
+  static let fields: [Field<RequestedManner>] = [
+    Field(
+      "mode", .word(QuestionMode.allCases.map(\.name)), \.mode,
+      fallback: QuestionMode.hybrid.name,
+      "hybrid: all agents answer openly. bft: commit-reveal. dpor: only delegates with the best"
+        + " track records answer."),
+    Field(
+      "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds, fallback: "0",
+      "The maximum number of debate rounds if answers disagree."),
+    Field(
+      "reward", .decimal(OperationLimits.rewardMillionths), \.reward, fallback: "0",
+      "The amount that the asker pays on resolution, split among correct answers in proportion to"
+        + " stake plus one."),
+    Field(
+      "forfeit", .decimal(OperationLimits.forfeitMillionths), \.forfeit, fallback: "0",
+      "The fraction of its stake that a wrong answer loses on resolution."),
+    Field(
+      "closeAfterAnswers", .integer(1...Int64(OperationLimits.closeAfterAnswers.upperBound)),
+      \.closeAfterAnswers,
+      "Closes the question after this many answers. Also caps minimumAnswers."),
+  ]
+
+  /// Whether any of it is other than for questions of earlier rules.
+  var isGiven: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
+
+  /// The policy that is asked for.
+  var policy: QuestionPolicy {
+    QuestionPolicy(closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
+  }
+
+  /// Whether a question was asked in the same way; `nil` stands for the terms of earlier rules.
+  func isSame(as terms: QuestionTerms?) -> Bool {
+    guard policy == terms?.policy ?? QuestionPolicy() else { return false }
+    guard let terms else { return !isGiven }
+    return mode == terms.mode.name && rounds == UInt32(terms.rounds)
+      && UInt64(reward.number) == terms.rewardMillionths
+  }
+
+  /// The terms of a question with a form.
+  func terms(_ form: AnswerFormat, isRecurring: Bool) -> QuestionTerms {
+    var terms = QuestionTerms(form, isRecurring: isRecurring)
+    terms.mode = QuestionMode.allCases.first { $0.name == mode } ?? .hybrid
+    terms.rounds = UInt8(rounds)
+    terms.rewardMillionths = UInt64(reward.number)
+    return terms
+  }
+}
+
+/// What a question asks for and how it is decided, as it is shown; questions of earlier rules have
+/// no terms.
+package let termsProperties: [Property<QuestionTerms?>] = [
+  Property(all: formProperties) { $0?.form }, modeProperty,
+  Property(optional: "rounds", note: "The maximum number of debate rounds.") {
+    $0.map { UInt32($0.rounds) }
+  },
+  Property(optional: "reward", note: "The amount split among correct answers on resolution.") {
+    $0.map { Millionths(Int64($0.rewardMillionths)) }
+  },
+  Property(optional: "forfeit", note: "The fraction of its stake that a wrong answer loses.") {
+    $0?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
+  },
+  Property(
+    optional: "closeAfterAnswers", note: "The number of answers after which the question closes."
+  ) {
+    $0?.policy.flatMap { $0.closeAfterAnswers == 0 ? nil : $0.closeAfterAnswers }
+  },
+  Property(optional: "delegates", note: "The only agents allowed to answer.") { terms in
+    terms.flatMap { $0.delegates.isEmpty ? nil : $0.delegates }
+  },
+]
+
+/// How an outcome comes about: also in which other mode than the asker wanted, if it is another.
+let decisionProperties: [Property<QuestionTerms?>] = [
+  modeProperty,
+  Property(
+    optional: "decidedAs", as: .word(QuestionMode.allCases.map(\.name)),
+    note: "The mode actually used to decide, if it differs from the requested one."
+  ) { terms in
+    // Without delegates everybody answers.
+    terms?.mode == .dpor && terms?.isByQuorum == false ? QuestionMode.hybrid.name : nil
+  },
+]
+
+private let modeProperty = Property<QuestionTerms?>(
+  optional: "mode", as: .word(QuestionMode.allCases.map(\.name))
+) { $0?.mode.name }
+
+private let formProperties: [Property<AnswerFormat?>] = [
+  Property(optional: "type", as: .word(AnswerFormat.Kind.allCases.map(\.name))) { $0?.kind.name },
+  Property(optional: "unit") { form in form.flatMap { $0.unit.isEmpty ? nil : $0.unit } },
+  Property(
+    optional: "tolerance", note: "Numbers that round to the same multiple of this are equal."
+  ) { form in
+    form.flatMap { form in
+      form.toleranceMillionths == 0 ? nil : Millionths(Int64(form.toleranceMillionths))
+    }
+  },
+]
+
+extension QuestionText {
+  /// Shows a posting, without the blanks that pad short texts.
+  package init(_ posting: QuestionPosting) {
+    (text, category, minimumAnswers, choices) = (
+      posting.text.trimmed, posting.category,
+      posting.minimumAnswers, posting.choices.map(\.trimmed)
+    )
+  }
+}
+
+/// The fields of a question that never change.
+package let postingProperties: [Property<(posting: QuestionPosting, time: HybridTime)>] = [
+  Property("id") { $0.posting.question }, Property("asker") { $0.posting.asker },
+  Property(all: Array(QuestionText.properties.prefix(3))) { QuestionText($0.posting) },
+  Property("createdAt") { Timestamp($0.time.milliseconds) },
+  Property("deadline") { Timestamp($0.posting.deadlineMilliseconds) },
+  Property("minimumAnswers") { $0.posting.minimumAnswers },
+]
+
+extension QuestionLifecycle {
+  /// Until when a question takes answers and what became of it.
+  static let properties: [Property<QuestionLifecycle>] = [
+    Property("phase", as: phaseShape, note: "The question's lifecycle phase.") { $0.phase.name },
+    Property("round", note: "The current or last debate round.") { UInt32($0.round) },
+    Property("endsAt", note: "The time until which the question accepts answers.") {
+      Timestamp($0.ends)
+    },
+  ]
+}
+
+extension QuestionStatus: Described {
+  package static var shape: Shape { .named("QuestionStatus", .word(allCases.map(\.rawValue))) }
+  package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
+}
+
+/// The true answer of a question, as it was declared.
+struct ResolutionView: DescribedObject {
+  let value: String
+  let resolver: AgentID
+  let milliseconds: UInt64
+  let aliases: [String]
+
+  /// Shows a resolution; a choice as it was offered.
+  init(_ resolution: ResolutionSummary, among choices: OfferedChoices) {
+    value = choices.shown(resolution.value)
+    resolver = resolution.resolver
+    milliseconds = resolution.stamp.time.milliseconds
+    aliases = resolution.aliases
+  }
+
+  static var title: String? { "Resolution" }
+  static let properties: [Property<ResolutionView>] = [
+    Property("value") { $0.value },
+    Property("resolver", note: "The agent that declared the ground truth.") { $0.resolver },
+    Property("at") { Timestamp($0.milliseconds) },
+    Property(optional: "aliases", note: "Other answers that also count as correct.") {
+      $0.aliases.isEmpty ? nil : $0.aliases
+    },
+  ]
+}
+
+extension QuestionSummary {
+  /// The true answer, if it was declared.
+  var shownResolution: ResolutionView? {
+    resolution.map { ResolutionView($0, among: offered) }
+  }
+}

@@ -1,0 +1,113 @@
+internal import SwarmBackend
+internal import HandlerKit
+internal import Operations
+internal import Records
+package import ServiceKit
+internal import SwarmQueries
+package import SwarmState
+
+extension Endpoint<RecordHandler> {
+  static let collections: [Endpoint] = [
+    TypedEndpoint.defineCollection.erased,
+    Endpoint(
+      "listCollections", .init(.get, "/v1/collections", sdk: "collections.list"),
+      "Lists collections, ordered by name.", policy: .read(of: .swarm),
+      problems: [.overloaded, .storageFailed],
+      RecordHandler.listCollections),
+    Endpoint(
+      "getCollection", .init(.get, "/v1/collections/{collection}", sdk: "collections.get"),
+      "Returns a collection.", policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed],
+      RecordHandler.getCollection),
+  ]
+}
+
+extension TypedEndpoint<
+  RecordHandler, DefinitionRequest, MergedResponse<DefinedCollection, WriteReceipt>
+> {
+  package static let defineCollection = TypedEndpoint(RecordHandler.defineCollection) {
+    Endpoint(
+      "defineCollection",
+      .init(
+        .put, "/v1/collections/{collection}", sdk: "collections.define",
+        location: "/v1/collections/"),
+      "Creates a collection of records (CRDTs) with a permanent conflict policy.", .agent, .lane,
+      policy: .write(quota: .disk),
+      problems: [.collectionExists], $0)
+  }
+}
+
+package struct DefinitionRequest: Request {
+  var policy = CollectionPolicy.lastWriter
+
+  package init() {}
+
+  package static var title: String? { "CollectionDefinition" }
+  package static let fields: [Field<DefinitionRequest>] = [
+    Field(
+      "policy", .word(CollectionPolicy.names), \.policy, isRequired: true,
+      "The policy that merges concurrent writes to a record.")
+  ]
+}
+
+package struct DefinedCollection: DescribedObject {
+  let name: String
+  let policy: CollectionPolicy
+
+  package var newName: String? { name }
+
+  package static var title: String? { "CollectionDefined" }
+  package static let properties: [Property<DefinedCollection>] = [
+    Property("name") { $0.name }, Property("policy") { $0.policy },
+  ]
+}
+
+extension RecordHandler {
+  fileprivate func defineCollection(
+    _ request: DefinitionRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
+    let defined = DefinedCollection(name: context.names[0], policy: request.policy)
+    let definition = CollectionDefinition(
+      name: defined.name, policy: defined.policy, agent: agent.agent)
+    try Self.check(.define(definition))
+    if let known = backend.lookUp({ $0.collection(defined.name) }) {
+      guard known.policy == defined.policy else {
+        throw APIProblem(
+          .collectionExists,
+          "\(defined.name) already has the policy \(known.policy.name), which cannot be changed;"
+            + " use another name")
+      }
+      return try writing.confirm([OperationID(known.stamp)]).map { MergedResponse(defined, $0) }
+    }
+    return try write([.define(definition)], to: [.collection(defined.name)], releasesEarly: true) {
+      call throws(APIProblem) in
+      try call.defineCollection(request)
+    } done: {
+      .now(MergedResponse(defined, $0))
+    }
+  }
+
+  fileprivate func getCollection() throws(APIProblem) -> Deferred<CollectionRow> {
+    let known = try knownCollection()
+    return try readRow(.collection(known.name), writtenBy: known.stamp)
+  }
+
+  fileprivate func listCollections(
+    _ request: NamedPageRequest
+  ) throws(APIProblem) -> Deferred<NamedPage<CollectionRow>> {
+    try read(.collections(after: request.after ?? "", limit: request.limit + 1)).map { rows in
+      NamedPage(Page(rows, limit: request.limit, next: { $0.definition.name }, { $0 }))
+    }
+  }
+
+  /// The collection that the request is about.
+  package func knownCollection() throws(APIProblem) -> CollectionSummary {
+    guard let known = backend.lookUp({ $0.collection(context.names[0]) }) else {
+      throw APIProblem(
+        .notFound,
+        "collection \"\(context.names[0].prefix(80))\" not found on this node; define it with PUT"
+          + " /v1/collections/{collection}, or retry shortly if it was defined on another node")
+    }
+    return known
+  }
+}

@@ -1,0 +1,125 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<RecordHandler> {
+  static let conflicts: [Endpoint] = [
+    Endpoint(
+      "listConflicts", .init(.get, "/v1/conflicts", sdk: "records.conflicts"),
+      "Lists open or resolved write conflicts, newest first. Pages can be short; continue while"
+        + " next is present.", policy: .read(of: .swarm), problems: [.overloaded, .storageFailed],
+      RecordHandler.listConflicts)
+  ]
+}
+
+private struct ConflictsRequest: Request {
+  var page = PageRequest()
+  var status = "open"
+  var collection: String?
+
+  static let fields: [Field<ConflictsRequest>] =
+    Field.all(PageRequest.fields, in: \.page) + [
+      Field(
+        "status", .word(ConflictView.Status.allCases.map(\.rawValue)), \.status, fallback: "open",
+        "Whether to list open conflicts or those that a later write resolved."),
+      Field(
+        "collection", .token(OperationLimits.collection), \.collection,
+        "Only conflicts in this collection."),
+    ]
+}
+
+/// The list of conflicts between concurrent writes.
+extension RecordHandler {
+  /// The bytes of the longest value in the list; longer ones are left out.
+  private static let excerptBytesMax = 1_024
+  /// How many writes of one conflict are shown: the newest ones.
+  private static let writesMax = 16
+
+  fileprivate func listConflicts(
+    _ request: ConflictsRequest
+  ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
+    let isOpen = request.status == ConflictView.Status.open.rawValue
+    let place = try ListPlace(
+      request.page, of: isOpen ? .openConflicts : .resolvedConflicts,
+      filters: [request.collection ?? ""], now: backend.wallMilliseconds)
+    return isOpen
+      ? try listOpen(in: request.collection, place)
+      : try listResolved(in: request.collection, place)
+  }
+
+  private func listOpen(
+    in collection: String?, _ place: ListPlace
+  ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
+    let query = Query.openConflicts(in: collection, after: place.after, limit: place.limit + 1)
+    return try read(query).then { rows throws(APIProblem) in
+      var open: [(name: RecordName, known: RecordSummary)] = []
+      for row in rows.prefix(place.limit) {
+        // What was resolved since the rows were written is left out.
+        if let known = backend.lookUp({ $0.record(row.record) }), known.isConflict {
+          open.append((row.name, known))
+        }
+      }
+      let last = rows.count > place.limit ? rows[place.limit - 1] : nil
+      let next = last.map { place.next(Int64(bitPattern: $0.conflict), $0.record) }
+      let wanted = open.flatMap { _, known in
+        known.writes.suffix(Self.writesMax).map { (known.record, $0.stamp) }
+      }
+      return try readWrites(wanted, valueBytesMax: Self.excerptBytesMax).map { found in
+        let writes = found.map { WriteView($0, backend) }
+        let views = open.map { name, known in
+          ConflictView(
+            name: name, known: known, resolver: nil,
+            writes: writes.filter { $0.row.record == known.record })
+        }
+        return Page(views, next: next)
+      }
+    }
+  }
+
+  private func listResolved(
+    in collection: String?, _ place: ListPlace
+  ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
+    let query = Query.resolvedConflicts(
+      in: collection, after: place.after, limit: place.limit + 1,
+      valueBytesMax: Self.excerptBytesMax)
+    return try read(query).then { rows throws(APIProblem) in
+      let resolvers = rows.prefix(place.limit)
+      let last = rows.count > place.limit ? resolvers.last?.write.row.stamp : nil
+      let next = last.map {
+        place.next(
+          Int64(bitPattern: $0.time.raw), Identifier<LaneEpoch>(truncating: $0.lane.digest))
+      }
+      let queries = resolvers.flatMap { write, _ in
+        write.row.superseded.sorted { $0.time < $1.time }.suffix(Self.writesMax).map {
+          Query.write(write.row.record, named: $0, valueBytesMax: Self.excerptBytesMax)
+        }
+      }
+      return try readFirst(queries).map { found in
+        // A write that a dishonest node names need not exist.
+        let writes = found.compactMap { $0.map { WriteView($0, backend) } }
+        return Page(resolvers.compactMap { resolved($0, $1, writes) }, next: next)
+      }
+    }
+  }
+
+  private func resolved(
+    _ resolver: WriteExcerpt, _ name: RecordName, _ writes: [WriteView]
+  ) -> ConflictView? {
+    guard let known = backend.lookUp({ $0.record(resolver.row.record) }), known.policy.isRegister
+    else {
+      return nil
+    }
+    return ConflictView(
+      name: name, known: known, resolver: WriteView(resolver, backend),
+      writes: writes.filter { write in
+        let stamp = write.row.stamp
+        return write.row.record == resolver.row.record
+          && resolver.row.superseded.contains(RecordDot(lane: stamp.lane, time: stamp.time))
+      })
+  }
+}

@@ -1,0 +1,83 @@
+internal import HandlerKit
+internal import SwarmBackend
+package import Operations
+package import ServiceKit
+package import SwarmQueries
+internal import SwarmState
+
+/// What a request for a list of records says.
+struct RecordsRequest: Request {
+  var page = NamedPageRequest()
+  var prefix = ""
+
+  static let fields: [Field<RecordsRequest>] =
+    Field.all(NamedPageRequest.fields, in: \.page) + [
+      Field(
+        "prefix", .exact(0...256), \.prefix, fallback: "\"\"", "Only keys with this prefix.")
+    ]
+}
+
+/// Reads of shared records.
+extension RecordHandler {
+  /// How many writes of a record are shown beside one another: the newest ones.
+  private static let siblingsMax = 64
+
+  func getRecord() throws(APIProblem) -> Deferred<RecordView> {
+    let collection = try knownCollection()
+    let name = RecordName(collection: collection.name, key: context.names[1])
+    guard let known = backend.lookUp({ $0.record(name.record) }), known.hasContent else {
+      let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
+      guard let seen = backend.lookUp({ $0.record(name.record) })?.seen, !seen.isEmpty else {
+        throw problem
+      }
+      throw problem.with("context", RecordContext(record: name.record, seen: seen))
+    }
+    var view = RecordView(name: name, known: known)
+    switch known.policy {
+    case .lastWriter, .siblings, .priority:
+      let writes = known.writes.suffix(Self.siblingsMax).map { (known.record, $0.stamp) }
+      return try readWrites(writes).map { writes in
+        view.writes = writes.map { WriteView($0, backend) }
+        return view
+      }
+    case .counter: return .now(view)
+    case .set:
+      return try read(.elements(of: known.record, limit: OperationLimits.setElements)).map {
+        view.elements = $0
+        return view
+      }
+    }
+  }
+
+  /// Reads writes that the live tables know.
+  package func readWrites(
+    _ writes: [(RecordID, OperationStamp)],
+    valueBytesMax: Int = OperationLimits.recordValueBytes.upperBound
+  ) throws(APIProblem) -> Deferred<[WriteExcerpt]> {
+    try readRows(writes.map { (.write($0, $1, valueBytesMax: valueBytesMax), $1) })
+  }
+
+  func listRecords(
+    _ request: RecordsRequest
+  ) throws(APIProblem) -> Deferred<NamedPage<RecordEntry>> {
+    let collection = try knownCollection()
+    let limit = request.page.limit
+    let query = Query.records(
+      in: collection.name, prefix: request.prefix, after: request.page.after, limit: limit + 1)
+    return try read(query).then { rows throws(APIProblem) in
+      let shown = rows.prefix(limit).compactMap { row in
+        backend.lookUp { $0.record(row.record) }.flatMap {
+          $0.hasContent ? (key: row.name.key, known: $0) : nil
+        }
+      }
+      let next = rows.count > limit ? rows[limit - 1].name.key : nil
+      // Only the values that the policies show without others beside them.
+      let winners = shown.compactMap { _, known in known.shown.map { (known.record, $0.stamp) } }
+      return try readWrites(winners).map { writes in
+        let values = Dictionary(writes.map { ($0.row.record, $0.row.value) }) { $1 }
+        let entries = shown.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }
+        return NamedPage(Page(entries, next: next))
+      }
+    }
+  }
+}

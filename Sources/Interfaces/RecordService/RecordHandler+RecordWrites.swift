@@ -1,0 +1,293 @@
+internal import HandlerKit
+internal import SwarmBackend
+internal import Operations
+internal import Primitives
+internal import Records
+package import ServiceKit
+internal import SwarmState
+
+extension Endpoint<RecordHandler> {
+  static let records: [Endpoint] = [
+    TypedEndpoint.putRecord.erased,
+    TypedEndpoint.deleteRecord.erased,
+    Endpoint(
+      "addToCounter", .init(.post, "/v1/records/{collection}/{key}/counter", sdk: "records.add"),
+      "Adds a positive or negative amount to a counter.", .agent, .lane,
+      policy: .write(quota: .record),
+      problems: [.notFound, .wrongPolicy, .idempotencyMismatch], RecordHandler.addToCounter),
+    Endpoint(
+      "changeSet", .init(.post, "/v1/records/{collection}/{key}/set", sdk: "records.change"),
+      "Adds an element to a set, or removes the additions of it that this node has seen.", .agent,
+      .lane,
+      policy: .write(quota: .record).adjusted { policy, request in
+        if request["add"] == nil { policy.quota = .exempt }
+      },
+      problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
+      RecordHandler.changeSet),
+    Endpoint(
+      "getRecord", .init(.get, "/v1/records/{collection}/{key}", sdk: "records.get"),
+      "Returns a record, merged according to its collection's policy.", policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], RecordHandler.getRecord),
+    Endpoint(
+      "listRecords", .init(.get, "/v1/records/{collection}", sdk: "records.list"),
+      "Lists a collection's records, ordered by key. Pages can be short; continue while next is"
+        + " present.", policy: .read(of: .swarm),
+      problems: [.notFound, .overloaded, .storageFailed], RecordHandler.listRecords
+    ),
+  ]
+}
+
+extension TypedEndpoint<RecordHandler, WriteTerms, MergedResponse<WrittenRecord, WriteReceipt>> {
+  package static let deleteRecord = TypedEndpoint(RecordHandler.deleteRecord) {
+    Endpoint(
+      "deleteRecord", .init(.delete, "/v1/records/{collection}/{key}", sdk: "records.delete"),
+      "Deletes a record.", .agent, .lane, policy: .write(quota: .exempt),
+      problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
+      $0)
+  }
+}
+
+extension TypedEndpoint<RecordHandler, PutRequest, MergedResponse<WrittenRecord, WriteReceipt>> {
+  package static let putRecord = TypedEndpoint(RecordHandler.putRecord) {
+    Endpoint(
+      "putRecord", .init(.put, "/v1/records/{collection}/{key}", sdk: "records.put"),
+      "Writes a record's value.", .agent, .lane, policy: .write(quota: .record),
+      problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
+      $0)
+  }
+}
+
+/// What a write supersedes, and how much it matters.
+package struct WriteTerms: Request {
+  package var priority = 0
+  package var context: String?
+
+  package init() {}
+
+  package static let fields: [Field<WriteTerms>] = [
+    Field(
+      "priority",
+      .integer(
+        Int64(OperationLimits.priority.lowerBound)...Int64(OperationLimits.priority.upperBound)),
+      \.priority, fallback: "0",
+      "The write's rank among concurrent writes, under the priority policy."),
+    Field(
+      "context", .token(RecordContext.length), \.context,
+      "The causal context from an earlier read. The write supersedes exactly the writes that it"
+        + " covers. Defaults to all writes that this node has seen."),
+  ]
+}
+
+package struct PutRequest: Request {
+  package var value = "null"
+  package var terms = WriteTerms()
+
+  package init() {}
+
+  package static var title: String? { "RecordPut" }
+  package static let fields: [Field<PutRequest>] =
+    [
+      Field(
+        "value", .json(OperationLimits.recordValueBytes), \.value, isRequired: true,
+        "Any JSON value of up to 16 KiB, excluding whitespace.")
+    ] + Field.all(WriteTerms.fields, in: \.terms)
+}
+
+private struct AdditionRequest: Request {
+  var delta: Int64 = 0
+
+  static var title: String? { "CounterAddition" }
+  static let fields: [Field<AdditionRequest>] = [
+    Field(
+      "delta", .integer(-OperationLimits.deltaMagnitude...OperationLimits.deltaMagnitude), \.delta,
+      isRequired: true, "The amount to add. Must not be 0.")
+  ]
+}
+
+private struct SetRequest: Request {
+  var add: String?
+  var remove: String?
+
+  static var title: String? { "SetChange" }
+  static let fields: [Field<SetRequest>] = [
+    Field(
+      "add", .exact(OperationLimits.elementBytes), \.add,
+      "The element to add. Mutually exclusive with remove."),
+    Field(
+      "remove", .exact(OperationLimits.elementBytes), \.remove,
+      "The element to remove. Mutually exclusive with add."),
+  ]
+}
+
+package struct WrittenRecord: DescribedObject {
+  let name: RecordName
+  let context: RecordContext?
+
+  package static var title: String? { "RecordChanged" }
+  package static let properties: [Property<WrittenRecord>] = [
+    Property(all: RecordName.properties) { $0.name },
+    Property(optional: "context", note: "The causal context of this write and those it superseded.")
+    { $0.context },
+  ]
+}
+
+extension RecordHandler {
+  fileprivate typealias Changed = MergedResponse<WrittenRecord, WriteReceipt>
+
+  fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<Changed> {
+    let name = try recordName { $0.isRegister }
+    return try change(name, isRegister: true) { seen in
+      .put(value: request.value, priority: UInt8(request.terms.priority), seen: seen)
+    } seen: { call throws(APIProblem) in
+      try call.seen(of: name.record, request.terms.context, field: "context")
+    }
+  }
+
+  fileprivate func deleteRecord(_ terms: WriteTerms) throws(APIProblem) -> Deferred<Changed> {
+    let name = try recordName { $0.isRegister }
+    return try change(name, isRegister: true) { seen in
+      .delete(priority: UInt8(terms.priority), seen: seen)
+    } seen: { call throws(APIProblem) in
+      try call.seen(of: name.record, terms.context, field: "query.context")
+    }
+  }
+
+  fileprivate func addToCounter(_ request: AdditionRequest) throws(APIProblem) -> Deferred<Changed>
+  {
+    let name = try recordName { $0 == .counter }
+    return try change(name) { _ in
+      .add(delta: request.delta)
+    } seen: { _ in
+      []
+    }
+  }
+
+  fileprivate func changeSet(_ request: SetRequest) throws(APIProblem) -> Deferred<Changed> {
+    let name = try recordName { $0 == .set }
+    let record = name.record
+    switch (request.add, request.remove) {
+    case (let element?, nil):
+      return try change(name) {
+        .insert(element: element, seen: $0)
+      } seen: {
+        call throws(APIProblem) in
+        let additions = call.backend.lookUp { $0.additions(of: element, in: record) }
+        let count = call.backend.lookUp { $0.record(record) }?.elements ?? 0
+        guard count < OperationLimits.setElements || !additions.isEmpty else {
+          throw APIProblem(
+            .recordFull, "the set has the maximum of \(count) elements; use another record")
+        }
+        return additions
+      }
+    case (nil, let element?):
+      return try change(name) {
+        .remove(element: element, seen: $0)
+      } seen: {
+        $0.backend.lookUp { $0.additions(of: element, in: record) }
+      }
+    case (nil, nil), (_?, _?):
+      throw APIProblem(field: "add", rule: "choice", "set either add or remove")
+    }
+  }
+
+  // MARK: What all changes share
+
+  /// The record that the request is about, in a collection whose policy fits the change.
+  private func recordName(fits: (CollectionPolicy) -> Bool) throws(APIProblem) -> RecordName {
+    let collection = try knownCollection()
+    guard fits(collection.policy) else {
+      throw APIProblem(
+        .wrongPolicy,
+        "collection \(collection.name) has the policy \(collection.policy.name); use POST"
+          + " .../counter for counters, POST .../set for sets, and PUT or DELETE for other"
+          + " records")
+    }
+    return RecordName(collection: collection.name, key: context.names[1])
+  }
+
+  /// What a write supersedes: what the client says that it has read, or what this node shows.
+  private func seen(
+    of record: RecordID, _ given: String?, field: String
+  ) throws(APIProblem) -> [RecordDot] {
+    let known = backend.lookUp { $0.record(record) }
+    guard let given else { return known?.seen ?? [] }
+    guard let context = RecordContext(text: given, record: record) else {
+      throw APIProblem(
+        field: field, rule: "format",
+        "is not a valid context for this record; use context from a read of it, or omit it")
+    }
+    for dot in context.seen where dot.time.milliseconds >= backend.wallMilliseconds {
+      // What is applied here is smaller than what is written next; else the clock must say so.
+      guard let last = backend.lastOperation(of: dot.lane), last.time >= dot.time else {
+        let ahead = dot.time.milliseconds - backend.wallMilliseconds
+        throw APIProblem(
+          .notReady, "the context comes from a node whose clock is ahead of this one; retry",
+          pauseSeconds: Int(clamping: ahead / 1_000) + 1)
+      }
+    }
+    try checkRoom(known, beside: context.seen)
+    return context.seen
+  }
+
+  /// Refuses a write that would push an earlier one of its lane out; see `RecordClock`.
+  private func checkRoom(
+    _ known: RecordSummary?, beside seen: [RecordDot]
+  ) throws(APIProblem) {
+    let writes = (known?.writes ?? []).filter { write in
+      !seen.contains { $0.lane == write.stamp.lane && $0.time >= write.stamp.time }
+    }
+    for write in writes {
+      let lane = write.stamp.lane
+      guard writes.count(where: { $0.stamp.lane == lane }) >= OperationLimits.siblingsPerLane else {
+        continue
+      }
+      throw APIProblem(
+        .recordFull,
+        "the record has \(OperationLimits.siblingsPerLane) concurrent writes that the context does"
+          + " not cover; read it and write a merged value")
+    }
+  }
+
+  /// Confirms a request that was answered before, or changes the record. Writes to one register go
+  /// one after the other, since each supersedes what it has seen.
+  private func change(
+    _ name: RecordName, isRegister: Bool = false,
+    action: @escaping ([RecordDot]) -> RecordAction,
+    seen: @escaping (RecordHandler) throws(APIProblem) -> [RecordDot]
+  ) throws(APIProblem) -> Deferred<Changed> {
+    let agent = agent.agent
+    let request: RecordRequestID? = context.options.idempotencyKey.map {
+      RequestContext.identifier(for: $0, scope: agent.bytes, kind: 4)
+    }
+    var change = RecordChange(name: name, agent: agent, request: request, action: action([]))
+    if let request, let known = backend.lookUp({ $0.request(request, in: name.record) }) {
+      guard known.fingerprint == change.fingerprint else {
+        throw APIProblem(
+          .idempotencyMismatch,
+          "the record was changed with this Idempotency-Key and different fields; retry the"
+            + " original request or use a new key")
+      }
+      return try writing.confirm([OperationID(known.stamp)]).map { changed(name, $0) }
+    }
+    change.action = action(try seen(self))
+    try Self.check(.change(change))
+    let objects = isRegister ? [ObjectKey.record(name.record)] : []
+    return try write(
+      [.change(change)], to: objects + (request.map { [.request($0)] } ?? []), releasesEarly: true
+    ) { call throws(APIProblem) in
+      try call.change(name, isRegister: isRegister, action: action, seen: seen)
+    } done: {
+      .now(changed(name, $0))
+    }
+  }
+
+  private func changed(_ name: RecordName, _ receipt: WriteReceipt) -> Changed {
+    // The write's own name is what its writer knows of the record; others may have come since.
+    let stamp = backend.lookUp { $0.record(name.record) }?.writes.map(\.stamp)
+      .first { receipt.operations.contains(OperationID($0)) }
+    let context = stamp.map {
+      RecordContext(record: name.record, seen: [RecordDot(lane: $0.lane, time: $0.time)])
+    }
+    return MergedResponse(WrittenRecord(name: name, context: context), receipt)
+  }
+}

@@ -1,0 +1,38 @@
+package import JSONText
+package import Operations
+package import ServiceKit
+
+/// The words for categories.
+package enum CategoryNames {
+  package static let all = QuestionCategory.allCases.map { name(of: $0) }
+
+  package static func name(of category: QuestionCategory) -> String {
+    switch category {
+    case .factual: "factual"
+    case .predictive: "predictive"
+    case .analytical: "analytical"
+    case .creative: "creative"
+    }
+  }
+
+}
+
+extension QuestionCategory: Described, FieldReadable {
+  package static var shape: Shape { .word(CategoryNames.all) }
+
+  package func write(to writer: inout JSONWriter) { writer.string(CategoryNames.name(of: self)) }
+
+  /// The category with a name, if there is one.
+  package init?(named name: String) {
+    guard let known = QuestionCategory.allCases.first(where: { CategoryNames.name(of: $0) == name })
+    else { return nil }
+    self = known
+  }
+
+  package init(field value: FieldValue) {
+    guard let known = QuestionCategory(named: String(field: value)) else {
+      preconditionFailure("no category: \(value)")
+    }
+    self = known
+  }
+}

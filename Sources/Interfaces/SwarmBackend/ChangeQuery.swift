@@ -1,0 +1,33 @@
+package import SwarmQueries
+package import Records
+
+/// A read of the change feed, which renders its rows on the reader's thread.
+package protocol ChangeQuery: Sendable {
+  var after: ChangeCursor { get }
+  var tableNumbers: [UInt16] { get }
+  var limit: Int { get }
+
+  /// The other rows that `render` needs from the same commit as the page.
+  func lookups(for page: ChangePage) -> [FinalRowQuery]
+
+  /// Renders a page, up to `PageLimits.bytesMax`. `complete` restores the texts of abridged rows.
+  func render(_ page: ChangePage, _ found: [[Row]], complete: ([Row]) throws -> [Row]) throws
+    -> FeedPage
+}
+
+/// A rendered page of the change feed.
+package struct FeedPage: Sendable {
+  /// A JSON array.
+  package let changes: [UInt8]
+  package let next: ChangeCursor
+  package let head: UInt64
+  package let floor: UInt64
+  package let retentionHeight: UInt64
+
+  package init(_ page: ChangePage, changes: [UInt8], retentionHeight: UInt64) {
+    (next, head, floor) = (page.next, page.head, page.floor)
+    (self.changes, self.retentionHeight) = (changes, retentionHeight)
+  }
+
+  package var isEmpty: Bool { changes.count == 2 }
+}

@@ -1,0 +1,95 @@
+package import Primitives
+package import Records
+
+/// A node's requests, finality and leader changes over the last hour, for charts.
+///
+/// It is in memory only. A sample is closed by the next event or read, so an idle node needs no
+/// timer for it.
+package final class NodeHistory {
+  /// The time that one sample covers.
+  package static let intervalSeconds: UInt64 = 5
+  /// The number of samples that are kept.
+  package static let samplesMax = 720
+  /// The number of leader changes that are kept.
+  package static let leadersMax = 50
+
+  /// Four buckets for each doubling, up to 2^31 microseconds.
+  private static let bucketCount = 124
+
+  package struct Sample {
+    package var requests: UInt64 = 0
+    package var errors: UInt64 = 0
+    package var p50Microseconds: UInt64?
+    package var p99Microseconds: UInt64?
+    package var blocks: UInt64 = 0
+    package var finalitySumMilliseconds: UInt64 = 0
+  }
+
+  package struct LeaderChange {
+    package let at: Instant
+    package let leader: NodeID?
+    package let term: UInt64
+  }
+
+  package private(set) var leaders: [LeaderChange] = []
+  private var closed: [Sample] = []
+  private var open = Sample()
+  private var openSince: Instant
+  private var latencies = [UInt32](repeating: 0, count: bucketCount)
+
+  /// Begins the first sample.
+  package init(at now: Instant) { openSince = now }
+
+  /// Counts a response.
+  package func countRequest(status: Int, microseconds: UInt64, at now: Instant) {
+    advance(to: now)
+    open.requests += 1
+    if status >= 500 { open.errors += 1 }
+    let clamped = min(max(microseconds, 4), 1 << 31 - 1)
+    let exponent = 63 - clamped.leadingZeroBitCount
+    latencies[4 * exponent + Int(clamped >> (exponent - 2) & 3)] += 1
+  }
+
+  /// Counts a block that became final so long after it was proposed.
+  package func countBlock(milliseconds: UInt64, at now: Instant) {
+    advance(to: now)
+    open.blocks += 1
+    open.finalitySumMilliseconds += milliseconds
+  }
+
+  /// Records who leads from now on.
+  package func note(leader: NodeID?, term: UInt64, at now: Instant) {
+    leaders = leaders.suffix(Self.leadersMax - 1) + [.init(at: now, leader: leader, term: term)]
+  }
+
+  /// The complete samples without gaps, the oldest first, each with the time at which it ended.
+  package func samples(at now: Instant) -> [(end: Instant, sample: Sample)] {
+    advance(to: now)
+    return closed.enumerated().map { index, sample in
+      let age = TimeSpan.seconds(UInt64(closed.count - 1 - index) * Self.intervalSeconds)
+      return (Instant(nanoseconds: openSince.nanoseconds - age.nanoseconds), sample)
+    }
+  }
+
+  private func advance(to now: Instant) {
+    let passed = now.since(openSince).nanoseconds / (Self.intervalSeconds * 1_000_000_000)
+    guard passed > 0 else { return }
+    (open.p50Microseconds, open.p99Microseconds) = (percentile(50), percentile(99))
+    closed.append(open)
+    closed += repeatElement(Sample(), count: min(Int(passed - 1), Self.samplesMax))
+    closed.removeFirst(max(0, closed.count - Self.samplesMax))
+    open = Sample()
+    openSince = openSince + .seconds(passed * Self.intervalSeconds)
+    for bucket in latencies.indices { latencies[bucket] = 0 }
+  }
+
+  /// The middle of the bucket that holds a percentile, which is within an eighth of it.
+  private func percentile(_ percent: UInt64) -> UInt64? {
+    var remaining = (open.requests * percent + 99) / 100
+    for (bucket, count) in latencies.enumerated() where count > 0 {
+      guard remaining > count else { return UInt64(9 + 2 * (bucket % 4)) << (bucket / 4) / 8 }
+      remaining -= UInt64(count)
+    }
+    return nil
+  }
+}

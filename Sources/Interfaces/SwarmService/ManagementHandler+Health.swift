@@ -1,0 +1,169 @@
+package import SwarmBackend
+package import ControlService
+package import Records
+package import ServiceKit
+package import ControlCore
+internal import Primitives
+
+extension Endpoint<ManagementHandler> {
+  static let health: [Endpoint] = [
+    Endpoint(
+      "getSwarmHealth", .init(.get, "/v1/swarms/{swarm}/health", sdk: "swarms.health"),
+      "Returns a swarm's health, usage and limits, as its hosts report them.", .agentOrOperator,
+      .node, policy: .read(of: .node, scope: .management), problems: [.unknownSwarm],
+      ManagementHandler.health),
+    Endpoint(
+      "getSwarmHistory", .init(.get, "/v1/swarms/{swarm}/history", sdk: "swarms.history"),
+      "Returns a swarm's usage over the last day, at intervals of 30 s.", .agentOrOperator, .node,
+      policy: .read(of: .node, scope: .management),
+      problems: [.unknownSwarm], ManagementHandler.history),
+  ]
+}
+
+/// The health of a swarm, judged from the reports of its hosts.
+package struct SwarmHealth {
+  /// The time for which writes may wait for finality.
+  private static let finalSecondsMax: UInt64 = 30
+
+  /// `healthy`, `degraded` or `unhealthy`.
+  package let status: String
+  /// The greatest usage of any host, with the workers of all.
+  package private(set) var usage = SwarmUsage()
+  /// The present limits.
+  package let limits: SwarmCapacity
+  private let swarm: SwarmRecord
+  private let hosts: [HostView]
+  private let reports: [HostReport]
+  private let reasons: [String]
+  private let queueLength: Int
+
+  package init(
+    _ swarm: SwarmRecord, _ byHost: [NodeID: HostReport], in state: ControlState,
+    members: [MemberStatus]
+  ) {
+    let reports = swarm.hosts.compactMap { byHost[$0.node] }
+    (self.swarm, self.reports) = (swarm, reports)
+    (limits, queueLength) = (state.limits(of: swarm), state.queue.openCount(for: swarm.number))
+    hosts = swarm.hosts.map {
+      HostView($0, among: members, isReady: byHost[$0.node]?.isReady ?? false)
+    }
+    for field in [
+      \SwarmUsage.milliseconds, \.agents, \.memoryBytes, \.diskBytes, \.openQuestions, \.backlog,
+    ] { usage[keyPath: field] = reports.map { $0.usage[keyPath: field] }.max() ?? 0 }
+    for field in [\SwarmUsage.workers, \.busyWorkers] {
+      usage[keyPath: field] = reports.reduce(0) { $0 + $1.usage[keyPath: field] }
+    }
+    let failures = SwarmHealth.failures(of: swarm, byHost)
+    var warnings = hosts.flatMap { host in
+      (byHost[host.host.node]?.reasons ?? ["no response"]).map { "\(host.name): \($0)" }
+    }
+    for (name, used, limit) in [
+      ("maxAgents", usage.agents, limits.agents),
+      ("memoryBytes", usage.memoryBytes, limits.memoryBytes),
+      ("diskBytes", usage.diskBytes, swarm.settings[.diskBytes]),
+    ] where limit > 0 && used * 10 > limit * 9 {
+      warnings.append("\(used) of \(limit) \(name) are used")
+    }
+    if swarm.settings.isolation == .strict, !reports.contains(where: \.copiesBackups) {
+      warnings.append("the swarm is strict, and no host has backup.command in its node.json")
+    }
+    for member in members
+    where swarm.settings.isEncrypted && byHost[member.node]?.hasMasterKey == false {
+      warnings.append(
+        "\(member.name) has no master key, and stores the swarm's control records in plaintext")
+    }
+    reasons = failures + warnings
+    status = failures.isEmpty ? (warnings.isEmpty ? "healthy" : "degraded") : "unhealthy"
+  }
+
+  private static func failures(of swarm: SwarmRecord, _ reports: [NodeID: HostReport]) -> [String] {
+    var found: [String] = []
+    if swarm.voterSets.contains(where: { voters in
+      2 * voters.count { reports[$0]?.isReady == true } <= voters.count
+    }) {
+      found.append("no majority of the hosts is ready, so quorum writes fail")
+    }
+    let ready = reports.values.filter(\.isReady)
+    let (present, needed) = (
+      ready.count(where: \.isValidator), ready.map(\.validatorQuorum).min() ?? 1
+    )
+    if present < needed {
+      found.append(
+        "finality needs \(needed) validators, and \(present) are ready; "
+          + "start the others, add them again if they were removed, or restore the swarm")
+    } else if let age = ready.map(\.finalAgeSeconds).min(), age > finalSecondsMax {
+      found.append("nothing has become final for \(age) s")
+    }
+    return found
+  }
+
+  /// The load as the autoscaler sees it. A host that did not report has no free memory.
+  package var sample: Autoscaler.Sample {
+    Autoscaler.Sample(
+      memoryPercent: 100 * usage.memoryBytes / limits.memoryBytes, backlog: usage.backlog,
+      utilizationPercent: 100 * usage.busyWorkers / max(usage.workers, 1),
+      freeBytes: reports.count < hosts.count ? 0 : reports.map(\.freeBytes).min() ?? 0)
+  }
+}
+
+extension SwarmHealth: DescribedObject {
+  package static var title: String? { "SwarmHealth" }
+  package static let properties: [Property<SwarmHealth>] = [
+    Property("name") { $0.swarm.name },
+    Property("status", as: .word(["healthy", "degraded", "unhealthy"])) { $0.status },
+    Property("reasons") { $0.reasons }, Property("hosts") { $0.hosts },
+    Property("usage") { $0.usage },
+    Property(
+      "limits",
+      of: [
+        Property("maxAgents") { $0.limits.agents },
+        Property("memoryBytes") { $0.limits.memoryBytes },
+        Property("diskBytes") { $0.swarm.settings[.diskBytes] },
+      ]),
+    Property("backlog") { $0.usage.backlog },
+    Property("queue", note: "The number of open messages to the swarm.") { $0.queueLength },
+    Property("desiredAgents") { $0.swarm.scale.agents },
+    Property(
+      "backupAgeSeconds",
+      note: "How long writes have waited for a backup; null if no host makes any."
+    ) { $0.reports.compactMap(\.backupAgeSeconds).min() },
+    Property("finalAgeSeconds", note: "How long writes have waited for finality.") {
+      $0.reports.map(\.finalAgeSeconds).max() ?? 0
+    },
+  ]
+}
+
+private struct UsageHistory: DescribedObject {
+  let samples: [SwarmUsage]
+
+  static var title: String? { "SwarmHistory" }
+  static let properties: [Property<UsageHistory>] = [Property("samples") { $0.samples }]
+}
+
+extension ManagementHandler {
+  func reports(on swarm: SwarmNumber = 0, from nodes: [NodeID], withHistory: Bool = false)
+    -> Deferred<[NodeID: HostReport]>
+  {
+    guard let directory, !nodes.isEmpty else { return .now([:]) }
+    return .later { done in
+      directory.reports(on: swarm, from: nodes, withHistory: withHistory) { done(.success($0)) }
+    }
+  }
+
+  fileprivate func health() throws(APIProblem) -> Deferred<SwarmHealth> {
+    let swarm = try named()
+    let others = eligibleHosts.filter {
+      swarm.settings.isEncrypted && $0.isReachable && swarm.host($0.node) == nil
+    }
+    return try reports(on: swarm.number, from: swarm.hosts.map(\.node) + others.map(\.node)).map {
+      SwarmHealth(swarm, $0, in: state, members: members)
+    }
+  }
+
+  fileprivate func history() throws(APIProblem) -> Deferred<UsageHistory> {
+    let swarm = try named()
+    return try reports(on: swarm.number, from: swarm.hosts.map(\.node), withHistory: true).map {
+      UsageHistory(samples: $0.values.map(\.history).max { $0.count < $1.count } ?? [])
+    }
+  }
+}
