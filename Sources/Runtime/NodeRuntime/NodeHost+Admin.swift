@@ -73,7 +73,7 @@ extension NodeHost {
     let (missing, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
     logger.log(
       .warning, "the operator acknowledged a loss", ["lost": missing.joined(separator: ", ")])
-    lookForTroubles(atOnce: true)
+    for swarm in fleet.hosted { swarm.lookForTroubles(atOnce: true) }
     fleet.offload {
       for step in steps { try step() }
       return missing.count

@@ -34,19 +34,10 @@ extension NodeHost {
     step(.control(make(ControlRequestID(wait.number))))
   }
 
-  func answer(_ query: ControlQuery) -> ControlAnswer { ask { $0.control.state.answer(query) } }
   var settings: ControlSettings { ask { $0.control.state.settings } }
-  func isSuspended(_ agent: AgentID) -> Bool { ask { $0.control.state.isSuspended(agent) } }
+
   var commandRules: UInt16 { ask { $0.control.usableRules } }
   var controlRevision: UInt64 { ask { $0.control.state.revision } }
-
-  func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
-    ask { $0.control.state.events(after: revision, matching: filter, limit: limit) }
-  }
-
-  func transferLeadership(to heir: NodeID?) { step(.control(.transferLeadership(heir))) }
-
-  func grant(_ lease: FaultLease) -> FaultLease.Refusal? { links.grant(lease) }
 
   // MARK: What the machine asks for
 
@@ -112,17 +103,15 @@ extension NodeHost {
     switch notice {
     case .raft(let notice): hear(notice)
     case .eventsAdded:
-      controlWatch?.eventsAdded()
       for swarm in fleet.hosted { swarm.controlWatch?.eventsAdded() }
     case .restored:
-      controlWatch?.restored()
       for swarm in fleet.hosted { swarm.controlWatch?.restored() }
     // Who waits looks at the state at the end of the turn.
     case .lockWaitEnded: break
     case .membersSet(let members, let revision):
       for swarm in swarms { swarm.feedWatch?.membersChanged(members, at: revision) }
       // Readiness under the former members must not be reported once more.
-      watch.lookedAt = nil
+      fleet.main.lookedAt = nil
       links.followMembers()
     case .member(let change):
       logger.log(
@@ -144,7 +133,7 @@ extension NodeHost {
     case .leader(let leader, let term):
       ledSince = leader == nil ? nil : moment.instant
       let member = leader.flatMap(core.control.node)
-      history.note(leader: member, term: term, at: moment.instant)
+      fleet.main.history.note(leader: member, term: term, at: moment.instant)
       let name = member?.key.short ?? "none"
       logger.log(.info, "Raft leader changed", ["leader": name, "term": "\(term)"])
     case .breach(let breach, let from):

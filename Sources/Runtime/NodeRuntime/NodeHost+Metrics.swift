@@ -34,8 +34,6 @@ extension NodeHost: Measured {
     text.write(control.membership.counters)
     text.write(control.coordinator.counters)
     text.write(controlStorage.statistics)
-    main.writeSwarmMetrics(into: &text)
-    waits.writeMetrics(into: &text)
     text.family(
       "swarmoracle_clock_offset_seconds", .gauge,
       "Offset of the host clock from cluster time; positive if the host is ahead.")

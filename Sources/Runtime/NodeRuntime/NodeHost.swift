@@ -45,26 +45,20 @@ final class NodeHost {
 
   /// The connections to other nodes.
   private(set) lazy var links = PeerLinks(of: self)
-  /// The swarms besides `main`.
   private(set) lazy var fleet = SwarmFleet(of: self)
   /// The swarms that have a core, `main` first.
   var swarms: [SwarmHost] = []
   private lazy var deallocator = BackgroundDeallocator(weightMax: 4)
-  /// Called when `main` was closed for repair, or opened again.
-  var onSwarmChange: (SwarmHost) -> Void = { _ in }
 
   /// The requests that wait for the control plane or for `main`.
   let waits = PendingRequests()
-  private(set) lazy var history = NodeHistory(at: moment.instant)
 
   // The control plane.
   /// Steps that the control log's storage had no room for, oldest first.
   var controlWritesHeld: [ControlWrite] = []
   /// Encodes the control state.
   var encoder: WorkerThread?
-  /// Who is told what the control state did.
-  weak var controlWatch: (any ControlWatching)?
-  private var watchTimer: TimerToken?
+
   /// Messages of members that break the rules of the control log.
   var controlBreaches: UInt64 = 0
   /// Since when this node knows the present leader; `nil` while it knows none.
@@ -112,13 +106,8 @@ final class NodeHost {
       step(.deadline)
       for swarm in dueSwarms { swarm.step(.deadline) }
     }
-    watchTimer = loop.makeTimer { [unowned self] in controlWatch?.timeReached() }
     watchTroubles()
     loop.onTurnEnd { [unowned self] in endTurn() }
-  }
-
-  func wakeControlWatch(at instant: Instant) {
-    if let watchTimer { loop.arm(watchTimer, at: instant.nanoseconds) }
   }
 
   /// Both clocks at the start of this turn.
@@ -220,7 +209,7 @@ final class NodeHost {
     // Before the replies, so that a client's next request finds what its command has changed.
     fleet.follow()
     carryOut(asked.control)
-    if asked.isClockOff != nil { lookForTroubles(atOnce: true) }
+    if asked.isClockOff != nil { fleet.main.lookForTroubles(atOnce: true) }
     return hasEvents
   }
 
@@ -239,47 +228,21 @@ final class NodeHost {
     logger.tell(.stopping, reason)
     loop.stop()
   }
-}
 
-extension NodeHost: SwarmNode {
-  var network: any PeerNetwork { links }
-  var catchUp: CatchUpWatch { watch.catchUp }
-  var swarmRecord: SwarmRecord? { nil }
-  var isDeparting: Bool { false }
-  var version: String { NodeProgram.version }
-
-  func credentialState(of _: AgentID, in _: SwarmNumber) -> CredentialState? { nil }
-
+  /// Stops a swarm's core, and returns the outcomes of the writes that waited.
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { core.close(swarm, at: moment) }
 
-  func host(_ machine: consuming SwarmMachine, as swarm: SwarmIndex) {
-    links.disconnectAll()
-    place(machine, as: swarm, number: nil)
-    // A core learns the peers in the order of their indexes.
-    for (place, peer) in links.peers.enumerated() {
-      step(.swarm(swarm, .connected(PeerIndex(UInt16(place)), peer.node)))
-      step(.swarm(swarm, .disconnected(PeerIndex(UInt16(place)))))
-    }
-    // The disk may have lost what it held.
-    watch.catchUp = CatchUpWatch()
-  }
-
-  func swarm(_ swarm: SwarmHost, did change: SwarmChange) {
-
+  /// Acts on a change of `main`, which also stores the members' addresses and the join tokens.
+  func mainDid(_ change: SwarmChange) {
     switch change {
-    case .changeMembers: return links.followMembers()
-    case .fail(let reason): return fail(reason)
-    case .findTrouble: break
-    case .close:
-      links.cancelAnswers()
-      onSwarmChange(swarm)
+    case .changeMembers: links.followMembers()
+    case .fail(let reason): fail(reason)
+    case .findTrouble, .close: break
     case .reopen:
-      onSwarmChange(swarm)
       links.followMembers()
       announceSelf()
       // A snapshot replaces the database that holds them. If this is refused, a restart loses them.
       if !guests.isEmpty { _ = storeGuests() }
     }
-    lookForTroubles(atOnce: true)
   }
 }

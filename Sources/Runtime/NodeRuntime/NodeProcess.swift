@@ -28,10 +28,7 @@ package final class NodeProcess {
   let node: NodeHost
   private let sockets: SocketServer
   private let http: HTTPPump
-  private let api: AgentAPI
-  private let webhooks: WebhookSender
   private let admin: AdminServer?
-  private var isSuspended = false
   private let reserve: DiskReserve
   /// The data directory, mounted so that its I/O is watched.
   private let volume: Volume
@@ -65,22 +62,18 @@ package final class NodeProcess {
     node.start()
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(places, on: loop)
-    let service = NodeStart.makeService(of: node.main, settings, logger)
-    service.shared.directory = node.fleet
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     node.fleet.makeAPI = { [sockets] in
       AgentAPI($0, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     }
-    api = node.fleet.makeAPI(service)
-    webhooks = WebhookSender(of: node, for: api.service)
     http = try HTTPPump(
       loop: loop,
       configuration: NodeStart.serverConfiguration(
         configuration, apiConnections: places.connections),
-      budget: budget, handler: SwarmRouter(main: api, swarms: node.fleet).handle)
+      budget: budget, handler: SwarmRouter(main: node.fleet.main.serve(), swarms: node.fleet).handle
+    )
     node.fleet.connections = { [unowned http] in (http.connectionCount, places.connections) }
     admin = node.openAdmin()
-    node.onSwarmChange = { [unowned self] in follow($0) }
     node.announceSelf()
     node.keyRotator = configuration.masterKey.map { _ in KeyRotator(encryption, logger) }
   }
@@ -120,23 +113,9 @@ package final class NodeProcess {
         main: main.makeMachine(at: now), at: now))
     started = node
     node.reserve = reserve
-    node.swarms = [SwarmHost(setup, as: .main, of: node, on: loop, waits: node.waits)]
+    node.swarms = [node.fleet.main.swarm]
     try node.main.start(main)
     return node
-  }
-
-  /// Suspends the service when `main` was closed, and resumes it when `main` was reopened.
-  private func follow(_ swarm: SwarmHost) {
-    guard swarm.isOpen == isSuspended else { return }
-    isSuspended = !swarm.isOpen
-    if swarm.isOpen {
-      api.service.shared.memories = swarm.memoryBackend
-      api.service.resume()
-      webhooks.resume()
-    } else {
-      webhooks.leave()
-      api.service.suspend()
-    }
   }
 
   /// Reads the API's certificate and key again. A pair that is unusable changes nothing.
@@ -197,7 +176,6 @@ package final class NodeProcess {
     if node.fatal == nil { try drain() }
     admin?.stop()
     http.stop()
-    webhooks.stop()
 
     // What still waits for room will not get it, and would keep its thread from ending.
     reserve.end()
@@ -208,8 +186,7 @@ package final class NodeProcess {
     node.service?.leaveLoop()
     sockets.stop()
     node.keyRotator?.stop()
-    node.fleet.stop()
-    let closed = Result { try node.main.stop() }
+    let closed = Result { try node.fleet.stop() }
     if let fatal = node.fatal {
       if DiskSpace.isFull(configuration.dataDirectory) { throw StartError(fatal) }
       return 1
@@ -222,12 +199,8 @@ package final class NodeProcess {
 
   /// Serves the requests that are under way to their end, for at most two seconds.
   private func drain() throws {
-    // A swarm that is reopened from here on must not begin new streams.
-    node.onSwarmChange = { _ in }
     http.quiesce()
     sockets.quiesce()
-    webhooks.leave()
-    api.endStreams()
     node.fleet.quiesce()
     // Whoever leads hands its office over first: the others need not find out by waiting.
     node.step(.control(.leaving))

@@ -56,7 +56,7 @@ extension PeerLinks {
 
   private func applyFaults(seed: UInt64) {
     transport.setFaults(faults, seed: seed)
-    node.lookForTroubles(atOnce: true)
+    node.fleet.main.lookForTroubles(atOnce: true)
   }
 }
 

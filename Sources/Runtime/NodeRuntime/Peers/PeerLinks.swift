@@ -312,7 +312,7 @@ extension PeerLinks: QUICTransportDelegate {
     changedAt = moment.instant
     node.step(.connected(index, member))
     swarm.peerChanged(index, isConnected: true)
-    for hosted in node.fleet.hosted { hosted.peers.peerChanged(index, isConnected: true) }
+    for tenant in node.fleet.tenants { tenant.peers.peerChanged(index, isConnected: true) }
     seekMembers()
   }
 
@@ -328,7 +328,7 @@ extension PeerLinks: QUICTransportDelegate {
     changedAt = moment.instant
     node.step(.disconnected(index))
     swarm.peerChanged(index, isConnected: false)
-    for hosted in node.fleet.hosted { hosted.peers.peerChanged(index, isConnected: false) }
+    for tenant in node.fleet.tenants { tenant.peers.peerChanged(index, isConnected: false) }
     if case .keyInUse(let place) = reason { noteTwin(at: place, seenBy: member) }
     if isShutOut(member) { followMembers() }
     seekMembers()
@@ -385,7 +385,7 @@ extension PeerLinks: QUICTransportDelegate {
   func transport(_ transport: QUICTransport, writable id: PeerConnectionID, channel: Channel) {
     guard let peer = peer(of: id) else { return }
     let place = Int(peer.value)
-    let swarms = [swarm] + node.fleet.hosted.filter { $0.peers.isUp(peer) }.map(\.swarm)
+    let swarms = [swarm] + node.fleet.tenants.filter { $0.peers.isUp(peer) }.map(\.swarm)
     switch channel {
     case .bundles:
       peers[place].isBlocked = false

@@ -23,7 +23,7 @@ final class HostDuties {
 
   private enum Task { case measuring, confirming, assessing, syncing }
 
-  private unowned let tenant: HostedSwarm
+  private unowned let tenant: Tenant
   /// The version whose confirmation this host has proposed.
   private(set) var confirmedVersion: UInt64?
   private var running: Set<Task> = []
@@ -37,7 +37,7 @@ final class HostDuties {
   private var autoscaler = Autoscaler()
   private var status: String?
 
-  init(of tenant: HostedSwarm) {
+  init(of tenant: Tenant) {
     self.tenant = tenant
     assessedAt = tenant.node.moment.instant
   }
@@ -86,7 +86,7 @@ final class HostDuties {
     guard now >= sampleDue || isChanging && now >= (measured?.at ?? .origin) + .seconds(1),
       running.insert(.measuring).inserted
     else { return }
-    let (start, setup) = ((operations, now, tenant.wallMilliseconds), swarm.setup)
+    let (start, setup) = ((operations, now, tenant.node.wallMilliseconds), swarm.setup)
     swarm.compute { _ in
       setup.fileBytes
     } completion: { [self] result in
@@ -110,15 +110,16 @@ final class HostDuties {
 
   func report(withHistory: Bool) -> HostReport {
     var report = HostReport()
-    guard swarm.isOpen, let budget = tenant.api?.service.shared.budget,
+    guard swarm.isOpen, let budget = tenant.hosted.api?.service.shared.budget,
       let finality = swarm.machine.finality
     else {
       report.reasons = [tenant.failure?.reason ?? "it is opening or repairing its files"]
       return report
     }
-    tenant.lookForTroubles()
+    tenant.hosted.lookForTroubles(atOnce: true)
     report.isReady =
-      tenant.troubles.hindrances.isEmpty && !tenant.troubles.contains { $0.trouble == .catchingUp }
+      tenant.hosted.troubles.hindrances.isEmpty
+      && !tenant.hosted.troubles.contains { $0.trouble == .catchingUp }
     (report.isValidator, report.validatorQuorum) = (
       finality.engine.isValidator, UInt64(finality.engine.validators.quorum)
     )
@@ -128,7 +129,7 @@ final class HostDuties {
     report.freeBytes = ProcessUsage.freeBytes
     // A new swarm has no memories to be behind with.
     let isNew = swarm.ask { $0.tables.counts.agents == 0 }
-    report.reasons = tenant.troubles.filter { !isNew || $0.trouble != .memoriesBehind }.map(
+    report.reasons = tenant.hosted.troubles.filter { !isNew || $0.trouble != .memoriesBehind }.map(
       \.reason)
     if let wait {
       let remedy =
@@ -145,7 +146,7 @@ final class HostDuties {
   private func followHostChange() {
     guard record.changingHost != nil else { return }
     let (record, isCaughtUp, arePlaced) = (
-      record, tenant.catchUp.isCaughtUp, swarm.areMemoriesPlaced
+      record, tenant.hosted.catchUp.isCaughtUp, swarm.areMemoriesPlaced
     )
     let reachable = record.hosts.map(\.node).filter(tenant.peers.isInReach)
     wait = swarm.ask {
@@ -158,7 +159,8 @@ final class HostDuties {
 
   private func drain(since start: UInt64, _ budget: SwarmBudget) {
     let isQuiet = measured?.milliseconds ?? 0 > start && budget.usage.openQuestions == 0
-    guard isQuiet || tenant.wallMilliseconds >= start + SwarmRecord.questionGraceMilliseconds else {
+    guard isQuiet || tenant.node.wallMilliseconds >= start + SwarmRecord.questionGraceMilliseconds
+    else {
       return
     }
     guard swarm.backupAgeSeconds != nil else { return confirm() }
@@ -185,7 +187,7 @@ final class HostDuties {
     tenant.fleet.reports(on: record, withHistory: false) { [self] reports in
       running.remove(.assessing)
       let health = SwarmHealth(record, reports, in: tenant.fleet.controlState, members: [])
-      let time = tenant.wallMilliseconds
+      let time = tenant.node.wallMilliseconds
       if let scale = autoscaler.step(record, health.sample, at: time) {
         order(.scale(scale, at: time))
       }
@@ -199,12 +201,13 @@ final class HostDuties {
   }
 
   private func sync(_ service: AgentService) {
-    guard !record.peerings.isEmpty, tenant.catchUp.isCaughtUp,
+    guard !record.peerings.isEmpty, tenant.hosted.catchUp.isCaughtUp,
       !tenant.fleet.controlState.queue.ready(for: record.number, [.sync], limit: 1).isEmpty,
       running.insert(.syncing).inserted
     else { return }
     let claim = SwarmCommand.claim(
-      [.sync], limit: 1, leaseSeconds: HostDuties.syncLeaseSeconds, at: tenant.wallMilliseconds)
+      [.sync], limit: 1, leaseSeconds: HostDuties.syncLeaseSeconds, at: tenant.node.wallMilliseconds
+    )
     tenant.fleet.order(.swarm(record.number, claim)) { [self] result in
       guard let result, result.outcome == .swarmsChanged,
         let message = tenant.fleet.controlState.queue.claimed(with: result.revision).first
@@ -233,6 +236,6 @@ final class HostDuties {
     order(
       .settle(
         message.id, token: message.token, verdict, result: Array(text.utf8),
-        at: tenant.wallMilliseconds), ending: .syncing)
+        at: tenant.node.wallMilliseconds), ending: .syncing)
   }
 }

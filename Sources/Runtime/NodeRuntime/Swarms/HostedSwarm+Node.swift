@@ -12,13 +12,14 @@ internal import SwarmRuntime
 
 /// The node as the swarm sees it: the control plane is confined to the swarm's scope.
 extension HostedSwarm: SwarmNode {
-  var network: any PeerNetwork { peers }
-  var swarmRecord: SwarmRecord? { record }
-  var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
+  var network: any PeerNetwork { links }
+  var swarmRecord: SwarmRecord? { tenant?.record }
+  var isDeparting: Bool { tenant?.isDeparting ?? false }
+  var settings: ControlSettings { tenant?.settings ?? node.settings }
   var fatal: String? { node.fatal }
   var ledSince: Instant? { node.ledSince }
   var wallMilliseconds: UInt64 { node.wallMilliseconds }
-  var version: String { node.version }
+  var version: String { NodeProgram.version }
   var members: [MemberStatus] { node.members }
   var commandRules: UInt16 { node.commandRules }
   var controlRevision: UInt64 { node.controlRevision }
@@ -26,11 +27,12 @@ extension HostedSwarm: SwarmNode {
 
   var status: NodeStatus {
     var status = node.status(of: swarm)
+    guard let tenant, case let record = tenant.record else { return status }
     status.peers.removeAll { record.host($0.node) == nil }
     (status.voters, status.votersReachable) = (
-      record.activeHosts.count, record.activeHosts.count(where: peers.isInReach)
+      record.activeHosts.count, record.activeHosts.count(where: links.isInReach)
     )
-    (status.isQuorumInReach, status.troubles) = (isQuorumInReach, troubles)
+    (status.isQuorumInReach, status.troubles) = (tenant.isQuorumInReach, troubles)
     return status
   }
 
@@ -49,30 +51,39 @@ extension HostedSwarm: SwarmNode {
   }
 
   func writeMetrics(into text: inout MetricsText) {
+    if tenant == nil { node.writeMetrics(into: &text) }
     swarm.writeSwarmMetrics(into: &text)
     swarm.waits.writeMetrics(into: &text)
   }
 
   func makeTicket(
-    _: TicketRequest, completion _: @escaping (Result<Ticketing, TicketFault>) -> Void
-  ) { preconditionFailure("a swarm's service has no endpoints of the cluster") }
+    _ request: TicketRequest, completion: @escaping (Result<Ticketing, TicketFault>) -> Void
+  ) { cluster.makeTicket(request, completion: completion) }
 
-  func transferLeadership(to _: NodeID?) {
-    preconditionFailure("a swarm's service has no endpoints of the cluster")
+  func transferLeadership(to target: NodeID?) {
+    cluster.step(.control(.transferLeadership(target)))
   }
 
-  func grant(_: FaultLease) -> FaultLease.Refusal? { .disabled }
+  func grant(_ lease: FaultLease) -> FaultLease.Refusal? { cluster.links.grant(lease) }
+
+  private var cluster: NodeHost {
+    precondition(tenant == nil, "a swarm's service has no endpoints of the cluster")
+    return node
+  }
 
   // MARK: The scope
 
-  private var scope: ControlState { node.ask { [record] in $0.control.state.scope(record.number) } }
+  private func readScope<Value>(_ read: (borrowing ControlState) -> Value) -> Value {
+    guard let number = tenant?.record.number else { return node.ask { read($0.control.state) } }
+    return read(node.ask { $0.control.state.scope(number) })
+  }
 
-  func isSuspended(_ agent: AgentID) -> Bool { scope.isSuspended(agent) }
+  func isSuspended(_ agent: AgentID) -> Bool { readScope { $0.isSuspended(agent) } }
 
-  func answer(_ query: ControlQuery) -> ControlAnswer { scope.answer(query) }
+  func answer(_ query: ControlQuery) -> ControlAnswer { readScope { $0.answer(query) } }
 
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchAnswer {
-    scope.events(after: revision, matching: filter, limit: limit)
+    readScope { $0.events(after: revision, matching: filter, limit: limit) }
   }
 
   func wakeControlWatch(at instant: Instant) { node.loop.arm(watchTimer, at: instant.nanoseconds) }
@@ -80,11 +91,15 @@ extension HostedSwarm: SwarmNode {
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent, completion: @escaping (ControlReply) -> Void
   ) {
+    guard let number = tenant?.record.number else {
+      return node.request(make, completion: completion)
+    }
     var asked: ControlQuery?
     node.request { id in
       switch make(id) {
       case .submit(_, let operation, let name, let deadline):
-        return .submit(id, scoped(operation), name: name.map(scoped), deadline: deadline)
+        return .submit(
+          id, scoped(operation, to: number), name: name.map(scoped), deadline: deadline)
       case .read(_, let query, let level, let deadline):
         // The read is only a barrier; the scope is read once it has passed.
         asked = query
@@ -98,10 +113,10 @@ extension HostedSwarm: SwarmNode {
     }
   }
 
-  private func scoped(_ operation: ControlOperation) -> ControlOperation {
-    if case .swarm(record.number, _) = operation { return operation }
+  private func scoped(_ operation: ControlOperation, to number: SwarmNumber) -> ControlOperation {
+    if case .swarm(number, _) = operation { return operation }
     precondition(operation.isScopable, "a swarm's service ordered a command of the cluster")
-    return .inSwarm(record.number, operation)
+    return .inSwarm(number, operation)
   }
 
   /// Keeps equal idempotency keys of different swarms apart.

@@ -25,8 +25,10 @@ final class SwarmFleet {
   var makeAPI: (AgentService) -> AgentAPI = { AgentAPI($0) }
   /// The API connections in use, and their limit.
   var connections: () -> (used: Int, max: Int) = { (0, 1) }
-  private(set) var hosted: [HostedSwarm] = []
-  private var retired: [(swarm: HostedSwarm, until: Instant)] = []
+  private(set) lazy var main = HostedSwarm(
+    SwarmSetup(node.configuration, logger: node.logger, reserve: node.reserve), as: .main, at: node)
+  private(set) var tenants: [Tenant] = []
+  private var retired: [(swarm: Tenant, until: Instant)] = []
   private(set) lazy var calls = PeerCalls(node.links)
   private(set) lazy var forwarder = RequestForwarder(self)
   private(set) lazy var credentials = GuestCredentials(self)
@@ -50,13 +52,16 @@ final class SwarmFleet {
     stored = files.stored
   }
 
-  func swarm(_ number: SwarmNumber) -> HostedSwarm? { hosted.first { $0.record.number == number } }
+  /// All swarms, `main` first.
+  var hosted: [HostedSwarm] { [main] + tenants.map(\.hosted) }
 
-  func swarm(named name: String) -> HostedSwarm? { hosted.first { $0.record.name == name } }
+  func swarm(_ number: SwarmNumber) -> Tenant? { tenants.first { $0.record.number == number } }
+
+  func swarm(named name: String) -> Tenant? { tenants.first { $0.record.name == name } }
 
   func noteWritten(bytes: Int, in index: SwarmIndex) {
     writtenAt[index] = node.moment.instant
-    hosted.first { $0.index == index }?.noteWritten(bytes: bytes)
+    tenants.first { $0.index == index }?.noteWritten(bytes: bytes)
   }
 
   /// The greatest weight among the swarms that are being written to, through any node.
@@ -66,7 +71,7 @@ final class SwarmFleet {
     }
     return isBusy(.main)
       ? SwarmFleet.mainWeight
-      : hosted.filter { isBusy($0.index) }.map(\.record.settings.weight).max() ?? 0
+      : tenants.filter { isBusy($0.index) }.map(\.record.settings.weight).max() ?? 0
   }
 
   /// How late a swarm's timers may fire: those of an idle one wait for the node's next wakeup.
@@ -78,18 +83,18 @@ final class SwarmFleet {
   /// The swarms for which it is not safe yet to take down another host.
   var swarmsBehind: [String] {
     let unsafeStates: [Trouble] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
-    return hosted.filter {
-      !$0.swarm.isOpen || !$0.catchUp.isCaughtUp
-        || $0.troubles.contains { unsafeStates.contains($0.trouble) }
+    return tenants.filter {
+      !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
+        || $0.hosted.lastTroubles.contains { unsafeStates.contains($0.trouble) }
     }.map(\.record.name)
   }
 
   /// Whether the node is short of connections, and a swarm has more than its share by weight.
-  func exceedsShare(_ swarm: HostedSwarm) -> Bool {
+  func exceedsShare(_ swarm: Tenant) -> Bool {
     let (used, limit) = connections()
     guard 4 * used > 3 * limit else { return false }
-    let total = hosted.reduce(SwarmFleet.mainWeight) { $0 + $1.record.settings.weight }
-    return swarm.api?.connectionCount ?? 0 > limit * swarm.record.settings.weight / total
+    let total = tenants.reduce(SwarmFleet.mainWeight) { $0 + $1.record.settings.weight }
+    return swarm.hosted.api?.connectionCount ?? 0 > limit * swarm.record.settings.weight / total
   }
 
   /// Orders a command; the result is `nil` if its outcome is unknown.
@@ -132,7 +137,7 @@ final class SwarmFleet {
     followed = seen
     let (state, own) = (controlState, node.configuration.node)
     let wanted = state.swarms.filter { $0.host(own) != nil }
-    for swarm in hosted {
+    for swarm in tenants {
       if let record = state.swarm(swarm.record.number), record.host(own) != nil {
         swarm.follow(record)
       } else {
@@ -148,7 +153,7 @@ final class SwarmFleet {
     }
     for (name, since) in stored
     where since <= state.revision && seen.isCurrent && !busy.contains(name) {
-      if !hosted.contains(where: { $0.directoryName == name }) { discard(name) }
+      if !tenants.contains(where: { $0.directoryName == name }) { discard(name) }
     }
     tickSoon()
   }
@@ -159,9 +164,9 @@ final class SwarmFleet {
       let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: { !taken.contains($0) })
     else { return }
     do {
-      let swarm = try HostedSwarm(record, as: index, in: self)
+      let swarm = try Tenant(record, as: index, in: self)
       stored[swarm.directoryName] = swarm.replica?.since
-      hosted.append(swarm)
+      tenants.append(swarm)
       node.swarms.append(swarm.swarm)
       swarm.open()
     } catch {
@@ -169,10 +174,10 @@ final class SwarmFleet {
     }
   }
 
-  private func retire(_ swarm: HostedSwarm) {
-    hosted.removeAll { $0 === swarm }
+  private func retire(_ swarm: Tenant) {
+    tenants.removeAll { $0 === swarm }
     retired.append((swarm, node.moment.instant + SwarmFleet.retirement))
-    work(on: swarm.directoryName, "a swarm is closed at this node", swarm.retire())
+    work(on: swarm.directoryName, "a swarm is closed at this node", swarm.hosted.retire())
   }
 
   private func discard(_ name: String) {
@@ -204,21 +209,21 @@ final class SwarmFleet {
 
   private func tick() {
     let now = node.moment.instant
-    for swarm in hosted { swarm.tick() }
-    while let (swarm, until) = retired.first, until <= now, !swarm.isInUse {
+    for swarm in tenants { swarm.tick() }
+    while let (swarm, until) = retired.first, until <= now, !swarm.hosted.isInUse {
       // An empty core was made for it before.
-      try? swarm.vacate()
+      try? swarm.hosted.vacate()
       swarm.swarm.leaveLoop()
-      node.loop.cancel(swarm.watchTimer)
+      node.loop.cancel(swarm.hosted.watchTimer)
       node.swarms.removeAll { $0 === swarm.swarm }
       retired.removeFirst()
     }
     if now >= trashDue { emptyTrash() }
-    let isSettling = hosted.contains {
-      $0.record.changingHost != nil || $0.troubles.contains { $0.trouble == .catchingUp }
+    let isSettling = tenants.contains {
+      $0.record.changingHost != nil || $0.hosted.lastTroubles.contains { $0.trouble == .catchingUp }
     }
     let next =
-      hosted.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
+      tenants.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
     node.loop.arm(timer, at: next.nanoseconds)
   }
 
@@ -240,20 +245,18 @@ final class SwarmFleet {
   func quiesce() {
     isStopping = true
     node.loop.disarm(timer)
-    for swarm in hosted {
-      swarm.webhooks?.leave()
-      swarm.api?.endStreams()
-    }
+    for swarm in hosted { swarm.quiesce() }
   }
 
-  /// Closes the swarms, and blocks until their threads have ended. One's failure is not the node's.
-  func stop() {
-    for swarm in hosted {
-      swarm.webhooks?.stop()
-      do { try swarm.swarm.stop() } catch {
+  /// Closes the swarms, and blocks until their threads have ended. Only the failure of `main` is
+  /// thrown.
+  func stop() throws {
+    for swarm in tenants {
+      do { try swarm.hosted.stop() } catch {
         swarm.logger.log(.error, "a swarm did not close", ["reason": "\(error)"])
       }
     }
     for thread in threads.values { thread.join() }
+    try main.stop()
   }
 }

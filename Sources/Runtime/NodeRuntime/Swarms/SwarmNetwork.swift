@@ -10,7 +10,7 @@ internal import QUICTransport
 
 /// The node's connections as one swarm other than `main` uses them: only to its hosts, and with
 /// every frame in an envelope of the byte 0 and the swarm's number.
-final class SwarmNetwork: PeerNetwork {
+final class SwarmNetwork: SwarmLinks {
   /// The first byte of an envelope, and within one on the control channel, of a greeting.
   static let tag: UInt8 = 0
   private static let handshakeTimeout = TimeSpan.seconds(3)
@@ -23,7 +23,7 @@ final class SwarmNetwork: PeerNetwork {
     var early: [[UInt8]] = []
   }
 
-  private unowned let tenant: HostedSwarm
+  private unowned let tenant: Tenant
   private let number: [UInt8]
   private var sessions: [PeerIndex: Session] = [:]
   /// The number of peers whose indexes the swarm's core knows.
@@ -31,7 +31,7 @@ final class SwarmNetwork: PeerNetwork {
   private var openedAt = Instant.origin
   private var answering: Set<RequestID> = []
 
-  init(of tenant: HostedSwarm) {
+  init(of tenant: Tenant) {
     self.tenant = tenant
     var writer = WireWriter()
     writer.writeVariable(tenant.record.number)
@@ -64,8 +64,9 @@ final class SwarmNetwork: PeerNetwork {
     }
   }
 
-  /// Forgets the sessions of a core that has been replaced.
-  func reset() { (sessions, introduced, openedAt) = ([:], 0, links.moment.instant) }
+  func willReplaceCore() { sessions = [:] }
+
+  func didReplaceCore() { (introduced, openedAt) = (0, links.moment.instant) }
 
   func peerChanged(_ peer: PeerIndex, isConnected: Bool) {
     if sessions.removeValue(forKey: peer)?.link.isUp == true { swarm.step(.disconnected(peer)) }
@@ -182,7 +183,6 @@ final class SwarmNetwork: PeerNetwork {
     return links.cancelAnswer(id)
   }
 
-  /// Cancels the responses that the closed swarm will not complete.
   func cancelAnswers() { for id in answering { _ = cancelAnswer(id) } }
 
   func refuseMessage(_ message: StaticString, from peer: PeerIndex, _ reason: String, isProof: Bool)

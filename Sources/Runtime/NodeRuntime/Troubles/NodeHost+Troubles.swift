@@ -17,65 +17,31 @@ internal import Telemetry
 extension NodeHost {
   typealias Finding = TroubleFinding
 
-  /// Those that are told where they begin.
-  private static let toldElsewhere: [Trouble] = [.diskFull, .stopping, .repairing]
+  var troubles: [TroubleReport] { fleet.main.troubles }
+  var isRemoved: Bool { ask { [configuration] in $0.control.isRemoved(configuration.node) } }
 
-  var troubles: [TroubleReport] {
-    lookForTroubles()
-    return watch.book.present
-  }
+  /// The conditions of the node and of the cluster.
+  var environmentTroubles: [Finding] { ownTroubles + (isRemoved ? [] : clusterTroubles) }
 
   /// Looks from now on, every second.
   func watchTroubles() {
     let timer = loop.makeTimer { [unowned self] in
-      lookForTroubles()
+      lookAtDisk(at: moment.instant)
+      fleet.main.lookForTroubles()
       tellService()
       armTroubles()
     }
     watch.timer = timer
+    lookAtDisk(at: moment.instant)
     armTroubles()
   }
 
   private func armTroubles() {
     guard let timer = watch.timer else { return }
     let isCatchingUp =
-      watch.lookedAt == nil || watch.book.present.contains { $0.trouble == .catchingUp }
+      fleet.main.lookedAt == nil || fleet.main.lastTroubles.contains { $0.trouble == .catchingUp }
     let period = isCatchingUp ? TroubleWatch.catchUpPeriod : TroubleWatch.period
     loop.arm(timer, at: loop.now() + period.nanoseconds)
-  }
-
-  /// Looks, unless that was just done, and tells what is new.
-  func lookForTroubles(atOnce: Bool = false) {
-    let now = moment.instant
-    let wasFull = watch.book.present.contains { $0.trouble == .diskFull }
-    if !atOnce, isDiskFull == wasFull, let last = watch.lookedAt,
-      now.since(last) < TroubleWatch.freshness
-    {
-      return
-    }
-    watch.lookedAt = now
-    lookAtDisk(at: now)
-    // Whoever was removed reaches nobody: that needs no remedies of its own.
-    let isRemoved = core.control.isRemoved(configuration.node)
-    var found = ownTroubles + main.troubles(isMember: !isRemoved)
-    if !isRemoved {
-      found += clusterTroubles
-      if main.isOpen { found += readinessTroubles(besides: found) }
-    }
-    NodeHost.log(watch.book.note(found, at: now, milliseconds: wallMilliseconds), to: logger)
-  }
-
-  static func log(_ changes: [TroubleDebouncer.News], to logger: Logger) {
-    for news in changes {
-      switch news {
-      case .began(let report) where !NodeHost.toldElsewhere.contains(report.trouble):
-        let isRoutine = NodeHost.routineTroubles.contains(report.trouble)
-        logger.tell(report.trouble, report.reason, at: isRoutine ? .info : nil)
-      case .ended(let trouble) where !NodeHost.toldElsewhere.contains(trouble):
-        logger.tellEnd(of: trouble)
-      case .began, .ended: break
-      }
-    }
   }
 
   private func lookAtDisk(at now: Instant) {
@@ -91,7 +57,7 @@ extension NodeHost {
   private var ownTroubles: [Finding] {
     var found: [Finding] = []
     if let fatal { found.append((.stopping, fatal)) }
-    if core.control.isRemoved(configuration.node) { found.append((.removed, nil)) }
+    if isRemoved { found.append((.removed, nil)) }
     if isDiskFull {
       found.append((.diskFull, nil))
     } else if let reason = watch.lowDisk {
@@ -145,6 +111,10 @@ extension NodeHost {
     }
     if let reason = brokenLinks { found.append((.linkBroken, reason)) }
     if let reason = olderMembers { found.append((.oldMembers, reason)) }
+    if main.isOpen, case let behind = fleet.swarmsBehind, !behind.isEmpty {
+      found.append(
+        (.swarmsBehind, "these swarms have not caught up here: \(NodeHost.list(behind))"))
+    }
     return found
   }
 

@@ -16,10 +16,7 @@ struct TroubleWatch {
   private static let diskPeriod = TimeSpan.seconds(30)
   private static let diskBytesMin: UInt64 = 256 << 20
 
-  var book = TroubleDebouncer()
-  var lookedAt: Instant?
   var timer: TimerToken?
-  var catchUp = CatchUpWatch()
 
   /// How many agents can connect, when that is fewer than usual.
   var connectionsMax: Int?

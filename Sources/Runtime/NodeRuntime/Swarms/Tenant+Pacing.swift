@@ -10,7 +10,7 @@ internal import Primitives
 ///
 /// Hosts need no messages to share one rate: each pauses after the bulk data that it replicates,
 /// and they take turns by the cluster's clock, so that no two start at once.
-extension HostedSwarm {
+extension Tenant {
   /// Several times what a byte takes of this machine, so that few small writes meet a bulk one.
   private static let nanosecondsPerByte = 20_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
   private static let pauseMax = TimeSpan.seconds(2)
@@ -19,8 +19,8 @@ extension HostedSwarm {
   private static let turnMilliseconds: UInt64 = 23
 
   func startBulk(bytes: Int) -> Bool {
-    let (hosts, length) = (record.activeHosts, HostedSwarm.turnMilliseconds)
-    let (turn, elapsed) = wallMilliseconds.quotientAndRemainder(dividingBy: length)
+    let (hosts, length) = (record.activeHosts, Tenant.turnMilliseconds)
+    let (turn, elapsed) = node.wallMilliseconds.quotientAndRemainder(dividingBy: length)
     // The second half of a turn lets its write reach the next host.
     guard node.moment.instant >= max(bulkDue, fleet.bulkDue), elapsed < length / 2,
       hosts[Int(turn) % hosts.count] == configuration.node
@@ -33,10 +33,10 @@ extension HostedSwarm {
     guard bytes > WriteThrottle.bulkBytes,
       case let ratio = fleet.busyWeight / record.settings.weight, ratio > 1
     else { return }
-    let (now, cost) = (node.moment.instant, bytes * HostedSwarm.nanosecondsPerByte)
+    let (now, cost) = (node.moment.instant, bytes * Tenant.nanosecondsPerByte)
     bulkDue = max(
-      bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost * ratio)), HostedSwarm.pauseMax))
+      bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost * ratio)), Tenant.pauseMax))
     fleet.bulkDue = max(
-      fleet.bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost)), HostedSwarm.spacingMax))
+      fleet.bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost)), Tenant.spacingMax))
   }
 }

@@ -1,0 +1,122 @@
+internal import ServiceKit
+internal import CoreKit
+internal import AgentService
+internal import AgentAPI
+internal import Configuration
+internal import ControlCore
+internal import HandlerKit
+internal import NodeCore
+internal import Primitives
+internal import SwarmRuntime
+internal import Telemetry
+
+/// The control state's assignment of a swarm to this node: its record, hosts, limits and duties.
+final class Tenant {
+  /// The time after which a swarm that has failed is opened again.
+  private static let retryDelay = TimeSpan.seconds(30)
+
+  unowned let fleet: SwarmFleet
+  let index: SwarmIndex
+  let configuration: NodeConfiguration
+  let logger: Logger
+  let directoryName: String
+  private(set) var record: SwarmRecord
+  private(set) var settings: ControlSettings
+  private(set) lazy var hosted = HostedSwarm(setup, as: index, at: node, tenant: self)
+  private(set) lazy var peers = SwarmNetwork(of: self)
+  private(set) lazy var duties = HostDuties(of: self)
+  private(set) var failure: (reason: String, at: Instant)?
+  /// The time before which no paced bulk write of this swarm starts.
+  var bulkDue = Instant.origin
+
+  init(_ record: SwarmRecord, as index: SwarmIndex, in fleet: SwarmFleet) throws {
+    (self.record, self.index, self.fleet) = (record, index, fleet)
+    directoryName = record.genesis.directoryName
+    configuration = fleet.node.configuration.hosting(record.genesis)
+    logger = fleet.node.logger.adding(LogField("swarm", record.name))
+    settings = fleet.controlState.scope(record.number).settings
+    try hosted.vacate()
+  }
+
+  var node: NodeHost { fleet.node }
+  var swarm: SwarmHost { hosted.swarm }
+  var replica: SwarmReplica? { record.host(configuration.node) }
+  /// The API, if this node serves the swarm's clients.
+  var servingAPI: AgentAPI? { swarm.isOpen && replica?.state == .active ? hosted.api : nil }
+  var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
+  var isQuorumInReach: Bool {
+    record.voterSets.allSatisfy { 2 * $0.count(where: peers.isInReach) > $0.count }
+  }
+
+  /// The conditions of the disk and of the other hosts.
+  var environmentTroubles: [TroubleFinding] {
+    var found: [TroubleFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
+    if swarm.isOpen, !isQuorumInReach, case let hosts = record.activeHosts {
+      found.append(
+        (.noQuorum, "\(hosts.count(where: peers.isInReach)) of \(hosts.count) hosts are reachable"))
+    }
+    if let writes = swarm.missingWrites.first {
+      found.append((.dataLost, "this node has lost \(writes)"))
+    }
+    return found
+  }
+
+  private var setup: SwarmSetup {
+    var setup = SwarmSetup(configuration, logger: logger, reserve: node.reserve)
+    setup.cacheBytesMax = max(Int(record.settings[.memoryBytes]) / 16, 1 << 20)
+    setup.niceness = 4 * Int32(record.settings[.priority] - 1)
+    return setup
+  }
+
+  func open() {
+    swarm.open { [configuration, settings = record.settings, since = replica?.since ?? 0] in
+      try configuration.checkMasterKey(for: settings)
+      try NodeEncryption.prepare(configuration.swarmDirectory, under: configuration.masterKey)
+      try SwarmFiles.mark(configuration.swarmDirectory, configuration.genesis, since: since)
+    }
+  }
+
+  func makeBudget(_ shared: SharedServices) -> SwarmBudget {
+    let budget = SwarmBudget(record.number, of: shared)
+    budget.throttle.weights = { [unowned self] in (record.settings.weight, fleet.busyWeight) }
+    budget.throttle.startBulk = { [unowned self] in startBulk(bytes: $0) }
+    return budget
+  }
+
+  /// Adopts the swarm's latest record.
+  func follow(_ latest: SwarmRecord) {
+    let wasActive = replica?.state == .active
+    (record, settings) = (latest, fleet.controlState.scope(latest.number).settings)
+    // Clients reconnect, and are sent to other hosts.
+    if wasActive, replica?.state != .active { hosted.api?.service.onSuspend() }
+    peers.update()
+  }
+
+  func tick() {
+    let now = node.moment.instant
+    if let failure, !swarm.isOpen, !swarm.isOpening, now >= failure.at + Tenant.retryDelay {
+      open()
+    }
+    peers.update()
+    // Reports run their own check.
+    let isCalm =
+      hosted.lastTroubles.isEmpty && hosted.catchUp.isCaughtUp && record.changingHost == nil
+    if !isCalm || now >= (hosted.lookedAt ?? .origin) + .seconds(3) {
+      hosted.lookForTroubles(atOnce: true)
+    }
+    if swarm.isOpen, let service = hosted.api?.service { duties.perform(service) }
+  }
+
+  func swarmDid(_ change: SwarmChange) {
+    switch change {
+    case .changeMembers, .findTrouble: return
+    case .fail(let reason):
+      failure = (reason, node.moment.instant)
+      logger.log(.error, "a swarm has stopped", ["reason": reason])
+    case .close: break
+    case .reopen: failure = nil
+    }
+    peers.update()
+    fleet.tickSoon()
+  }
+}
