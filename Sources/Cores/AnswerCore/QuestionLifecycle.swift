@@ -17,6 +17,8 @@
 ///   sealed one if it is also opened in time.
 /// - **L2** What a question ended with stays, unless the true answer is declared.
 ///
+/// `QuestionLifecycleTests` checks L1.
+///
 /// Earlier rules let the ledger take whatever was executed before a question ended, also in up to
 /// three debates after the deadline. Blocks of that time are still executed so.
 package struct QuestionLifecycle: Hashable, Sendable {

@@ -215,6 +215,7 @@ extension BFT {
   }
 
   mutating func enter(_ next: UInt64, at now: Moment) {
+    precondition(next > view, "B5: from view \(view) to \(next)")
     view = next
     parentLackedAt = nil
     armedAt = nil

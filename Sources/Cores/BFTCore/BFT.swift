@@ -34,6 +34,9 @@ package import Records
 /// - B6: what peers send cannot make any collection outgrow its bound.
 /// - B7: nothing is signed in an epoch before one in which this key has signed.
 /// - B8: after the journal was lost, nothing is signed that could contradict a lost vote.
+///
+/// The finality simulator checks B2 (`voteExclusivity`), B3 (`exclusiveCertificates`, `agreement`),
+/// B4 (`hashChain`) and B8 (`abstention`). `BFTTests` checks B1.
 package struct BFT: ProtocolCore {
   let configuration: BFTConfiguration
   /// The epoch.

@@ -28,6 +28,8 @@ package import Records
 ///   than the time, and later only as far as the host's clock itself is: the median stays where it
 ///   is when somebody falls silent.
 ///
+/// `ClusterClockTests` checks T1 to T3 across nodes.
+///
 /// Voters alone count: they become voters one at a time, and know the cluster's time by then.
 package struct ClusterClock: Sendable {
   /// How far a host's clock may be off before somebody should set it; also how far ahead of the

@@ -15,6 +15,8 @@ package import Records
 /// - C3: no timestamp handed out is more than `leadMillisecondsMax` ahead of the time that it was
 ///   asked with.
 ///
+/// `HybridClockTests` checks C3.
+///
 /// The clock reads no time itself: the wall's milliseconds since 1970 are an argument and may jump
 /// either way.
 package struct HybridClock: Hashable, Sendable {
@@ -54,7 +56,7 @@ package struct HybridClock: Hashable, Sendable {
       return .notBefore(wallMilliseconds: HybridClock.admissionMilliseconds(of: group))
     }
     let first = HybridTime(raw: last - UInt64(count - 1))
-    precondition(first > latest, "C2: \(first.raw) does not exceed \(latest.raw)")
+    precondition(first > latest, "C1, C2: \(first.raw) does not exceed \(latest.raw)")
     latest = group
     return .from(first)
   }

@@ -35,6 +35,8 @@ package import Records
 /// - K2: in one round a node has one partner, who is told to compare with that node.
 /// - K3: the routes are those of the members alive and of the modes that they announced.
 /// - K4: nothing is planned further than the next deadline says.
+///
+/// `PairTests` checks K2 across nodes.
 package struct Coordinator: ProtocolCore {
   /// This node.
   package let node: NodeID

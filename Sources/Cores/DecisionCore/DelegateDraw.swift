@@ -13,6 +13,8 @@ internal import Primitives
 ///    one, as far as the parts of owners go.
 /// 4. The result depends on the candidates, which stand in the order of their names, and on the
 ///    seed. How owners are numbered changes nothing.
+///
+/// `DelegateDrawTests` checks 3 and 4.
 package struct DelegateDraw {
   /// How many delegates a term can have.
   package static let seatCounts = 7...31
@@ -64,6 +66,7 @@ package struct DelegateDraw {
     draw.seatBest()
     draw.seatSome(by: &generator)
     draw.seatOthers()
+    precondition(seatCounts.contains(draw.seated.count), "1: \(draw.seated.count) delegates")
     return draw.seats
   }
 
@@ -90,6 +93,7 @@ package struct DelegateDraw {
   private func hasRoom(_ place: Int) -> Bool { owned[candidates[place].owner] < part }
 
   private mutating func seat(_ place: Int) {
+    precondition(hasRoom(place), "2: the owner of candidate \(place) already has \(part) seats")
     seated.append(place)
     owned[candidates[place].owner] += 1
   }

@@ -15,6 +15,8 @@
 /// 2. Results are integers, the same on every machine.
 /// 3. While no truth is known, the choice with the most answers has the greatest probability.
 ///
+/// `ExpertiseTests` checks 1 and 3, and `GoldenTests` checks 2.
+///
 /// Sums fit 64 bits for up to 2^30 answers.
 package struct Expertise: Sendable {
   private static let rightAssumed: Int64 = 3

@@ -13,6 +13,8 @@
 /// 3. No share is 1: that of v votes is at most 1 − 1 / (v + 1)².
 /// 4. An answer changes the weight of no earlier one, so dissent never raises a share. A cap on
 ///    owners, which scales weights, keeps this only among agents without records.
+///
+/// `WeightedVoteTests` checks 2 and 4.
 package struct WeightedVote: Sendable {
   /// The number of options that is assumed for a question without choices.
   private static let openCount = 4
@@ -65,6 +67,9 @@ package struct WeightedVote: Sendable {
     }
     let (shares, most) = (sharesMillionths, free.max())
     let leader = shares.indices.max { (shares[$0], votes[$0]) < (shares[$1], votes[$1]) }
+    if let leader {
+      precondition(shares[leader] < 1_000_000, "3: a share of \(shares[leader]) millionths")
+    }
     capChangedWinner = capsOwners && leader.map { free[$0] != most } == true
     guard voters.contains(where: { $0.table != nil }) else {
       opinions = nil

@@ -184,6 +184,10 @@ extension LedgerHistory {
     }
     forgotten.steps += steps[..<count]
     steps.removeFirst(count)
+    precondition(
+      steps.count <= LedgerHistory.heightsMax
+        && (steps.count <= 1 || (rowCount <= LedgerHistory.rowsMax && byteCount <= bytesMax)),
+      "H3: \(steps.count) steps with \(rowCount) rows of \(byteCount) bytes")
   }
 
   /// Goes one height further back, over a block that changed nothing but height and time, as blocks

@@ -26,6 +26,8 @@ package enum ResetReason: String, CaseIterable, Sendable {
 /// Invariants:
 /// - **F3** Everything that the follower wants is shown once, causes first, also when it changes
 ///   nodes. Only a reset breaks that, and the follower is told.
+///
+/// `ManyNodesTests` and the simulator's `events-come-once` check F3.
 package struct FeedReader: Sendable {
   /// Operations that are read from the disk for a follower, beyond which it lists anew.
   package static let operationsReadMax = 200_000

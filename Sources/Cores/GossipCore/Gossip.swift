@@ -45,6 +45,9 @@ package import Records
 /// - G7: a bundle of another node is handed on when it is first applied or parked, and only when
 ///   its origin or this node's parent in the origin's tree pushed it.
 /// - G8: nobody is asked for what it said to have let go of.
+///
+/// The simulator checks G2 (`causal-order`) and G4 (`shown-is-durable`). `RelayTests` checks G7,
+/// and `BaseTests` checks G8.
 package struct Gossip: Sendable {
   /// This node.
   package let node: NodeID

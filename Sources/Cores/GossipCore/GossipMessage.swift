@@ -15,7 +15,7 @@ package struct LaneProgress: Hashable, Sendable {
 
   /// States progress; what is synced was applied.
   package init(lane: LaneID, applied: UInt64, synced: UInt64, mark: UInt64) {
-    precondition(synced <= applied, "synced \(synced) beyond applied \(applied)")
+    precondition(synced <= applied, "G5: synced \(synced) beyond applied \(applied)")
     self.lane = lane
     self.applied = applied
     self.synced = synced

@@ -100,7 +100,8 @@ struct LaneState: Sendable {
     precondition(
       head.lane == lane && head.number <= synced && head.number > base.number
         && mark(of: head.number) ?? head.digest.words.0 == head.digest.words.0,
-      "lane \(name) based at \(base.number), synced to \(synced), is to begin at \(head.number)")
+      "G1: lane \(name) based at \(base.number), synced to \(synced), is to begin at \(head.number)"
+    )
     outline.moveBase(to: head.number)
     recentHeaders.removeAll { $0.header.number <= head.number }
     base = (head.number, head.digest)
@@ -143,7 +144,7 @@ struct LaneState: Sendable {
     let header = bundle.header
     precondition(
       header.number == number + 1 && header.previous == digest,
-      "lane \(lane.digest.short) at \(number) advanced by \(header.number)")
+      "G1: lane \(lane.digest.short) at \(number) advanced by \(header.number)")
     gained += 1
     number = header.number
     lastSequence = header.lastSequence

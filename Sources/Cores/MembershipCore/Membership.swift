@@ -52,6 +52,8 @@ package import Records
 /// - M5: there is a suspicion exactly while a member is suspected, with an accuser or a hint.
 /// - M6: a round of probes names every present member exactly once.
 /// - M7: queues, connections and members stay within `MembershipLimits`.
+///
+/// `RuleTests` and the simulator's `nobody-is-buried-alive` check M4.
 package struct Membership: ProtocolCore {
   /// The node whose view this is.
   package let node: NodeID

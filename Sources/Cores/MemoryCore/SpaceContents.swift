@@ -18,6 +18,8 @@ package import Records
 /// - **C4** Of what one agent says of one link, or of one insight, the latest counts.
 /// - **C5** The text of a memory is that of the latest copy that its author has restored, if there
 ///   is one. A copy is replaced and forgotten with its memory.
+///
+/// `SpaceContentsTests` checks C1 to C5.
 package struct SpaceContents: Sendable {
   /// The space.
   package let space: SpaceID

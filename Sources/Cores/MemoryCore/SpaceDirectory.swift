@@ -14,6 +14,8 @@ package import Records
 ///   may each have created it, and a writer adds a key when it finds none.
 /// - **D3** A space that its owner has forgotten stays forgotten.
 /// - **D4** The common space has no owner, everybody may read and write it, and nobody forgets it.
+///
+/// `SpaceDirectoryTests` checks D1, D3 and D4.
 package struct SpaceDirectory: Sendable {
   /// What one agent has said of a space.
   private struct Voice {

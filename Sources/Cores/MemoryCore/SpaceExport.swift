@@ -9,6 +9,8 @@ package import Records
 ///   it is replaced while the export runs. What is forgotten meanwhile is left out.
 /// - **E2** A replaced memory comes before those that replace it, and every memory before its uses.
 /// - **E3** Nodes that hold the same operations have the same order, so a cursor works at any node.
+///
+/// `ExportImportTests` checks E1.
 package struct SpaceExport: Sendable {
   /// Where a page begins: at a current memory, after so many of its items.
   package struct Cursor: Hashable, Sendable {

@@ -19,6 +19,8 @@ package import Records
 /// Invariants:
 /// - N1: what happens in a swarm changes nothing in another, nor, unless it is `main`, in the
 ///   control plane and its time, but for how much the node says that it has to do.
+///
+/// `SeveralSwarmsTests` checks N1.
 package struct NodeMachine: ProtocolCore {
   let configuration: ControlPlaneConfiguration
   /// Who lives, who leads, and what the cluster has agreed on.

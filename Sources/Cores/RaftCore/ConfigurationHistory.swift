@@ -24,7 +24,7 @@ struct ConfigurationHistory: Sendable {
   }
 
   mutating func append(_ configuration: RaftConfiguration, at index: UInt64) {
-    precondition(index > currentIndex, "configuration \(index) behind \(currentIndex)")
+    precondition(index > currentIndex, "R6: configuration \(index) behind \(currentIndex)")
     entries.append((index, configuration))
   }
 

@@ -6,7 +6,7 @@ extension Raft {
   mutating func endTurn(at now: Instant, into effects: inout RaftEffects) {
     precondition(
       effects.write == nil && effects.committed.isEmpty && effects.restored == nil,
-      "the effects of the last turn are not yet carried out")
+      "R5: the effects of the last turn are not yet carried out")
     if role == .leader {
       advanceCommit()
       leaveJoint(at: now, into: &effects)

@@ -46,6 +46,9 @@ package import Records
 /// - R9: a read is answered by an index that was committed when it came, after a quorum has
 ///   answered a round begun later, and after that index is applied.
 /// - R10: everything that waits has a bound.
+///
+/// Across nodes the simulator checks R1 (`votes-bind`), R2 (`said-is-durable`), R3 and R4
+/// (`leader-completeness`, `durable-commit`) and R9 (`linearizability`).
 package struct Raft: ProtocolCore {
   /// This node's name in the log.
   package let member: RaftMember

@@ -40,6 +40,8 @@ package struct SnapshotRequestID: Hashable, Comparable, Sendable {
 /// - N2: at one peer at most `perPeerMax` requests are under way, in all at most `requestsMax`.
 /// - N3: a peer that is banned is asked nothing.
 /// - N4: each part is missing, asked for once, being stored, or stored.
+///
+/// `FetchTests` checks N1 against faulty servers.
 package struct SnapshotFetch: ProtocolCore {
   /// What happened.
   package enum Event: Sendable {

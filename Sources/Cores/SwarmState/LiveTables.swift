@@ -53,6 +53,10 @@ package import Records
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 ///
+/// `LiveTablesPropertyTests` checks I1 to I6 and `RecordPropertyTests` I7 and I8, in many orders.
+/// See also `StepTests` (I9), `PostponedTests` (I11), `SessionsEndTests` (I12), `MemoryFactTests`
+/// (I13) and `RetentionTests` (I14).
+///
 /// A stamp must name one operation: lanes are checked for that before they are applied. Texts of
 /// answers are in storage only. An answer is applied in O(log answers to its question); a
 /// resolution in O(answers to its question); a registration that changes what an agent may do in
@@ -159,7 +163,7 @@ package struct LiveTables: Sendable {
     precondition(!restoration.isActive, "an operation was applied before finishRestore()")
     precondition(
       work.earlier == nil && loading.needed == nil && eviction.current == nil,
-      "an operation was applied before the last one was")
+      "I9: an operation was applied before the last one was")
     totals.appliedOperations += 1
     let (operation, stamp) = (prepared.bytes, prepared.stamp)
     switch prepared.header.map({ inForce.counts($0.rules, at: stamp.time) }) ?? false {

@@ -20,6 +20,8 @@ package import ControlCore
 /// - **W3** Failures are counted in a row whoever delivers, so that the loss of a node neither
 ///   begins the pauses anew nor skips one.
 /// - **W4** Who continues from an outdated version stops: somebody else has delivered since.
+///
+/// `WebhookDeliveryQueueTests` checks W3 and W4 across failovers.
 package struct WebhookDeliveryQueue: Sendable {
   /// Milliseconds from each failure in a row to the next try; after one more an event is dead.
   package static let pauses: [UInt64] = [

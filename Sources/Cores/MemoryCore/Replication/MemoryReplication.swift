@@ -31,6 +31,9 @@ package import Records
 ///   under the present placement.
 /// - **R5** A text or key is lost only if every member has twice reported not to have it.
 /// - **R6** A text without a card is deleted only when no member can still have the card.
+///
+/// The simulator checks R1 (`memories-survive`) and R3 (`erased-stays-erased`).
+/// `ReplicaRepairTests` checks R2, R4 and R5, and `ReplicatedWriteTests` checks R6.
 package struct MemoryReplication: Sendable {
   /// The interval of the work that no event announces.
   private static let idlePeriod = TimeSpan.seconds(5)

@@ -32,6 +32,9 @@ package import Records
 /// - C2: `unavailable` and `overloaded` are said only of commands that no log can hold.
 /// - C3: the state is that of the applied prefix of the log, and nothing else.
 /// - C4: steps are numbered without gaps; nothing that depends on one leaves before it is durable.
+///
+/// The simulator checks C1 (`requests-are-answered-once`) and C4 (`said-is-durable`).
+/// `ControlPlaneTests` checks C2.
 package struct ControlPlane: Sendable {
   let configuration: ControlPlaneConfiguration
   /// The member of the control log that this node is in this life.

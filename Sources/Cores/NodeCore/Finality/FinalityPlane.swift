@@ -23,6 +23,8 @@ package import SwarmState
 /// - F2: blocks are handed to execution in the order of heights, each once, and only when this
 ///   node holds what they need.
 /// - F3: `final` is reported only for operations below the cut of an executed block.
+///
+/// `CutBuilderTests` checks F1, and the simulator's `final-is-kept` checks F3.
 package struct FinalityPlane: Sendable {
   /// Blocks that are handed out for execution and not yet reported, at most; more only when none of
   /// the first so many has a certificate.

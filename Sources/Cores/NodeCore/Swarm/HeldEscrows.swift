@@ -161,7 +161,11 @@ struct HeldEscrows: Sendable {
 
   private mutating func release(_ escrows: [HeldEscrow]) -> [Digest] {
     count -= escrows.count
-    for held in escrows { byteCounts[held.home, default: 0] -= held.stored.bytes.count }
+    for held in escrows {
+      let left = byteCounts[held.home, default: 0] - held.stored.bytes.count
+      precondition(left >= 0 && left <= Self.bytesOfOneMax, "K4: \(left) bytes held for one node")
+      byteCounts[held.home] = left
+    }
     return escrows.map(\.stored.digest)
   }
 

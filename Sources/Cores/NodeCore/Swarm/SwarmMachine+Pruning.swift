@@ -37,6 +37,8 @@ package struct PruningConfiguration: Hashable, Sendable {
 /// - P2: nothing goes before its time, and what a member has not got for as much longer as members
 ///   may be away. Times are their authors' words, so for as long this node must have known it to be
 ///   final, too.
+///
+/// `PruningTests` and the simulator's `history-is-kept` check P1 and P2.
 struct Pruner: Sendable {
   let configuration: PruningConfiguration
   /// The cut of the oldest snapshot that this node serves.

@@ -50,7 +50,7 @@ extension SwarmMachine {
 
   /// Goes on applying with answers that were read.
   mutating func take(_ found: [AnswersFound]) {
-    precondition(isReadingAnswers, "answers were read that nobody asked for")
+    precondition(isReadingAnswers, "S6: answers were read that nobody asked for")
     tables.load(found)
     isReadingAnswers = false
   }

@@ -35,6 +35,9 @@ internal import Wire
 ///   leave the memory only when they are durable.
 /// - S7: what a sealed answer says is in no bundle before its question takes no more answers.
 ///
+/// The simulator checks S1 and S2 (`shown-is-durable`, `acknowledged-is-durable`), S4
+/// (`writes-are-reported-once`) and S7 (`answers-stay-hidden`). `NodeMachineTests` checks S5.
+///
 /// What is final is `finality`'s business; it has invariants of its own.
 package struct SwarmMachine: ProtocolCore {
   let configuration: SwarmConfiguration

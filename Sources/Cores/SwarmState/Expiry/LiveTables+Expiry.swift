@@ -57,7 +57,7 @@ extension LiveTables {
   package mutating func beginExpiry(_ page: ExpiryPage) -> Bool {
     guard eviction.current == nil else { return false }
     precondition(
-      work.earlier == nil && loading.needed == nil, "questions expire within an operation")
+      work.earlier == nil && loading.needed == nil, "I9: questions expire within an operation")
     expiry.page = page
     work.earlier = EarlierView(.expiry, lessons, grounds)
     loading.needed = .requests(about: page.tombstones.map(\.question))

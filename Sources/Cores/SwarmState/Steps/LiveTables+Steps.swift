@@ -105,7 +105,7 @@ extension LiveTables {
   /// Notes that an operation replaced a fact from which `isLong` much follows.
   mutating func replaced(_ fact: ReplacedFact, isLong: Bool) {
     if isLong && work.isStepwise {
-      precondition(work.earlier == nil, "an operation was applied within another one")
+      precondition(work.earlier == nil, "I9: an operation was applied within another one")
       work.earlier = EarlierView(fact, lessons, grounds)
     } else {
       complete(fact)
