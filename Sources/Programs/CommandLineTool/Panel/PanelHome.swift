@@ -140,7 +140,9 @@ struct PanelHome {
   /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.
   func requireRunning(_ nodes: [String]) throws {
     guard LocalCluster.exists(in: root), case let local = try ClusterFile(in: root).nodes,
-      nodes.allSatisfy(local.map { APIClient.address($0.api) }.contains), process == nil,
+      nodes.allSatisfy(
+        local.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }.contains),
+      process == nil,
       !local.contains(where: {
         ProcessIdentity(number: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
       })
