@@ -213,7 +213,8 @@ extension Endpoint {
     running { [run] caller, values throws(APIProblem) in try run(make(caller), values) }
   }
 
-  func running<Caller>(
+  /// Returns the same endpoint with another handler.
+  package func running<Caller>(
     _ run: @escaping (Caller, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) -> Endpoint<Caller> {
     Endpoint<Caller>(

@@ -1,0 +1,155 @@
+import SwarmState
+import HandlerKit
+import AgentAPI
+import AgentService
+import ControlCore
+import Foundation
+import JSONText
+import Operations
+import Primitives
+import Records
+import ServiceKit
+import SwarmBackend
+import Testing
+
+/// The pipeline's verdict on every route, in `main` and in another swarm, under each condition.
+struct PolicyMatrixTests {
+  fileprivate enum Condition: String, CaseIterable {
+    case normal, repairing, readOnlyNode, restrictedSession, draining, diskLimit, memoryLimit
+    case noCapabilities, readOnlyAgent
+  }
+
+  /// The requests of the endpoints whose policy depends on a field.
+  private static let bodies: [String: [JSONValue]] = [
+    "createSpace": [["name": "a"], ["name": "a", "readers": "swarm"]],
+    "putSpace": [["name": "a"], ["name": "a", "readers": "swarm"]],
+    "putSpaceReader": [["right": "none"], ["right": "read"]],
+    "changeSet": [["add": "a"], ["remove": "a"]],
+  ]
+
+  @Test func `every route is admitted or rejected as the golden matrix says`() throws {
+    let swarms = try [true, false].map { isMain in
+      try Condition.allCases.map { try ProbedService(isMain: isMain, $0) }
+    }
+    var lines = [
+      "# The status with which a request is rejected, or a dot: in main | in another swarm.",
+      "# " + Condition.allCases.map(\.rawValue).joined(separator: " "),
+    ]
+    for endpoint in AgentAPI.endpoints {
+      for body in Self.bodies[endpoint.name] ?? [.null] {
+        let values = body.isNull ? FieldValues() : try #require(endpoint.body).read(body).get()
+        let cells = swarms.map { $0.map { $0.verdict(endpoint, values) }.joined(separator: " ") }
+        let request = endpoint.name + (body.isNull ? "" : " " + body.compactText)
+        let placement = "scope \(endpoint.policy.scope), audit \(endpoint.policy.audit)"
+        lines.append((cells + [request, placement]).joined(separator: " | "))
+      }
+    }
+    let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(
+      path: "Golden/policies.txt")
+    if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
+      try Data((lines.joined(separator: "\n") + "\n").utf8).write(to: file)
+    }
+    let stored = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").map(
+      String.init)
+    #expect(Set(stored).symmetricDifference(lines).sorted() == [])
+  }
+
+  @Test func `a read-only agent can write nothing but its own credentials`() throws {
+    let service = try ProbedService(isMain: true, .readOnlyAgent)
+    let admitted = AgentAPI.endpoints.filter {
+      $0.takesKey && !$0.isForOperator && service.verdict($0, FieldValues()) != "403"
+    }
+    #expect(admitted.map(\.name) == ["replaceKey", "endSessions"])
+  }
+}
+
+extension ServiceEndpoint {
+  fileprivate var isForOperator: Bool {
+    switch access {
+    case .operator_, .openOrOperator: true
+    default: false
+    }
+  }
+}
+
+/// A service under one condition, whose handlers only report that they were reached.
+private final class ProbedService {
+  private let node = TestNode(rules: ProtocolVersion.known)
+  private let service: AgentService
+  private let caller: Credentials
+  private(set) var controlState: ControlState
+
+  init(isMain: Bool, _ condition: PolicyMatrixTests.Condition) throws {
+    let fields = [.noCapabilities: #","capabilities":[]"#, .readOnlyAgent: #","readOnly":true"#][
+      condition]
+    let id = TestClient(over: node).post("/v1/agents/register", #"{"name":"Ada"\#(fields ?? "")}"#)
+      .json["id"]?.string
+    let agent = try #require(node.agent(try #require(AgentID(text: id ?? ""))))
+    let session = SessionToken(
+      issuer: node.node, agent: agent.agent, capabilities: .ask, name: "", issuedSeconds: 0,
+      expiresSeconds: 0, answerSecret: nil, isRestricted: true)
+    caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
+    controlState = ControlState(founders: [node.node], rules: ProtocolVersion.known)
+    node.swarmID = isMain ? nil : TestNode.swarm
+    service = AgentService(backend: node)
+    service.isReadOnly = condition == .readOnlyNode
+    if condition == .repairing { service.suspend() }
+    guard !isMain else { return }
+
+    let genesis = SwarmGenesis(
+      cluster: TestNode.cluster, name: "second", nonce: Identifier(high: 0, low: 1),
+      validators: [node.node])
+    var settings = SwarmSettings(.development)
+    settings[.diskBytes] = 1 << 30
+    apply(.createSwarm(SwarmPlan(genesis, settings, adminDigest: node.node.key)))
+    let number = try #require(controlState.swarm(named: "second")).number
+    if condition == .draining { apply(.swarm(number, .terminate(isForced: false, at: 1))) }
+    service.shared.directory = self
+    service.shared.budget = SwarmBudget(number, of: service.shared)
+    service.shared.budget?.fileBytes = (
+      condition == .diskLimit ? .max : 0, condition == .memoryLimit ? .max : 0
+    )
+  }
+
+  func verdict(_ endpoint: ServiceEndpoint, _ values: FieldValues) -> String {
+    let probe: ServiceEndpoint = endpoint.running { _, _ throws(APIProblem) in
+      throw APIProblem(.notFound, "reached")
+    }
+    let context = RequestContext(
+      by: endpoint.isForOperator ? Credentials(isOperator: true) : caller, about: ["a", "b"],
+      since: node.now)
+    var verdict = "none"
+    Deferred.run({
+      if case .failure(let problem) = $0 {
+        verdict = problem.detail == "reached" ? " . " : "\(problem.kind.status)"
+      }
+    }) { () throws(APIProblem) in
+      try service.pipeline.run(probe, context, values)
+    }
+    node.settle()
+    return verdict
+  }
+
+  private func apply(_ operation: ControlOperation) {
+    var notices: [ControlNotice] = []
+    let result = controlState.apply(
+      ControlCommand(idempotency: nil, operation: operation), index: controlState.appliedIndex + 1,
+      into: &notices)
+    #expect(!result.isRefused)
+  }
+}
+
+extension ProbedService: SwarmDirectory {
+  var hostMemoryBytes: UInt64 { 0 }
+
+  func genesis(of _: SwarmRecord) -> [UInt8] { [] }
+
+  func reports(
+    on _: SwarmNumber, from _: [NodeID], withHistory _: Bool,
+    completion: @escaping ([NodeID: HostReport]) -> Void
+  ) { completion([:]) }
+
+  func content(of _: QueuedMessage, after _: String, completion: @escaping ([UInt8]?) -> Void) {
+    completion(nil)
+  }
+}
