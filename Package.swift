@@ -54,7 +54,7 @@ let staticRuntime = LinkerSetting.unsafeFlags(
   .when(configuration: .release))
 
 /// Modules that mostly wait for other processes, and of which no node or benchmark runs anything.
-let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode"]
+let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode", "CommandLineTool"]
 
 /// Declares one Swift module inside a rung folder.
 func module(_ name: String, in rung: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -444,18 +444,25 @@ let programs: [Target] = [
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
+    "OfflineTools", in: "Programs",
+    [
+      "AnswerCore", "Configuration", "DecisionCore", "FinalitySimulator", "Histories", "JSONText",
+      "Platform", "Primitives", "ProgramKit", "ScenarioKit", "Simulator",
+    ]),
+  module(
     "CommandLineTool", in: "Programs",
     [
-      "AgentAPI", "ClientCode", "AdminSocket", "Assets", "ScenarioKit", "ProgramKit", "Benchmarks",
-      "Drills", "Demo", "ModelAgents", "HTTPClient", "Primitives", "Crypto", "Records", "Telemetry",
-      "HTTPServer", "JSONText", "AnswerCore", "DecisionCore", "SwarmState", "ExecutionCore",
-      "NodeCore", "ControlStorage", "LaneStorage", "MemoryStorage", "Reactor", "Configuration",
-      "ProofFiles", "Simulator", "FinalitySimulator", "Platform", "Archives", "Certificates",
-      "ControlCore", "Database", "LedgerStorage", "Operations", "SwarmRuntime", "VoteStorage",
-      "Journal", "ServiceKit", "PanelCore", "Encryption", "Export", "Histories",
+      "AdminSocket", "AnswerCore", "Archives", "Assets", "Benchmarks", "Certificates", "ClientCode",
+      "Configuration", "ControlCore", "ControlStorage", "Crypto", "Database", "Demo", "Drills",
+      "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
+      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "OfflineTools",
+      "Operations", "PanelCore", "Platform", "Primitives", "ProgramKit", "ProofFiles", "Reactor",
+      "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime", "SwarmState", "Telemetry",
+      "VoteStorage",
     ]),
   .executableTarget(
-    name: "swarmoracle", dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime"],
+    name: "swarmoracle",
+    dependencies: ["ProgramKit", "CommandLineTool", "NodeRuntime", "AgentAPI"],
     path: "Sources/Programs/swarmoracle", swiftSettings: settings,
     linkerSettings: [.linkedLibrary("jemalloc"), staticRuntime]),
 ]
@@ -646,9 +653,9 @@ let testTargets: [Target] = [
   tests(
     "CommandLineToolTests",
     [
-      "CommandLineTool", "ModelAgents", "ProgramKit", "ProgramTestKit",
-      "Primitives", "Crypto", "Records", "JSONText", "Configuration", "ProofFiles", "HTTPClient",
-      "Platform", "Archives",
+      "AgentAPI", "Archives", "CommandLineTool", "Configuration", "Crypto", "HTTPClient",
+      "JSONText", "ModelAgents", "Platform", "Primitives", "ProgramKit", "ProgramTestKit",
+      "ProofFiles", "Records",
     ], exclude: ["Golden"]),
   tests("DatabaseTests", ["Database", "Platform", "Primitives", "Records", "StorageTestKit"]),
   tests(

@@ -1,3 +1,4 @@
+internal import OfflineTools
 internal import Export
 internal import Benchmarks
 internal import Demo
@@ -6,7 +7,10 @@ internal import ProgramKit
 
 extension Tool {
   /// The program as shipped: every verb, in the order of the help within each group.
-  package static func standard(runNode: @escaping NodeProgram) -> Tool {
+  /// The API is passed in, so that a new endpoint does not rebuild this module.
+  package static func standard(
+    openAPI: @escaping @Sendable () -> [UInt8], runNode: @escaping NodeProgram
+  ) -> Tool {
     let faults = ["kill", "partition", "slow", "heal", "pause", "resume"].map { "cluster \($0)" }
     let cluster = ClusterVerbs.all(.thisProgram()).map {
       faults.contains($0.name) ? $0.listed(under: .fault) : $0
@@ -24,7 +28,8 @@ extension Tool {
       [PlanVerb.verb, CredentialsVerb.verb].map { $0.listed(under: .node) },
       [BackupCreateVerb.verb], BackupVerbs.all, [ExportCommand.verb], EncryptionVerbs.all,
       [DoctorVerb.verb, VerifyVerb.verb, VerifyProofVerb.verb, RecoverVerb.verb],
-      [SizeVerb.verb, CheckPerfVerb.verb], LedgerVerbs.all, [DescribeVerb.verb, versionVerb],
+      [SizeVerb.verb, CheckPerfVerb.verb], LedgerVerbs.all,
+      [DescribeVerb.verb(openAPI), versionVerb],
       development.joined().map { $0.listed(under: .development) },
     ]
     return Tool(verbs: verbs.joined().map { addressesSwarm($0) ? $0.takingSwarm : $0 })

@@ -87,7 +87,7 @@ import Testing
     #expect(manifest.dependencies["Crypto"]?.contains("CSodium") == true)
     #expect(
       manifest.dependencies["swarmoracle"] == [
-        "CommandLineTool", "NodeRuntime", "ProgramKit",
+        "AgentAPI", "CommandLineTool", "NodeRuntime", "ProgramKit",
       ])
     #expect(manifest.dependencies["TidyTests"] == [])
     #expect(manifest.dependencies["CMicroHTTPD"] == [])

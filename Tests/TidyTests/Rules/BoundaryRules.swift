@@ -53,7 +53,7 @@ enum BoundaryRules {
   /// Refuses SQL in the services and the API.
   static func queries(_ file: SourceFile) -> [Finding] {
     guard let (layer, module) = Layer.place(of: file.path), layer == .interfaces,
-      module.contains("Service") || module == "AgentAPI"
+      module.contains("Service") || ["AgentAPI", "HandlerKit", "SwarmBackend"].contains(module)
     else { return [] }
     let keywords = ["SELECT", "WHERE", "JOIN", "ORDER BY", "GROUP BY"]
     return file.code

@@ -34,7 +34,9 @@ private final class ArchivedBundles: BundleSource {
 /// all before; it is looked at for the last one of each epoch, whose validators execution knows by
 /// then. What follows the last block with a certificate is left out. Later headers vouch for what
 /// execution led to.
-struct ArchivedChain {
+///
+/// A class, because the code to copy a whole state is large.
+final class ArchivedChain {
   /// Blocks that may wait for a certificate: more than agreement leaves without one.
   private static let waitingMax = 4 * BFT.blocksMax
   /// Bytes of bundles after which blocks are executed.
@@ -78,7 +80,7 @@ struct ArchivedChain {
   // MARK: The snapshot
 
   /// Begins with a snapshot, whose parts follow.
-  mutating func take(_ manifest: SnapshotManifest) throws {
+  func take(_ manifest: SnapshotManifest) throws {
     guard state == nil, self.manifest == nil else { throw ArchiveUnusable("it has two snapshots") }
     if let fault = manifest.check(chain: chain, genesis: validators) {
       throw ArchiveUnusable("its snapshot is not certified: \(fault)")
@@ -89,7 +91,7 @@ struct ArchivedChain {
   }
 
   /// Takes a part of the snapshot.
-  mutating func take(part bytes: [UInt8], at index: Int) throws {
+  func take(part bytes: [UInt8], at index: Int) throws {
     guard let manifest, making != nil, manifest.parts.indices.contains(index) else {
       throw ArchiveUnusable("it has a snapshot part without a snapshot")
     }
@@ -99,11 +101,11 @@ struct ArchivedChain {
   }
 
   /// Makes the ledger with which the first block is executed.
-  private mutating func begin() throws {
+  private func begin() throws {
     guard state == nil else { return }
     try Files.makeDirectory(paths.joining)
     var known: Ledger?
-    if let manifest, var making = making.take() {
+    if let manifest, let making = making.take() {
       defer { making.abandon() }
       let executed = try making.close()
       try SnapshotInstall.check(executed, against: manifest)
@@ -123,7 +125,7 @@ struct ArchivedChain {
   // MARK: Blocks
 
   /// Takes the next block with the bundles that it takes.
-  mutating func take(_ final: FinalBlock, _ taken: [SignedBundle]) throws {
+  func take(_ final: FinalBlock, _ taken: [SignedBundle]) throws {
     let header = final.block.header
     guard header.chain == chain, header.height == last.height + 1, header.parentHash == last.hash,
       final.block.isConsistent, taken.allSatisfy(\.isConsistent)
@@ -145,7 +147,7 @@ struct ArchivedChain {
     }
   }
 
-  private mutating func execute(_ count: Int) throws {
+  private func execute(_ count: Int) throws {
     guard count > 0 else { return }
     var place = 0
     while place < count {
@@ -160,7 +162,7 @@ struct ArchivedChain {
   }
 
   /// Executes blocks of one epoch.
-  private mutating func execute(
+  private func execute(
     _ blocks: ArraySlice<FinalBlock>, before next: FinalBlock?
   ) throws {
     let finalized = blocks.map { final in
@@ -207,7 +209,7 @@ struct ArchivedChain {
   }
 
   /// Checks the last certificate of an epoch that is executed.
-  private mutating func checkSeal() throws {
+  private func checkSeal() throws {
     guard let certificate = seal.take() else { return }
     var memo = SignatureMemo()
     let epoch = try state?.database.reads.epoch(certificate.statement.epoch)
@@ -221,7 +223,7 @@ struct ArchivedChain {
   // MARK: The end
 
   /// Executes what is left, lets go of the ledger, and gives what was executed.
-  mutating func finish() throws -> Ledger {
+  func finish() throws -> Ledger {
     try begin()
     try execute(certifiedCount)
     try checkSeal()

@@ -42,7 +42,7 @@ struct ClusterFounding {
     try Files.makeDirectory(data)
     let paths = SwarmPaths(data: data)
     try SnapshotInstall.discard(paths)
-    var making = try StateImport(paths, of: chain.chain)
+    let making = try StateImport(paths, of: chain.chain)
     defer { making.abandon() }
     try chain.forEachRow { row in
       if let row = LedgerSuccession.row(row) { try making.add(row) }

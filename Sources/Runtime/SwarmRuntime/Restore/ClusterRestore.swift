@@ -83,7 +83,7 @@ package enum ClusterRestore {
       case .handover, .key, .text, .other: break
       }
     }
-    guard var executed = chain.take() else {
+    guard let executed = chain.take() else {
       throw ArchiveUnusable("it does not identify a cluster")
     }
     defer { executed.abandon() }

@@ -38,7 +38,7 @@ enum SnapshotInstall {
     _ paths: SwarmPaths, values: [(key: String, bytes: [UInt8])], _ logger: Logger = .silent
   ) throws -> SnapshotState {
     try discard(paths)
-    var making = try StateImport(paths, of: chain)
+    let making = try StateImport(paths, of: chain)
     defer { making.abandon() }
     for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
       guard let bytes = parts.part(index) else { throw SnapshotError.part(index) }

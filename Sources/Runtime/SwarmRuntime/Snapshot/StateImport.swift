@@ -13,7 +13,9 @@ internal import SwarmState
 /// ```
 /// add ... ─► close: the state and its roots ─► finish: files in `joining`, whole and durable
 /// ```
-struct StateImport {
+///
+/// A class, because the code to copy a whole state is large.
+final class StateImport {
   /// What a ledger begins with beside the rows and what follows from them.
   struct Beginning {
     let chain: ChainID
@@ -62,13 +64,13 @@ struct StateImport {
   }
 
   /// Takes a row, and its place in the tree over rows when that is known.
-  mutating func add(_ row: Row, at key: Digest? = nil) throws {
+  func add(_ row: Row, at key: Digest? = nil) throws {
     try restoring?.add(row, at: key)
     pending.append(row)
     if pending.count == StateImport.pendingMax { try handOver() }
   }
 
-  private mutating func handOver() throws {
+  private func handOver() throws {
     let rows = pending
     pending = []
     try ledger?.then { try $0.add(rows) }
@@ -78,7 +80,7 @@ struct StateImport {
   }
 
   /// Takes no more rows; gives the roots of the state that they make.
-  mutating func close() throws -> ExecutedState {
+  func close() throws -> ExecutedState {
     try handOver()
     guard let restoring = restoring.take() else { preconditionFailure("a state was closed twice") }
     if hasLiveTables {
@@ -94,7 +96,7 @@ struct StateImport {
   }
 
   /// Makes the files whole; `values` are named ones of the lanes' storage.
-  mutating func finish(
+  func finish(
     _ state: ExecutedState, _ beginning: Beginning, values: [(key: String, bytes: [UInt8])]
   ) throws {
     guard var made = self.state.ledger.take() else {

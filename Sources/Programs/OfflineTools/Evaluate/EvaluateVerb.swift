@@ -1,13 +1,13 @@
 internal import Platform
 internal import AnswerCore
 internal import Configuration
-internal import ProgramKit
+package import ProgramKit
 
 /// `evaluate`: what a crowd said, through several rules.
-enum EvaluateVerb {
+package enum EvaluateVerb {
   private static let types = AnswerFormat.Kind.allCases.filter { $0 != .choice }
 
-  static let verb = Subcommand(
+  package static let verb = Subcommand(
     "evaluate", group: .check, summary: "Compare aggregation rules on recorded answers",
     details: """
       Input is CSV as saved by a spreadsheet, or JSON Lines, with named columns: for

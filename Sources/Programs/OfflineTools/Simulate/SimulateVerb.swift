@@ -1,11 +1,11 @@
 internal import Platform
-internal import ProgramKit
+package import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
 /// `simulate`: whole clusters in virtual time, from seeds.
-enum SimulateVerb {
-  static let verb = Subcommand(
+package enum SimulateVerb {
+  package static let verb = Subcommand(
     "simulate", group: .check,
     summary: "Simulate clusters in virtual time and check all invariants",
     usage: "[SCENARIO | generated | operations]",

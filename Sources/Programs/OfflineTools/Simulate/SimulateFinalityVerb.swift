@@ -1,9 +1,9 @@
 internal import FinalitySimulator
-internal import ProgramKit
+package import ProgramKit
 
 /// `simulate-finality`: validators that agree on blocks, in virtual time, some of them liars.
-enum SimulateFinalityVerb {
-  static let verb = Subcommand(
+package enum SimulateFinalityVerb {
+  package static let verb = Subcommand(
     "simulate-finality", group: .check,
     summary: "Simulate BFT consensus with Byzantine validators",
     usage: "[WHAT]",
