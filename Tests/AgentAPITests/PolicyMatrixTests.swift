@@ -99,10 +99,9 @@ private final class ProbedService {
     let genesis = SwarmGenesis(
       cluster: TestNode.cluster, name: "second", nonce: Identifier(high: 0, low: 1),
       validators: [node.node])
-    var settings = SwarmSettings(.development)
-    settings[.diskBytes] = 1 << 30
-    apply(.createSwarm(SwarmPlan(genesis, settings, adminDigest: node.node.key)))
+    apply(.createSwarm(SwarmPlan(genesis, SwarmSettings(.development), adminDigest: node.node.key)))
     let number = try #require(controlState.swarm(named: "second")).number
+    apply(.swarm(number, .update([SwarmOptionValue(.diskBytes, 1 << 30)])))
     if condition == .draining { apply(.swarm(number, .terminate(isForced: false, at: 1))) }
     service.shared.directory = self
     service.shared.budget = SwarmBudget(number, of: service.shared)
