@@ -17,7 +17,8 @@ extension SimulatedOperator {
       "faults", WriteKind.writer, Self.members, 3
     )
     try write(
-      Self.members.map(WriteKind.registration) + [.panel(.define(panel))], .final, "a panel")
+      Self.members.map { WriteKind.registration(of: $0) } + [.panel(.define(panel))], .final,
+      "a panel")
     // Two successive seeds cover both faults in each phase.
     for (index, phase) in Consultation.Phase.allCases.enumerated() {
       try consult(panel, failingIn: phase, killsMember: index % 2 == plan.seed % 2)

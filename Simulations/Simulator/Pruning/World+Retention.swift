@@ -39,7 +39,7 @@ extension World {
 
   private func load(_ round: UInt64, at node: SimulatedNode, _ time: UInt64) -> [SwarmOperation] {
     let agents = (0..<World.agentCount).map { AgentID(high: 0xe791, low: 0xe791 + $0) }
-    if round == 0 { return agents.map(WriteKind.registration) }
+    if round == 0 { return agents.map { WriteKind.registration(of: $0) } }
     let age = chainRandom.next(in: 0...(chainRandom.next(below: 6) == 0 ? 12 : 1))
     let number = round / 4 - min(age, round / 4)
     let question = QuestionID(high: 0xe792 + number, low: number)

@@ -1,3 +1,4 @@
+internal import Operations
 internal import Crypto
 internal import HTTPClient
 internal import JSONText
