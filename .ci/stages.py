@@ -72,6 +72,7 @@ PHASES = [
         Stage("remote-drill", 'Tests/Hosts/drill.sh "$PROGRAM"', SAME),
         Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
         Stage("swarms", f"{SUITE} swarms"),
+        Stage("policies", f"{SUITE} policies", SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),
