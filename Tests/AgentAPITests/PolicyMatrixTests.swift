@@ -22,7 +22,6 @@ struct PolicyMatrixTests {
   /// The requests of the endpoints whose policy depends on a field.
   private static let bodies: [String: [JSONValue]] = [
     "createSpace": [["name": "a"], ["name": "a", "readers": "swarm"]],
-    "putSpace": [["name": "a"], ["name": "a", "readers": "swarm"]],
     "putSpaceReader": [["right": "none"], ["right": "read"]],
     "changeSet": [["add": "a"], ["remove": "a"]],
   ]
@@ -84,7 +83,8 @@ private final class ProbedService {
       condition]
     let id = TestClient(over: node).post("/v1/agents/register", #"{"name":"Ada"\#(fields ?? "")}"#)
       .json["id"]?.string
-    let agent = try #require(node.agent(try #require(AgentID(text: id ?? ""))))
+    let found = node.agent(try #require(AgentID(text: id ?? "")))
+    let agent = try #require(found)
     let session = SessionToken(
       issuer: node.node, agent: agent.agent, capabilities: .ask, name: "", issuedSeconds: 0,
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)

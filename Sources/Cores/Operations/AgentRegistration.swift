@@ -26,7 +26,7 @@ extension Capabilities {
   package static let readOnlyRules: UInt16 = 8
 
   /// Whether a registration may have this value.
-  var isValid: Bool { isSubset(of: .all) || self == .readOnly }
+  package var isValid: Bool { isSubset(of: .all) || self == .readOnly }
 }
 
 /// A new agent.

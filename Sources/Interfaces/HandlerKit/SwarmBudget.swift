@@ -108,7 +108,7 @@ package final class SwarmBudget {
   ) throws(APIProblem) -> Deferred<Output> {
     try throttle.run(bytes: call.bytes.count, by: call.deadline) {
       [self] () throws(APIProblem) in
-      guard quota != .exempt, !isRetry(quota, call, values) else {
+      guard quota != .exempt, !exists(quota, call, values) else {
         return try run()
       }
       let agentsMax = try check(quota, call)
@@ -117,14 +117,15 @@ package final class SwarmBudget {
     }
   }
 
-  /// Whether the request's agent or question exists, so that it takes nothing more.
-  private func isRetry(_ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues)
+  /// Whether the request's agent, panel or question exists, so that it needs no quota.
+  private func exists(_ quota: EndpointPolicy.Quota, _ call: RequestContext, _ values: FieldValues)
     -> Bool
   {
     if quota == .agent, let key = values.text("apiKey") {
       return shared.backend.agent(forTokenDigest: Blake2b.hash(Array(key.utf8), .bearerToken))
         != nil
     }
+    if quota == .panel { return shared.backend.finalSummary.panels.panels[call.names[0]] != nil }
     guard quota == .question, let key = call.options.idempotencyKey else {
       return false
     }

@@ -206,9 +206,7 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "putSpace", .init(.put, "/v1/spaces/{spaceId}", sdk: "spaces.put"),
       "Replaces a space's settings.", .agent, .lane,
-      policy: .write(quota: .disk, sessions: .unrestricted).adjusted { policy, request in
-        if !request.sharesSpace { policy.quota = .exempt }
-      },
+      policy: .write(quota: .exempt, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
     Endpoint(
       "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),

@@ -94,7 +94,7 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "putPanel", .init(.put, "/v1/panels/{panel}", sdk: "panels.put"),
       "Creates or replaces a panel. All writes to panels and consultations wait for finality.",
-      .agent, .lane, policy: .write(quota: .disk, sessions: .unrestricted),
+      .agent, .lane, policy: .write(quota: .panel, sessions: .unrestricted),
       problems: [.forbidden, .notReady, .limitReached, .idempotencyMismatch],
       PanelHandler.putPanel),
     Endpoint(

@@ -153,10 +153,11 @@ package struct SwarmExchange {
   ) throws(APIProblem) -> Deferred<Int> {
     let collection = try MessageBody.read(message.terms).collection
     guard let writer = agent.flatMap(shared.backend.agent),
-      !shared.backend.isSuspended(writer.agent)
+      !shared.backend.isSuspended(writer.agent), writer.capabilities != .readOnly
     else {
       throw APIProblem(
-        .notReady, "the peering's agent is not registered in the target, or is suspended",
+        .notReady,
+        "the peering's agent is not registered in the target, or is suspended or read-only",
         pauseSeconds: 1)
     }
     let caller = Credentials(agent: writer)

@@ -29,7 +29,7 @@ package struct AgentRow: LiveRow {
     columns.visit(&registration.description, "description")
     columns.visit(&registration.platform, "platform")
     columns.visit(&specialties, "specialties")
-    columns.visit(&registration.capabilities, "capabilities") { $0.isSubset(of: .all) }
+    columns.visit(&registration.capabilities, "capabilities") { $0.isValid }
     columns.visit(&registration.tokenDigest, "token_digest")
     columns.visit(&stamp)
   }

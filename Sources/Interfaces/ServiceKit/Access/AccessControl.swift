@@ -66,7 +66,9 @@ package final class AccessControl {
       }
       return .now(credentials)
     case .openOrAgent, .agent: return try identify(bearer: try token(), takesOperator: false)
-    case .agentOrOperator, .openOrBearer:
+    case .openOrBearer:
+      return try identify(bearer: try token(), takesOperator: true, takesGuest: true)
+    case .agentOrOperator:
       return try identify(bearer: try token(), takesOperator: true)
     case .operator_:
       let digest = Blake2b.hash(try token(), .bearerToken)

@@ -36,6 +36,8 @@ package struct EndpointPolicy: Sendable {
     case exempt
     case disk
     case memory
+    /// The disk limit, if the panel in the path is new: a change can remove askers.
+    case panel
     /// The memory limit, if the record in the path is new.
     case record
     /// The memory limit, and none may start while the swarm drains.

@@ -228,7 +228,8 @@ final class HostDuties {
       case .success(let count): (.ack, "\(count) records")
       case .failure(let problem):
         (
-          (429...504).contains(problem.kind.status) || problem.kind == .recordFull
+          (429...504).contains(problem.kind.status)
+            || [.recordFull, .swarmFull].contains(problem.kind)
             ? .retry : .reject, problem.detail
         )
       }
