@@ -70,6 +70,7 @@ extension World {
         result: .observed(through: through, events: events.compactMap(World.watchEvent)),
         call: now.nanoseconds, answered: now.nanoseconds)
       guard commands.history.append(record) else { return }
+      ledger.commandNodes.append(nil)
       commands.clients[client].watched = through
       if !events.isEmpty { probes[.changesWatched] += 1 }
     }

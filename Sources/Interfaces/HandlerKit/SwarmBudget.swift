@@ -1,3 +1,4 @@
+internal import PanelCore
 package import SwarmBackend
 internal import ExecutionCore
 internal import Operations

@@ -178,11 +178,13 @@ package final class OutcomeService {
   private func start(_ work: DecisionQueue.Work) {
     let begun = backend.now
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
-    let tasks = work.questions.map { name in
-      guard let question = backend.summary(of: name), let reading = reading(of: name) else {
-        preconditionFailure("the question \(name) was posted and is gone")
+    let tasks = work.questions.compactMap { name in
+      backend.summary(of: name).flatMap { question in
+        reading(of: name).map { (question: question, reading: $0) }
       }
-      return (question: question, reading: reading)
+    }
+    guard tasks.count == work.questions.count else {
+      return fail(work, .notHeld("the question expired while its outcome was queued"))
     }
     for question in work.questions { decisions.asked[question]?.begin() }
     backend.compute { source in

@@ -81,8 +81,8 @@ enum RecoverVerb {
     repair.explain(to: console)
     guard isApplied else {
       console.line(
-        "nothing was changed; apply with: \(ThisProgram.name) recover \(directory) "
-          + "--sole-voter --apply"
+        "nothing was changed; apply with: \(ThisProgram.name) recover "
+          + "\(ShellText.quoted(directory)) --sole-voter --apply"
       )
       return ExitStatus.failure
     }

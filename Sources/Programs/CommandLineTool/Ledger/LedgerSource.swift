@@ -128,7 +128,7 @@ extension LedgerSource {
       let page = try blocks(from: next, count: Self.pageMax)
       guard let last = page.last?.block.header.height else { return nil }
       guard page.first?.block.header.height == next, last >= next else {
-        throw LedgerProofFault.header(height: next, "no such file")
+        throw LedgerProofFault.header(height: next, "the block is missing")
       }
       for (block, certificate) in page {
         if block.header.epoch == epoch + 1 {

@@ -89,7 +89,10 @@ enum MemoryVerbs {
       return ExitStatus.success
     }
     for memory in found["memories"]?.array ?? [] {
-      console.line("\(memory["id"]?.string ?? "")  \(subject(of: memory))")
+      let lines = subject(of: memory).split(
+        omittingEmptySubsequences: false, whereSeparator: \.isNewline
+      ).map { ScreenText.harmless($0.replacing("\t", with: " ").description) }
+      console.line("\(memory["id"]?.string ?? "")  \(lines.joined(separator: "\n"))")
     }
     return ExitStatus.success
   }

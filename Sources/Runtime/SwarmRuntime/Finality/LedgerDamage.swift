@@ -3,10 +3,12 @@ internal import Merkle
 internal import SwarmState
 
 /// What was found of a damaged ledger: the next start makes it again.
-struct LedgerDamage: Error {
+struct LedgerDamage: Error, CustomStringConvertible {
   let finding: String
   /// Whether only the tree over the rows is damaged: the rows lead to it.
   var isOfTree = false
+
+  var description: String { "the ledger is corrupt: \(finding)" }
 
   /// What nobody finds by its key, nobody misses.
   static let ofIndex = LedgerDamage(finding: "its row index is incomplete")
