@@ -57,7 +57,7 @@ struct WebhookDeliveryTests {
     #expect(said["type"]?.string == "question:new" && said["timestamp"]?.string != nil)
     #expect(said["data"]?["tier"]?.string == "local" && said["data"]?["id"] == nil)
     let signed = "\(message.headers[1].value).\(message.headers[2].value)."
-    let code = MessageCode.bytes(for: Array(signed.utf8) + message.body, by: key)
+    let code = HMACSHA256.bytes(for: Array(signed.utf8) + message.body, by: key)
     #expect(message.headers[3].value == "v1,\(Base64.text(code))")
     // Nothing comes again.
     side.pass(seconds: 70)

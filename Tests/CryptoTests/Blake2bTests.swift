@@ -23,7 +23,7 @@ import Testing
     #expect(Blake2bVectors.tags.map(\.tag) == HashTag.allCases)
   }
 
-  @Test func `names of tags fit the field and differ from each other`() {
+  @Test func `tag names are unique and fit the personalization field`() {
     for tag in HashTag.allCases {
       #expect(tag.rawValue.utf8.count <= 16)
       #expect(tag.rawValue.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f })
@@ -47,9 +47,9 @@ import Testing
       hash.update(digest)
       hash.update(UInt64(0x0102_0304_0506_0708))
       hash.update(name)
-      let whole: [UInt8] =
+      let concatenated: [UInt8] =
         [1, 2, 3] + digest.bytes + [8, 7, 6, 5, 4, 3, 2, 1] + digest.bytes.prefix(16)
-      #expect(hash.finalize() == Blake2b.hash(whole, .row, salt: salt))
+      #expect(hash.finalize() == Blake2b.hash(concatenated, .row, salt: salt))
     }
   }
 
@@ -68,7 +68,7 @@ import Testing
     Blake2b.hash([byte], .audit)
   }
 
-  /// Sums of 16 bits, one at a time.
+  /// Decodes the bytes as little-endian 16-bit sums.
   private static func sums(_ bytes: [UInt8]) -> [UInt16] {
     stride(from: 0, to: bytes.count, by: 2).map {
       UInt16(bytes[$0]) | UInt16(bytes[$0 + 1]) << 8
@@ -97,9 +97,9 @@ import Testing
     var oracle = [UInt16](repeating: 0, count: 1_024)
     for _ in 0..<20 {
       let element = LatticeHashTests.digest(UInt8(random.next(below: 16)))
-      var alone = LatticeHash()
-      alone.insert(element)
-      let sums = LatticeHashTests.sums(alone.bytes)
+      var single = LatticeHash()
+      single.insert(element)
+      let sums = LatticeHashTests.sums(single.bytes)
       if random.chance(Ratio(1, in: 3)) {
         hash.remove(element)
         for index in 0..<1_024 { oracle[index] &-= sums[index] }
@@ -114,9 +114,9 @@ import Testing
   @Test(arguments: 0..<64 as Range<UInt64>)
   func `the order of changes does not matter`(seed: UInt64) {
     var random = Xoshiro256(seed: seed)
-    var kept = LatticeHash()
-    for byte: UInt8 in 0..<8 { kept.insert(LatticeHashTests.digest(byte)) }
-    // 8 to 15 come and go, in whatever order, the leaving before the coming among them.
+    var expected = LatticeHash()
+    for byte: UInt8 in 0..<8 { expected.insert(LatticeHashTests.digest(byte)) }
+    // Elements 8 to 15 are inserted and removed in random order, so a removal may come first.
     var changes = (0..<16).map { (UInt8($0), true) } + (8..<16).map { (UInt8($0), false) }
     random.shuffle(&changes)
     var hash = LatticeHash()
@@ -127,8 +127,8 @@ import Testing
         hash.remove(LatticeHashTests.digest(byte))
       }
     }
-    #expect(hash == kept)
-    #expect(hash.digest == kept.digest)
+    #expect(hash == expected)
+    #expect(hash.digest == expected.digest)
   }
 
   @Test func `the state is stored and restored`() throws {
@@ -144,7 +144,7 @@ import Testing
     #expect(LatticeHash(bytes + [0]) == nil)
   }
 
-  @Test func `twice the same element is not once`() {
+  @Test func `inserting an element twice differs from inserting it once`() {
     var once = LatticeHash()
     once.insert(LatticeHashTests.digest(1))
     var twice = once

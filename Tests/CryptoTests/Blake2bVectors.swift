@@ -81,7 +81,7 @@ enum Blake2bVectors {
       "596b035519cf54f4a46ce99757d353cf4c5fa9613b3d8364383c5b15b302c32d"
     ),
     (
-      .ticket,
+      .joinToken,
       "c95d8c85690ca70d181932a6d5f0102614a323dabbcbc361be6a536eb8c27ce0",
       "9e268d04f31fc6d6fe17c4a2ae52b1fcb9c1656c7c4e0d14cb5223e03494eaa1"
     ),
@@ -251,7 +251,7 @@ enum Blake2bVectors {
       "4a6a5608ea57bab3ef9a15aed53d2f7ff7f7d6cbde3f71f724300b1330171c98"
     ),
     (
-      .answerSeal,
+      .answerCommitment,
       "873c95b1d857e4123a7ba90ca22c9cfebfc52119ad682ab2d81a3c82ca117314",
       "7aa39758ab59d2207c30f7b67b1bed0f690ea4708669e71bf4a9038b4cd68e8c"
     ),
@@ -322,8 +322,8 @@ enum Blake2bVectors {
     ),
   ]
 
-  /// The bytes 0, 1, ... (modulo 256) of some count under the tag for audits: around the 128 bytes
-  /// of a block.
+  /// Digests of `count` bytes 0, 1, ... (modulo 256) under the audit tag, for lengths around the
+  /// 128-byte block size.
   static let counts: [(count: Int, digest: String)] = [
     (0, "9f9d05c838c2dc2cfa1a4cb6036f07c6a8c8a1e7b1a28d76d9c3bde32351268a"),
     (1, "3c44ca69db7506f865fb7311293e918b210fa642384426f03599ce1cfac44479"),

@@ -5,7 +5,7 @@ import Testing
 @Suite struct SharedSecretTests {
   private static let keys = (1...3).map { SigningKey(seed: Digest(words: 7, 7, 7, UInt64($0))) }
 
-  @Test func `two keys have one secret, and a third has another`() throws {
+  @Test func `two keys derive the same shared secret, and a third a different one`() throws {
     let (ours, theirs, third) = (Self.keys[0], Self.keys[1], Self.keys[2])
     let secret = try #require(ours.secret(sharedWith: theirs.publicKey))
     #expect(theirs.secret(sharedWith: ours.publicKey) == secret)
@@ -13,21 +13,21 @@ import Testing
     #expect(ours.secret(sharedWith: .zero) == nil)
   }
 
-  @Test func `a message opens with its key alone, and only unchanged`() {
+  @Test func `a message decrypts only with its key and only if unmodified`() {
     let (key, message) = (Digest(words: 1, 2, 3, 4), Array("Paris".utf8))
-    let sealed = SingleUseCipher.seal(message, by: key)
-    #expect(SingleUseCipher.open(sealed, by: key) == message)
-    #expect(SingleUseCipher.open(sealed, by: .zero) == nil)
-    for index in sealed.indices {
-      var changed = sealed
-      changed[index] ^= 1
-      #expect(SingleUseCipher.open(changed, by: key) == nil)
-      #expect(SingleUseCipher.open(Array(sealed[..<index]), by: key) == nil)
+    let ciphertext = SingleUseCipher.encrypt(message, by: key)
+    #expect(SingleUseCipher.decrypt(ciphertext, by: key) == message)
+    #expect(SingleUseCipher.decrypt(ciphertext, by: .zero) == nil)
+    for index in ciphertext.indices {
+      var tampered = ciphertext
+      tampered[index] ^= 1
+      #expect(SingleUseCipher.decrypt(tampered, by: key) == nil)
+      #expect(SingleUseCipher.decrypt(Array(ciphertext[..<index]), by: key) == nil)
     }
   }
 
   @Test(arguments: [2, 3, 7, 34])
-  func `any threshold of shares gives the secret, and one less does not`(threshold: Int) {
+  func `any threshold of shares recovers the secret, and one fewer does not`(threshold: Int) {
     var random = Xoshiro256(seed: UInt64(threshold), purpose: "shares")
     let coefficients = (0..<threshold).map { _ in
       (0..<16).map { _ in UInt8(random.next(below: 256)) }

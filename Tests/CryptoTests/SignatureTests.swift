@@ -57,7 +57,7 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
   }
 
   @Test(arguments: SignatureVector.all)
-  func `keys and signatures are those of RFC 8032`(vector: SignatureVector) throws {
+  func `keys and signatures match RFC 8032`(vector: SignatureVector) throws {
     let key = SigningKey(seed: try #require(Digest(hexadecimal: vector.seed)))
     let message = try #require(Hexadecimal.bytes(vector.message))
     #expect(key.publicKey.hexadecimal == vector.publicKey)
@@ -66,7 +66,7 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
     #expect(SigningKey.isValidRaw(signature, of: message, by: key.publicKey))
   }
 
-  @Test func `the key of TEST 1024 is that of RFC 8032`() throws {
+  @Test func `the key of TEST 1024 matches RFC 8032`() throws {
     let seed = "f5e5767cf153319517630f226876b86c8160cc583bc013744c6bf255f5cc0ee5"
     let key = SigningKey(seed: try #require(Digest(hexadecimal: seed)))
     #expect(
@@ -74,7 +74,7 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
         == "278117fc144c72340f67d0f2316e8386ceffbf2b2428c9c51fef7c597f1d426e")
   }
 
-  @Test func `a signature with any bit flipped is refused`() throws {
+  @Test func `a signature with any bit flipped is rejected`() throws {
     let key = SignatureTests.key(1)
     let digest = Blake2b.hash([1], .audit)
     let signature = key.sign(digest, as: .bundle)
@@ -87,7 +87,7 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
     }
   }
 
-  @Test func `a signature serves one key, one digest and one purpose`() {
+  @Test func `a signature is bound to its key, digest and domain`() {
     let key = SignatureTests.key(1)
     let digest = Blake2b.hash([1], .audit)
     for domain in SignatureDomain.allCases {
@@ -104,16 +104,16 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
     }
   }
 
-  @Test func `what is signed is the domain, a zero byte and the digest`() {
+  @Test func `the signed message is the domain, a zero byte and the digest`() {
     let key = SignatureTests.key(3)
     let digest = Blake2b.hash([1], .audit)
     #expect(
-      key.sign(digest, as: .ticket)
+      key.sign(digest, as: .joinToken)
         == key.signRaw(Array("swarmoracle.ticket.v1".utf8) + [0] + digest.bytes))
     #expect(SignatureDomain.allCases.allSatisfy { !$0.rawValue.utf8.contains(0) })
   }
 
-  @Test func `a second form of one signature is refused`() throws {
+  @Test func `a non-canonical signature is rejected`() throws {
     // S + L satisfies the equation as S does; RFC 8032 demands S < L.
     let key = SignatureTests.key(1)
     let signature = key.signRaw([1, 2, 3])
@@ -130,14 +130,14 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
   }
 
   @Test(arguments: [
-    // Points of order 1, 2, 4 and 8, and one that is no canonical encoding.
+    // Points of order 1, 2, 4 and 8, and one non-canonical encoding.
     "0100000000000000000000000000000000000000000000000000000000000000",
     "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
     "0000000000000000000000000000000000000000000000000000000000000000",
     "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
     "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
   ])
-  func `keys of small order sign nothing`(text: String) throws {
+  func `small-order keys are rejected`(text: String) throws {
     let key = try #require(Digest(hexadecimal: text))
     // With a key of small order, R = identity and S = 0 satisfy the equation for some messages.
     let point = try #require(
@@ -150,7 +150,7 @@ struct SignatureVector: CustomTestStringConvertible, Sendable {
   }
 
   @Test(arguments: [0, 63, 65])
-  func `only 64 bytes make a signature`(count: Int) {
+  func `a signature must be 64 bytes`(count: Int) {
     #expect(Signature([UInt8](repeating: 0, count: count)) == nil)
   }
 }
@@ -182,41 +182,41 @@ private struct SignedNumber: SignedValue, Equatable {
   private let key = SigningKey(seed: Digest(words: 1, 2, 3, 4))
   private let otherKey = SigningKey(seed: Digest(words: 1, 2, 3, 5))
 
-  @Test func `a sound value is accepted as it is`() {
+  @Test func `a valid value is accepted unchanged`() {
     let value = SignedNumber(7, by: key)
     #expect(Verified(checking: value)?.value == value)
     #expect(Verified(own: value, signedWith: key) == Verified(checking: value))
   }
 
-  @Test func `content other than the signed one is refused`() {
+  @Test func `modified content is rejected`() {
     var value = SignedNumber(7, by: key)
     value.number = 8
     #expect(Verified(checking: value) == nil)
   }
 
-  @Test func `another signer is refused`() {
+  @Test func `a wrong signer is rejected`() {
     var value = SignedNumber(7, by: key)
     value.signer = otherKey.publicKey
     #expect(Verified(checking: value) == nil)
   }
 
-  @Test func `a signature for another purpose is refused`() {
+  @Test func `a signature for another domain is rejected`() {
     #expect(Verified(checking: SignedNumber(7, by: key, as: .bundle)) == nil)
   }
 
-  @Test func `an empty signature is refused`() throws {
+  @Test func `an all-zero signature is rejected`() throws {
     var value = SignedNumber(7, by: key)
     value.signature = try #require(Signature([UInt8](repeating: 0, count: 64)))
     #expect(Verified(checking: value) == nil)
   }
 
-  @Test func `an inconsistent value is refused whatever its signature`() {
+  @Test func `an inconsistent value is rejected despite a valid signature`() {
     var value = SignedNumber(7, by: key)
     value.isConsistent = false
     #expect(Verified(checking: value) == nil)
   }
 
-  @Test func `vouching for another's value stops the process`() async {
+  @Test func `treating another key's value as self-signed traps`() async {
     await #expect(processExitsWith: .failure) {
       let key = SigningKey(seed: Digest(words: 1, 2, 3, 4))
       let otherKey = SigningKey(seed: Digest(words: 1, 2, 3, 5))
@@ -226,14 +226,14 @@ private struct SignedNumber: SignedValue, Equatable {
 }
 
 @Suite struct EntropyTests {
-  @Test func `fresh bytes are fresh and as many as asked for`() {
+  @Test func `random values are distinct and have the requested length`() {
     #expect(Entropy.bytes(0) == [])
     #expect(Entropy.bytes(1_000).count == 1_000)
     #expect(Entropy.digest() != Entropy.digest())
     #expect(Entropy.identifier(Never.self) != Entropy.identifier(Never.self))
   }
 
-  @Test func `secrets are compared whole`() {
+  @Test func `constant-time comparison checks every byte and the length`() {
     #expect(ConstantTime.equal([], []))
     #expect(ConstantTime.equal([1, 2, 3], [1, 2, 3]))
     #expect(!ConstantTime.equal([1, 2, 3], [1, 2, 4]))

@@ -70,7 +70,7 @@ final class StoreDirectory {
       let secret = Sample.secret(of: space)
       try keys.cached("INSERT INTO secret VALUES (?, ?, ?)").run([
         .bytes(space.bytes), .bytes(secret.publicKey.bytes),
-        .bytes(own.seal(secret.seed.bytes, context: space.bytes)),
+        .bytes(own.encrypt(secret.seed.bytes, context: space.bytes)),
       ])
     }
     try keys.checkpointAndTruncate()

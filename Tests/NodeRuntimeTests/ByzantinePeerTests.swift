@@ -71,7 +71,7 @@ struct ByzantinePeerTests {
         "signed by another key",
         forge.forged([[1]], by: ByzantinePeerTests.stranger, as: .bundle).encoded
       ),
-      ("signed for another purpose", forge.forged([[1]], by: forge.key, as: .ticket).encoded),
+      ("signed for another purpose", forge.forged([[1]], by: forge.key, as: .joinToken).encoded),
       (
         "with the operations of another",
         SignedBundle(

@@ -79,7 +79,7 @@ import Wire
     #expect(!refuses(bundle.signature))
     #expect(refuses(other.signature))
     #expect(refuses(otherKey.sign(bundle.digest, as: .bundle)))
-    #expect(refuses(key.sign(bundle.digest, as: .ticket)))
+    #expect(refuses(key.sign(bundle.digest, as: .joinToken)))
     #expect(refuses(key.signRaw(bundle.digest.bytes)))
     #expect(refuses(key.signRaw(bundle.header.encoded)))
     #expect(refuses(try #require(Signature([UInt8](repeating: 0, count: 64)))))

@@ -43,7 +43,7 @@ package struct FinalityObserver: Sendable {
   let chain: ChainID
   let honest: [NodeID]
   private var sets = SortedMap<UInt64, ValidatorSet>()
-  private var memo = SignatureMemo()
+  private var memo = SignatureCache()
   var signed: [SignerKey: Signed] = [:]
   private var lostJournals: [NodeID: Int] = [:]
   var tallies: [Statement: UInt64] = [:]

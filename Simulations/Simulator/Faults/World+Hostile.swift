@@ -110,7 +110,7 @@ extension World {
     var frames = [
       byStranger,
       // The victim's own signature, given for another purpose and over other bytes.
-      bundle(nodes[victim].key.sign(digest, as: .ticket), operations),
+      bundle(nodes[victim].key.sign(digest, as: .joinToken), operations),
       bundle(nodes[victim].key.signRaw(digest.bytes), operations),
       [], [0], Array(byStranger.dropLast()), byStranger + [0],
       (0..<200).map { _ in UInt8(hostileRandom.next(below: 256)) },

@@ -11,7 +11,7 @@ internal import Wire
 /// What all nodes' chains have in common.
 struct FinalityBook {
   /// Signatures of agreement that any node has checked.
-  var memo = SignatureMemo()
+  var memo = SignatureCache()
   /// The block and the root of each height, from 1.
   var heights: [(block: Digest, root: Digest)] = []
   /// How far each lane was reported as final.
@@ -152,7 +152,7 @@ extension World {
       let message = try FinalityMessage(decoding: bytes)
       checkKnown(message, at: index)
       for (message, peer) in nodes[index].surplus.screen(message, from: peer, in: epochs) {
-        if let verified = Verified(checking: message, in: epochs, memo: &finality.memo) {
+        if let verified = Verified(checking: message, in: epochs, cache: &finality.memo) {
           if case .vote(let vote) = message { nodes[index].surplus.count(vote) }
           give(.finality(.received(verified, from: peer)), to: index)
         } else if let epoch = message.statedEpoch, epochs[epoch] != nil {

@@ -43,7 +43,7 @@ package struct LedgerVerification {
   private let chain: ChainID
   private let reads: LedgerReads
   private var report = LedgerReport()
-  private var memo = SignatureMemo()
+  private var memo = SignatureCache()
   private var epochs: [LedgerEpoch] = []
   private var last: BlockHeader?
   private var lastHash: Digest
@@ -147,7 +147,7 @@ package struct LedgerVerification {
     let expected = Handover.statement(chain: chain, boundary: boundary, next: next.validators)
     if handover.statement != expected {
       report.add(LedgerFinding("epochs", name, "its handover does not match it"))
-    } else if Verified(checking: handover, in: before.validators, memo: &memo) == nil {
+    } else if Verified(checking: handover, in: before.validators, cache: &memo) == nil {
       report.add(LedgerFinding("epochs", name, "its handover is not signed by a quorum"))
     } else {
       report.certificates += 1
@@ -197,7 +197,7 @@ package struct LedgerVerification {
       cut[advance.lane] = advance.number
     }
     if let certificate = final.certificate, let validators = epoch(header.epoch)?.validators {
-      if Verified(checking: certificate, in: validators, memo: &memo) == nil {
+      if Verified(checking: certificate, in: validators, cache: &memo) == nil {
         report.add(LedgerFinding("blocks", name, "its certificate is not signed by a quorum"))
       } else {
         report.certificates += 1

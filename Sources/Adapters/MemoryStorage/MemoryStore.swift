@@ -327,7 +327,7 @@ extension MemoryStore {
     var rows: [[ColumnValue]] = []
     for (secret, space) in list {
       let name = ColumnValue.bytes(space.bytes)
-      let sealed = ownSecret.seal(secret.seed.bytes, context: space.bytes)
+      let sealed = ownSecret.encrypt(secret.seed.bytes, context: space.bytes)
       rows.append(
         MemoryTable.secret.withChecksum([
           name, .bytes(secret.publicKey.bytes), .bytes(sealed), .null,
@@ -362,7 +362,7 @@ extension MemoryStore {
     }
     // One that was encrypted for another node, or was corrupt before it got a checksum, does not
     // open: it counts as absent.
-    let seeds = rows.compactMap { ownSecret.open($0[2].blob, context: space.bytes) }
+    let seeds = rows.compactMap { ownSecret.decrypt($0[2].blob, context: space.bytes) }
     let found = seeds.compactMap { Digest($0) }.map { SpaceSecret(seed: $0) }
     note(found, of: space)
     return found

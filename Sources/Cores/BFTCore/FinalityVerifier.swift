@@ -8,7 +8,7 @@ package struct FinalityVerifier: Sendable {
   private var epochs: EpochValidators
   private var surplus = SurplusVotes()
   /// Signatures that were checked.
-  package private(set) var memo = SignatureMemo()
+  package private(set) var memo = SignatureCache()
 
   /// Makes the verifier of a chain; it refuses everything signed until it knows validators.
   package init(chain: ChainID) { epochs = EpochValidators(chain: chain) }
@@ -43,7 +43,7 @@ package struct FinalityVerifier: Sendable {
   /// Checks a message; `nil` when it is forged, of another chain, of an epoch unknown here, or its
   /// parts disagree.
   package mutating func check(_ message: FinalityMessage) -> Verified<FinalityMessage>? {
-    let verified = Verified(checking: message, in: epochs, memo: &memo)
+    let verified = Verified(checking: message, in: epochs, cache: &memo)
     if case .vote(let vote)? = verified?.value { surplus.count(vote) }
     return verified
   }

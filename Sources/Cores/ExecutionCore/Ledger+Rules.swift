@@ -79,10 +79,10 @@ extension Ledger {
 
   /// Takes a quorum's consent to higher rules: they are in force from the next epoch on.
   mutating func raiseRules(_ consent: Certificate, epoch: UInt64) -> ResultCode {
-    var memo = SignatureMemo()
+    var memo = SignatureCache()
     guard let set = sets[epoch], let rules = consent.statement.rules,
       consent.statement.chain == chain, consent.statement.epoch == epoch,
-      Verified(checking: consent, in: set, memo: &memo) != nil
+      Verified(checking: consent, in: set, cache: &memo) != nil
     else { return .invalid }
     let highest = rulesByEpoch.entries.last?.value ?? ProtocolVersion.released
     guard rules > highest else { return .exists }

@@ -30,12 +30,12 @@ extension Ledger {
   }
 
   mutating func execute(_ transaction: ValidatorTransaction, epoch: UInt64) -> ResultCode {
-    var memo = SignatureMemo()
+    var memo = SignatureCache()
     switch transaction {
     case .evidence(let evidence, let of):
       guard of <= epoch, epoch - of <= 2, let set = sets[of],
         evidence.first.statement.chain == chain, evidence.first.statement.epoch == of,
-        Verified(checking: evidence, in: set, memo: &memo) != nil
+        Verified(checking: evidence, in: set, cache: &memo) != nil
       else { return .invalid }
       return convict(set.members[Int(evidence.first.signer)]) ? .accepted : .exists
     case .reconfigure(let change):
@@ -79,12 +79,12 @@ extension Ledger {
   }
 
   private mutating func execute(_ change: Reconfiguration, epoch: UInt64) -> ResultCode {
-    var memo = SignatureMemo()
+    var memo = SignatureCache()
     let statement = change.consent.statement
     guard let set = sets[epoch], statement.kind == .reconfigure, statement.chain == chain,
       statement.epoch == epoch, statement.view == 0,
       statement.hash == Reconfiguration.hash(added: change.added, removed: change.removed),
-      Verified(checking: change.consent, in: set, memo: &memo) != nil
+      Verified(checking: change.consent, in: set, cache: &memo) != nil
     else { return .invalid }
     for node in change.added where (validators[node]?.status ?? .left) != .left { return .exists }
     for node in change.removed {

@@ -83,7 +83,7 @@ package struct AnswerReveal: OperationBody {
     let bytes = SwarmOperation.open(AnswerReveal(posting, salt: salt)).encoded
     return AnswerCommitment(
       question: posting.question, agent: posting.agent,
-      seal: AnswerSeal(truncating: Blake2b.hash(bytes, .answerSeal)),
+      seal: AnswerSeal(truncating: Blake2b.hash(bytes, .answerCommitment)),
       stakeMillionths: posting.stakeMillionths)
   }
 

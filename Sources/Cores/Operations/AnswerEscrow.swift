@@ -59,7 +59,7 @@ package struct AnswerEscrow: Hashable, Sendable {
     }
     let padding = [UInt8](
       repeating: 0, count: Self.blockByteCount - 1 - answer.count % Self.blockByteCount)
-    let text = SingleUseCipher.seal(
+    let text = SingleUseCipher.encrypt(
       answer + [1] + padding, by: Blake2b.hash(coefficients[0], .escrow))
     bytes = [UInt8(threshold), UInt8(holders.count)]
     for (index, secret) in holders.enumerated() {
@@ -98,7 +98,7 @@ package struct AnswerEscrow: Hashable, Sendable {
     }
     guard threshold > 0, shares.count >= threshold else { return nil }
     let secret = SecretSharing.secret(of: Array(shares.prefix(threshold)))
-    guard let padded = SingleUseCipher.open(Array(text), by: Blake2b.hash(secret, .escrow)),
+    guard let padded = SingleUseCipher.decrypt(Array(text), by: Blake2b.hash(secret, .escrow)),
       let end = padded.lastIndex(of: 1)
     else { return nil }
     return Array(padded[..<end])
@@ -107,7 +107,7 @@ package struct AnswerEscrow: Hashable, Sendable {
   private static func pad(_ secret: Digest, _ text: ArraySlice<UInt8>) -> SharePad {
     // The authentication code at its end tells a ciphertext from all others.
     SharePad(
-      truncating: Blake2b.hash(secret.bytes + text.suffix(SingleUseCipher.extraByteCount), .escrow))
+      truncating: Blake2b.hash(secret.bytes + text.suffix(SingleUseCipher.overheadByteCount), .escrow))
   }
 
   private static func commitment(_ pad: SharePad) -> ArraySlice<UInt8> {

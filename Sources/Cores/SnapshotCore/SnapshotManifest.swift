@@ -138,14 +138,14 @@ extension SnapshotManifest {
     var validators = genesis
     var epoch: UInt64 = 1
     var atCheckpoint = genesis
-    var memo = SignatureMemo()
+    var memo = SignatureCache()
     for link in epochs {
       if form == .changes { epoch = max(epoch, link.boundary.epoch) }
       let statement = Handover.statement(
         chain: chain, boundary: link.boundary.reference, next: link.validators)
       guard link.boundary.epoch == epoch, link.boundary.chain == chain,
         link.handover.statement == statement,
-        Verified(checking: link.handover, in: validators, memo: &memo) != nil
+        Verified(checking: link.handover, in: validators, cache: &memo) != nil
       else { return .handover(epoch: epoch) }
       validators = link.validators
       epoch += 1
@@ -161,7 +161,7 @@ extension SnapshotManifest {
     guard form == .changes ? last.epoch >= epoch : last.epoch == epoch,
       last.validatorSetHash == validators.hash,
       certificate.statement == statement,
-      Verified(checking: certificate, in: validators, memo: &memo) != nil
+      Verified(checking: certificate, in: validators, cache: &memo) != nil
     else { return .unsigned }
     return nil
   }

@@ -11,15 +11,15 @@ extension Identifier where Kind == HashSalt {
 
 /// BLAKE2b with 32-byte digests (RFC 7693) and the domain tag as personalization.
 ///
-/// The salt field carries what must keep whole clusters apart; it is zero where a digest is meant
-/// to be comparable across clusters. A value of this type collects the parts of one message; the
-/// digest is that of their concatenation, so callers keep parts of fixed or stated length.
+/// The salt field separates clusters; it is zero where a digest is meant to be comparable across
+/// clusters. A value of this type collects the parts of one message; the digest is that of their
+/// concatenation, so parts must be fixed-length or length-prefixed.
 package struct Blake2b: Sendable {
   private let tag: HashTag
   private let salt: Identifier<HashSalt>
   private var message: [UInt8] = []
 
-  /// Starts a message for one purpose.
+  /// Starts a message with a domain tag.
   package init(_ tag: HashTag, salt: Identifier<HashSalt> = .none) {
     self.tag = tag
     self.salt = salt
@@ -46,12 +46,12 @@ package struct Blake2b: Sendable {
     withUnsafeBytes(of: number.littleEndian) { message.append(contentsOf: $0) }
   }
 
-  /// The digest of what was added.
+  /// Returns the digest of the message.
   package func finalize() -> Digest {
     Blake2b.hash(message, tag, salt: salt)
   }
 
-  /// Hashes `bytes` for one purpose.
+  /// Hashes `bytes` with a domain tag.
   package static func hash(
     _ bytes: [UInt8], _ tag: HashTag, salt: Identifier<HashSalt> = .none
   ) -> Digest {
@@ -71,7 +71,7 @@ package struct Blake2b: Sendable {
     digest.withBytes { hash($0, tag, .none) }
   }
 
-  /// Hashes two digests for one purpose: an inner node of a tree.
+  /// Hashes two digests into an inner node of a Merkle tree.
   package static func hash(_ left: Digest, _ right: Digest, _ tag: HashTag) -> Digest {
     withUnsafeTemporaryAllocation(of: UInt64.self, capacity: 8) { words in
       words[0] = left.words.0.bigEndian
@@ -86,8 +86,8 @@ package struct Blake2b: Sendable {
     }
   }
 
-  /// Hashes borrowed bytes. The library is started first: until then it hashes with its slowest
-  /// portable code.
+  /// Hashes borrowed bytes. Initializes libsodium first, which otherwise uses its slowest portable
+  /// code.
   static func hash(
     _ message: UnsafeRawBufferPointer, _ tag: HashTag, _ salt: Identifier<HashSalt>
   ) -> Digest {

@@ -1,19 +1,18 @@
 internal import CSodium
 package import Primitives
 
-/// A pair of keys: to the public one anybody can seal a few bytes, which the secret one opens.
+/// A key pair for anonymous public-key encryption of short messages.
 ///
-/// It is libsodium's `crypto_box_seal`: X25519 with a key made for each message. Nobody is told who
-/// sealed, so what was opened must be judged by itself.
+/// It uses libsodium's `crypto_box_seal`: X25519 with an ephemeral key per message. The sender is
+/// not authenticated, so the caller must validate the plaintext.
 package struct BoxKey: Sendable {
-  /// Bytes by which a message grows.
-  package static let extraByteCount = 48
+  /// The bytes that encryption adds to a message.
+  package static let overheadByteCount = 48
 
-  /// The public half.
   package let publicKey: Digest
   private let secret: [UInt8]
 
-  /// Derives the pair of a secret seed (`crypto_box_seed_keypair`).
+  /// Derives the key pair from a secret seed (`crypto_box_seed_keypair`).
   package init(seed: Digest) {
     Sodium.initialize()
     var publicBytes = [UInt8](repeating: 0, count: 32)
@@ -26,21 +25,21 @@ package struct BoxKey: Sendable {
     secret = secretBytes
   }
 
-  /// Seals a message to a public key; `nil` for one that no secret belongs to.
-  package static func seal(_ message: [UInt8], to publicKey: Digest) -> [UInt8]? {
+  /// Encrypts a message to a public key; `nil` if the key is invalid.
+  package static func encrypt(_ message: [UInt8], to publicKey: Digest) -> [UInt8]? {
     Sodium.initialize()
-    var sealed = [UInt8](repeating: 0, count: message.count + extraByteCount)
+    var ciphertext = [UInt8](repeating: 0, count: message.count + overheadByteCount)
     let status = unsafe crypto_box_seal(
-      &sealed, message, UInt64(message.count), publicKey.bytes)
-    return status == 0 ? sealed : nil
+      &ciphertext, message, UInt64(message.count), publicKey.bytes)
+    return status == 0 ? ciphertext : nil
   }
 
-  /// The message that was sealed to the public half; `nil` for anything else.
-  package func open(_ sealed: [UInt8]) -> [UInt8]? {
-    guard sealed.count >= BoxKey.extraByteCount else { return nil }
-    var message = [UInt8](repeating: 0, count: sealed.count - BoxKey.extraByteCount + 1)
+  /// Decrypts a message; `nil` if it is corrupt or was encrypted to another key.
+  package func decrypt(_ ciphertext: [UInt8]) -> [UInt8]? {
+    guard ciphertext.count >= BoxKey.overheadByteCount else { return nil }
+    var message = [UInt8](repeating: 0, count: ciphertext.count - BoxKey.overheadByteCount + 1)
     let status = unsafe crypto_box_seal_open(
-      &message, sealed, UInt64(sealed.count), publicKey.bytes, secret)
+      &message, ciphertext, UInt64(ciphertext.count), publicKey.bytes, secret)
     guard status == 0 else { return nil }
     message.removeLast()
     return message

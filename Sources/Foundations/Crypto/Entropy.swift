@@ -25,7 +25,7 @@ package enum Entropy {
   }
 }
 
-/// Comparison of secrets in time that does not depend on their content.
+/// Constant-time comparison of secrets.
 package enum ConstantTime {
   /// Whether two byte strings are equal; lengths are not secret.
   package static func equal(_ left: [UInt8], _ right: [UInt8]) -> Bool {

@@ -34,13 +34,13 @@ package struct LatticeHash: Hashable, Sendable {
     lanes.withUnsafeBytes { Array($0) }
   }
 
-  /// Adds the element named by `digest`.
+  /// Adds the element with this digest.
   package mutating func insert(_ digest: Digest) {
     combine(digest, adding: true)
   }
 
-  /// Removes the element named by `digest`; removing what was never added leaves a debt that only
-  /// adding it later repays.
+  /// Removes the element with this digest. Removing an absent element leaves a negative count,
+  /// which only a later insertion cancels.
   package mutating func remove(_ digest: Digest) {
     combine(digest, adding: false)
   }
@@ -54,8 +54,8 @@ package struct LatticeHash: Hashable, Sendable {
     let key = digest.withBytes { Blake2b.hash($0, .rowElement, .none) }
     withUnsafeTemporaryAllocation(of: UInt64.self, capacity: lanes.count) { stream in
       LatticeHash.expand(key, into: stream)
-      // Four sums of 16 bits ride in one word: the high bit of each is handled apart, so that no
-      // carry crosses into its neighbour.
+      // Each word packs four 16-bit sums. Their high bits are handled separately, so that no carry
+      // crosses into a neighbour.
       let high: UInt64 = 0x8000_8000_8000_8000
       lanes.withUnsafeMutableBufferPointer { lanes in
         for index in lanes.indices {

@@ -2,8 +2,8 @@ internal import CSodium
 package import Primitives
 
 extension SigningKey {
-  /// A secret that only this key and another one have: X25519 of both, converted from Ed25519.
-  /// `nil` for a public key that no secret belongs to.
+  /// Derives the X25519 shared secret with another key, converting both from Ed25519; `nil` if the
+  /// public key is invalid.
   package func secret(sharedWith other: Digest) -> Digest? {
     var (ours, theirs) = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
     var shared = [UInt8](repeating: 0, count: 32)
@@ -17,43 +17,43 @@ extension SigningKey {
 
 /// XChaCha20-Poly1305 under a key that encrypts one message only, and so needs no nonce.
 package enum SingleUseCipher {
-  /// Bytes by which a message grows.
-  package static let extraByteCount = 16
+  /// The bytes that encryption adds to a message.
+  package static let overheadByteCount = 16
   private static let nonce = [UInt8](repeating: 0, count: 24)
 
   /// Encrypts a message.
-  package static func seal(_ message: [UInt8], by key: Digest) -> [UInt8] {
+  package static func encrypt(_ message: [UInt8], by key: Digest) -> [UInt8] {
     Sodium.initialize()
-    var sealed = [UInt8](repeating: 0, count: message.count + extraByteCount)
+    var ciphertext = [UInt8](repeating: 0, count: message.count + overheadByteCount)
     let status = unsafe crypto_aead_xchacha20poly1305_ietf_encrypt(
-      &sealed, nil, message, UInt64(message.count), nil, 0, nil, nonce, key.bytes)
+      &ciphertext, nil, message, UInt64(message.count), nil, 0, nil, nonce, key.bytes)
     precondition(status == 0, "XChaCha20-Poly1305 refused its parameters")
-    return sealed
+    return ciphertext
   }
 
-  /// The message that was encrypted with this key; `nil` for anything else.
-  package static func open(_ sealed: [UInt8], by key: Digest) -> [UInt8]? {
+  /// Decrypts a message; `nil` if authentication fails.
+  package static func decrypt(_ ciphertext: [UInt8], by key: Digest) -> [UInt8]? {
     Sodium.initialize()
-    guard sealed.count > extraByteCount else { return nil }
-    var message = [UInt8](repeating: 0, count: sealed.count - extraByteCount)
+    guard ciphertext.count > overheadByteCount else { return nil }
+    var message = [UInt8](repeating: 0, count: ciphertext.count - overheadByteCount)
     let status = unsafe crypto_aead_xchacha20poly1305_ietf_decrypt(
-      &message, nil, nil, sealed, UInt64(sealed.count), nil, 0, nonce, key.bytes)
+      &message, nil, nil, ciphertext, UInt64(ciphertext.count), nil, 0, nonce, key.bytes)
     return status == 0 ? message : nil
   }
 }
 
-/// Shamir's secret sharing (1979), byte by byte in GF(2^8): any `threshold` shares give the secret,
-/// and fewer tell nothing about it. libsodium has none.
+/// Shamir's secret sharing (1979), byte by byte in GF(2^8): any `threshold` shares recover the
+/// secret, and fewer reveal nothing about it. libsodium has none.
 package enum SecretSharing {
-  /// The share with an index from 0 to 254. The first of the coefficients is the secret, the others
-  /// are as long and random; there are as many as the threshold says.
+  /// Returns the share at an index from 0 to 254. The first coefficient is the secret; the others
+  /// are random and of the same length. Their total number is the threshold.
   package static func share(_ index: Int, of coefficients: [[UInt8]]) -> [UInt8] {
     coefficients.reversed().reduce(coefficients[0].map { _ in 0 }) { sum, coefficient in
       zip(sum, coefficient).map { product($0, UInt8(index + 1)) ^ $1 }
     }
   }
 
-  /// The secret of shares with different indexes, by Lagrange's formula.
+  /// Recovers the secret from shares with distinct indexes, by Lagrange interpolation.
   package static func secret(of shares: [(index: Int, bytes: [UInt8])]) -> [UInt8] {
     shares.reduce(shares[0].bytes.map { _ in 0 }) { sum, share in
       let point = UInt8(share.index + 1)
@@ -64,7 +64,7 @@ package enum SecretSharing {
     }
   }
 
-  /// Modulo x^8 + x^4 + x^3 + x + 1, without branches on the factors.
+  /// Multiplies modulo x^8 + x^4 + x^3 + x + 1, without branching on the factors.
   private static func product(_ left: UInt8, _ right: UInt8) -> UInt8 {
     var (result, shifted): (UInt8, UInt8) = (0, left)
     for bit in 0..<UInt8(8) {
@@ -74,7 +74,7 @@ package enum SecretSharing {
     return result
   }
 
-  /// The power 254.
+  /// Returns the multiplicative inverse, as the 254th power.
   private static func inverse(_ number: UInt8) -> UInt8 {
     var (result, square): (UInt8, UInt8) = (1, number)
     for _ in 0..<7 {

@@ -3,10 +3,8 @@ package import Primitives
 
 /// The sixty-four bytes of an Ed25519 signature (RFC 8032).
 package struct Signature: Hashable, Sendable {
-  /// The number of bytes in a signature.
   package static let byteCount = 64
 
-  /// The bytes.
   package let bytes: [UInt8]
 
   /// Reads exactly 64 bytes; `nil` for any other count.
@@ -16,26 +14,26 @@ package struct Signature: Hashable, Sendable {
   }
 }
 
-/// What a signature is for: signed with the message, so that no signature serves two purposes.
+/// A domain separator, signed with the message, so that no signature serves two purposes.
 ///
 /// The signed bytes are the domain's name, a zero byte and the 32 bytes of the digest. No name
-/// holds a zero byte, so the parts cannot be read in two ways.
+/// holds a zero byte, so the encoding is unambiguous.
 package enum SignatureDomain: String, CaseIterable, Sendable {
   /// A bundle of a lane.
   case bundle = "swarmoracle.bundle.v1"
-  /// A ticket that lets a node join.
-  case ticket = "swarmoracle.ticket.v1"
+  /// A token that lets a node join.
+  case joinToken = "swarmoracle.ticket.v1"
   /// A request to join, by the new node's key.
   case join = "swarmoracle.join.v1"
-  /// What a node says became of an operation.
+  /// A node's statement of an operation's result.
   case receipt = "swarmoracle.receipt.v1"
 }
 
 /// An Ed25519 signing key, derived from its 32-byte seed.
 package struct SigningKey: Sendable {
-  /// The public half: a node's name.
+  /// The public key, which is also a node's ID.
   package let publicKey: Digest
-  /// The seed: a secret, for the certificate that shows the same key to TLS.
+  /// The secret seed, needed for the TLS certificate that uses the same key.
   package let seed: Digest
   private let secret: [UInt8]
 
@@ -53,7 +51,7 @@ package struct SigningKey: Sendable {
     secret = secretBytes
   }
 
-  /// Signs a message as is (RFC 8032): for vectors and certificates; messages use `sign(_:as:)`.
+  /// Signs raw bytes (RFC 8032), for test vectors and certificates; messages use `sign(_:as:)`.
   package func signRaw(_ message: [UInt8]) -> Signature {
     var bytes = [UInt8](repeating: 0, count: Signature.byteCount)
     let status = unsafe crypto_sign_ed25519_detached(
@@ -64,13 +62,13 @@ package struct SigningKey: Sendable {
     return signature
   }
 
-  /// Signs a digest for one purpose.
+  /// Signs a digest in a domain.
   package func sign(_ digest: Digest, as domain: SignatureDomain) -> Signature {
     signRaw(SigningKey.message(digest, domain))
   }
 
-  /// Whether `signature` is `key`'s over a message as is, by libsodium's acceptance rule: the one
-  /// rule of the product, since batch and single verification differ on malformed points.
+  /// Verifies a signature over raw bytes by libsodium's acceptance rule. No other rule is used,
+  /// since batch and single verification differ on malformed points.
   package static func isValidRaw(
     _ signature: Signature, of message: [UInt8], by key: Digest
   ) -> Bool {
@@ -83,7 +81,7 @@ package struct SigningKey: Sendable {
     }
   }
 
-  /// Whether `signature` is `key`'s over `digest` for this purpose.
+  /// Verifies `key`'s signature over `digest` in a domain.
   package static func isValid(
     _ signature: Signature, of digest: Digest, as domain: SignatureDomain, by key: Digest
   ) -> Bool {
@@ -100,11 +98,11 @@ package struct SigningKey: Sendable {
   }
 }
 
-/// The library's one-time start.
+/// The one-time initialization of libsodium.
 enum Sodium {
-  private static let started: Bool = sodium_init() >= 0
+  private static let isInitialized: Bool = sodium_init() >= 0
 
   static func initialize() {
-    precondition(started, "libsodium did not start")
+    precondition(isInitialized, "libsodium did not start")
   }
 }

@@ -1,30 +1,28 @@
 package import Primitives
 
-/// A value that says who signed it and what was signed.
+/// A value that carries its signer, its signed digest and its signature.
 package protocol SignedValue: Sendable {
-  /// What the signature is for.
   static var signatureDomain: SignatureDomain { get }
   /// The key that must have signed.
   var signer: Digest { get }
   /// The digest of everything the signature covers.
   var signedDigest: Digest { get }
-  /// The signature.
   var signature: Signature { get }
-  /// Whether the parts agree with what is signed: content against digest, counts, lengths.
+  /// Whether the content matches the signed digest, counts and lengths.
   var isConsistent: Bool { get }
 }
 
-/// A signed value whose signature and content were checked.
+/// A signed value whose signature and content were verified.
 ///
-/// This file is the only place that can make one: cores take `Verified` values and nothing else
-/// from a peer, so a forged message cannot reach a rule.
+/// Only this file can create one, and cores accept only `Verified` values from peers, so a forged
+/// message cannot reach protocol logic.
 package struct Verified<Value: Sendable>: Sendable {
   /// The checked value.
   package let value: Value
 }
 
 extension Verified where Value: SignedValue {
-  /// Checks `value`; `nil` when its signature is not its signer's or its parts disagree.
+  /// Verifies `value`; `nil` if its signature is invalid or its content is inconsistent.
   package init?(checking value: Value) {
     guard value.isConsistent,
       SigningKey.isValid(
@@ -33,7 +31,7 @@ extension Verified where Value: SignedValue {
     self.value = value
   }
 
-  /// Vouches for a value that this process signed a moment ago with `key`.
+  /// Trusts a value that this process has just signed with `key`.
   package init(own value: Value, signedWith key: SigningKey) {
     precondition(value.signer == key.publicKey, "value names \(value.signer), not the own key")
     self.value = value
@@ -42,16 +40,14 @@ extension Verified where Value: SignedValue {
 
 extension Verified: Equatable where Value: Equatable {}
 
-/// One signature that a value rests on.
+/// One of the signatures that a value requires.
 package struct SignedPart: Sendable {
   /// The key that must have signed.
   package let signer: Digest
   /// The bytes that it must have signed, domain included.
   package let message: [UInt8]
-  /// The signature.
   package let signature: Signature
 
-  /// Names a signature, its signer and what it covers.
   package init(signer: Digest, message: [UInt8], signature: Signature) {
     self.signer = signer
     self.message = message
@@ -59,18 +55,17 @@ package struct SignedPart: Sendable {
   }
 }
 
-/// A value that names its signers by their places in a list, so that it can be checked only beside
-/// that list.
+/// A value that identifies its signers by index, so that verifying it requires their list.
 package protocol ListedSignedValue: Sendable {
-  /// What the value is checked beside: the validators, and what else decides whether it is whole.
+  /// The verification context: the validators, and anything else that determines validity.
   associatedtype Signers
 
-  /// Every signature the value rests on; `nil` when its parts disagree or name nobody.
+  /// Returns every signature to verify; `nil` if the value is inconsistent or a signer is unknown.
   func signedParts(in signers: Signers) -> [SignedPart]?
 }
 
 extension Verified where Value: ListedSignedValue {
-  /// Vouches for a value whose only signature this process made a moment ago with `key`.
+  /// Trusts a value whose only signature this process has just made with `key`.
   package init(own value: Value, in signers: Value.Signers, signedWith key: SigningKey) {
     precondition(
       value.signedParts(in: signers)?.map(\.signer) == [key.publicKey],
@@ -78,33 +73,33 @@ extension Verified where Value: ListedSignedValue {
     self.value = value
   }
 
-  /// Checks every signature of `value`; `nil` when one is not its signer's or the parts disagree.
-  package init?(checking value: Value, in signers: Value.Signers, memo: inout SignatureMemo) {
+  /// Verifies every signature of `value`; `nil` if one is invalid or the value is inconsistent.
+  package init?(checking value: Value, in signers: Value.Signers, cache: inout SignatureCache) {
     guard let parts = value.signedParts(in: signers) else { return nil }
-    for part in parts where !memo.isValid(part) { return nil }
+    for part in parts where !cache.isValid(part) { return nil }
     self.value = value
   }
 }
 
-/// Remembers signatures that were checked, so that a certificate made of votes that came before
-/// costs nothing. A memory of what was true cannot become false.
-package struct SignatureMemo: Sendable {
-  /// Signatures remembered; beyond it the older half is forgotten.
+/// A cache of verified signatures, so that a certificate of known votes needs no further
+/// verification. Entries never become stale.
+package struct SignatureCache: Sendable {
+  /// The capacity; when it is reached, the older half is evicted.
   package static let entriesMax = 16_384
 
   private var recent: Set<Digest> = []
   private var older: Set<Digest> = []
-  /// Signatures checked by the curve.
+  /// The number of Ed25519 verifications (cache misses).
   package private(set) var checks: UInt64 = 0
-  /// Signatures known from before.
+  /// The number of cache hits.
   package private(set) var hits: UInt64 = 0
 
   package init() {}
 
-  /// Whether the part's signature is its signer's.
+  /// Whether the part's signature is valid for its signer.
   package mutating func isValid(_ part: SignedPart) -> Bool {
-    let name = SignatureMemo.name(part)
-    if recent.contains(name) || older.contains(name) {
+    let key = SignatureCache.cacheKey(part)
+    if recent.contains(key) || older.contains(key) {
       hits += 1
       return true
     }
@@ -112,22 +107,22 @@ package struct SignatureMemo: Sendable {
     guard SigningKey.isValidRaw(part.signature, of: part.message, by: part.signer) else {
       return false
     }
-    insert(name)
+    insert(key)
     return true
   }
 
-  /// Remembers a signature that this process has made or checked.
-  package mutating func trust(_ part: SignedPart) { insert(SignatureMemo.name(part)) }
+  /// Caches a signature that this process has made or verified.
+  package mutating func trust(_ part: SignedPart) { insert(SignatureCache.cacheKey(part)) }
 
-  private mutating func insert(_ name: Digest) {
-    if recent.count >= SignatureMemo.entriesMax / 2 {
+  private mutating func insert(_ key: Digest) {
+    if recent.count >= SignatureCache.entriesMax / 2 {
       older = recent
       recent.removeAll(keepingCapacity: true)
     }
-    recent.insert(name)
+    recent.insert(key)
   }
 
-  private static func name(_ part: SignedPart) -> Digest {
+  private static func cacheKey(_ part: SignedPart) -> Digest {
     var hash = Blake2b(.checkedSignature)
     hash.update(part.signer)
     hash.update(part.signature.bytes)

@@ -21,6 +21,6 @@ package struct SealedText: Hashable, Sendable {
 
   /// Whether its header names the key with this public half.
   package func isSealed(to publicKey: Digest) -> Bool {
-    SpaceSecret.mark(of: bytes) == publicKey.words.0
+    SpaceSecret.keyID(of: bytes) == publicKey.words.0
   }
 }

@@ -140,7 +140,7 @@ struct ArchiveEnd {
 /// The first piece: the heading, and for a sealed archive what its recipients need.
 struct ArchiveEnvelope {
   /// Bytes that the key of an archive takes when it is sealed to a recipient.
-  private static let keyBytes = Digest.byteCount + BoxKey.extraByteCount
+  private static let keyBytes = Digest.byteCount + BoxKey.overheadByteCount
 
   let heading: ArchiveHeading
   /// The archive's key for each recipient, in ascending order of recipient.
@@ -175,6 +175,6 @@ extension ArchiveEnvelope: WireCodable {
     }
     self.keys = keys
     streamHeader = try cursor.readRaw(
-      span, count: keys.isEmpty ? 0 : StreamSealing.headerByteCount)
+      span, count: keys.isEmpty ? 0 : StreamEncryptor.headerByteCount)
   }
 }

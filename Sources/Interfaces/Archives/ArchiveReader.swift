@@ -15,7 +15,7 @@ final class ArchiveReader {
 
   private let path: String
   private let file: ArchiveInput
-  private var opening: StreamOpening?
+  private var opening: StreamDecryptor?
   private let isSealed: Bool
   private var sawLast = false
   private var order: ArchiveOrder
@@ -105,7 +105,7 @@ final class ArchiveReader {
     _ content: [UInt8], beside context: [UInt8]
   ) throws(WireError) -> [UInt8] {
     guard isSealed else { return content }
-    guard let found = opening?.open(content, beside: context) else {
+    guard let found = opening?.decrypt(content, authenticating: context) else {
       throw .invalid("they are not what was sealed")
     }
     sawLast = found.isLast
@@ -128,7 +128,7 @@ final class ArchiveReader {
 
 extension ArchiveEnvelope {
   /// What opens the records, for one of the recipients.
-  fileprivate func opening(_ secret: ArchiveSecret?) throws -> StreamOpening {
+  fileprivate func opening(_ secret: ArchiveSecret?) throws -> StreamDecryptor {
     let names = keys.map(\.recipient.text).joined(separator: ", ")
     guard let secret else {
       throw ArchiveFault(
@@ -139,9 +139,9 @@ extension ArchiveEnvelope {
         "it is encrypted to other recipients: \(names); the secret key belongs to "
           + secret.recipient.text)
     }
-    guard let bytes = secret.box.open(entry.sealed), let key = Digest(bytes) else {
+    guard let bytes = secret.box.decrypt(entry.sealed), let key = Digest(bytes) else {
       throw ArchiveFault("its key cannot be decrypted: the backup was written incorrectly")
     }
-    return StreamOpening(key: key, header: streamHeader)
+    return StreamDecryptor(key: key, header: streamHeader)
   }
 }

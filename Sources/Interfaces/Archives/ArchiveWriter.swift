@@ -16,7 +16,7 @@ package final class ArchiveWriter {
   private let heading: ArchiveHeading
   private let waitBetween: () throws -> Void
   private let recipients: [ArchiveRecipient]
-  private var sealing: StreamSealing?
+  private var sealing: StreamEncryptor?
   private var order: ArchiveOrder
   private let hasMemories: Bool
   private var digest: PieceDigest
@@ -31,8 +31,8 @@ package final class ArchiveWriter {
   ///   - heading: what it is.
   ///   - recipients: who can read it, at most 32; everybody when there is none.
   ///   - hasMemories: whether it takes keys and texts; it then needs a trailer to finish.
-  ///   - waitBetween: called after each sync; it may take its time, to leave the disk to others,
-  ///     or throw, to give up.
+  ///   - afterSync: called after each sync; it may take its time, to leave the disk to others, or
+  ///     throw, to give up.
   /// - Throws: what the disk says.
   package init(
     directory: String, heading: ArchiveHeading, recipients: [ArchiveRecipient] = [],
@@ -47,7 +47,7 @@ package final class ArchiveWriter {
     let key = Entropy.digest()
     var streamHeader: [UInt8] = []
     if !recipients.isEmpty {
-      let stream = StreamSealing(key: key)
+      let stream = StreamEncryptor(key: key)
       streamHeader = stream.header
       sealing = consume stream
     }
@@ -116,7 +116,7 @@ package final class ArchiveWriter {
 
   private func write(_ records: [UInt8], isLast: Bool) throws {
     var content = ArchiveForm.packed(records)
-    if let sealed = sealing?.seal(content, beside: digest.bytes, isLast: isLast) {
+    if let sealed = sealing?.encrypt(content, authenticating: digest.bytes, isLast: isLast) {
       content = sealed
     }
     try file.write(digest.piece(content))
@@ -136,7 +136,7 @@ package final class ArchiveWriter {
         reason: "expected \(ArchiveForm.recipientsMax) at most")
     }
     return try recipients.map { recipient in
-      guard let sealed = BoxKey.seal(key.bytes, to: recipient.key) else {
+      guard let sealed = BoxKey.encrypt(key.bytes, to: recipient.key) else {
         throw ConfigurationError(
           source: "recipients", value: recipient.text, reason: "it is not a valid public key")
       }

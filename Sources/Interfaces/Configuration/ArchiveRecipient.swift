@@ -22,7 +22,7 @@ package struct ArchiveRecipient: Hashable, Comparable, Sendable {
           + ArchiveRecipient.prefix)
     }
     key = try KeyText.key(characters, ArchiveRecipient.prefix, source: source)
-    guard BoxKey.seal([], to: key) != nil else {
+    guard BoxKey.encrypt([], to: key) != nil else {
       throw ConfigurationError(source: source, reason: "this recipient is not a valid public key")
     }
   }

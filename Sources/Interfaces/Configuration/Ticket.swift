@@ -10,7 +10,7 @@ internal import Wire
 /// bytes of the hash of all before. Version 2 has a checkpoint after the expiry. Whoever
 /// holds the text can join until it expires: it is a secret.
 package struct Ticket: Hashable, SignedValue {
-  package static let signatureDomain = SignatureDomain.ticket
+  package static let signatureDomain = SignatureDomain.joinToken
   /// What every text starts with, whatever its version: scripts find tickets by it.
   private static let prefix = "sot1_"
   /// What texts of version 2 started with for a while.
@@ -39,7 +39,7 @@ package struct Ticket: Hashable, SignedValue {
   /// The key with which the bearer connects before it is a member.
   package var guestKey: SigningKey { SigningKey(seed: guestSeed) }
   package var signer: Digest { introducer.key }
-  package var signedDigest: Digest { Blake2b.hash(body, .ticket) }
+  package var signedDigest: Digest { Blake2b.hash(body, .joinToken) }
   package var isConsistent: Bool { address.port != 0 && !address.isUnspecified }
 
   /// Issues a ticket in the name of `key`, the introducer's.
@@ -57,7 +57,7 @@ package struct Ticket: Hashable, SignedValue {
     self.checkpoint = checkpoint
     let body = Ticket.body(
       genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
-    signature = key.sign(Blake2b.hash(body, .ticket), as: .ticket)
+    signature = key.sign(Blake2b.hash(body, .joinToken), as: .joinToken)
   }
 
   /// Refuses a ticket that has ended at `milliseconds` since 1970, this host's time, and tells both
@@ -73,7 +73,7 @@ package struct Ticket: Hashable, SignedValue {
   /// The text to hand over.
   package var text: String {
     let content = body + signature.bytes
-    let checksum = Blake2b.hash(content, .ticket).bytes.prefix(Ticket.checksumBytes)
+    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(Ticket.checksumBytes)
     return Ticket.prefix + Base32.text(content + checksum)
   }
 
@@ -112,7 +112,7 @@ extension Ticket {
       bytes.count > Ticket.checksumBytes
     else { throw Ticket.damaged }
     let content = Array(bytes.dropLast(Ticket.checksumBytes))
-    let checksum = Blake2b.hash(content, .ticket).bytes.prefix(Ticket.checksumBytes)
+    let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(Ticket.checksumBytes)
     guard checksum.elementsEqual(bytes.suffix(Ticket.checksumBytes)) else { throw Ticket.damaged }
     do {
       try self.init(content: content)

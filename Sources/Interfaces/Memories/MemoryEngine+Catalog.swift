@@ -296,7 +296,7 @@ extension MemoryEngine {
     }
     labels.others = others.sorted()
     let context = MemoryEngine.context(of: card.memory, in: card.space, .record)
-    return .readable(record, labels, sealed: secret.seal(record.encoded, context: context))
+    return .readable(record, labels, sealed: secret.encrypt(record.encoded, context: context))
   }
 
   // MARK: Labels and encryption
@@ -325,7 +325,7 @@ extension MemoryEngine {
 
   /// The secret of a space to which some bytes are sealed.
   func secret(for sealed: [UInt8], in space: SpaceID) throws -> SpaceSecret? {
-    let mark = SpaceSecret.mark(of: sealed)
+    let mark = SpaceSecret.keyID(of: sealed)
     return try store.secrets(of: space).first { $0.publicKey.words.0 == mark }
   }
 
@@ -333,7 +333,7 @@ extension MemoryEngine {
   func open(_ part: EntryPart, of entry: CatalogEntry) throws -> [UInt8]? {
     let sealed = part == .record ? entry.sealed : entry.vector
     return try secret(for: sealed, in: entry.space)?
-      .open(sealed, context: MemoryEngine.context(of: entry.memory, in: entry.space, part))
+      .decrypt(sealed, context: MemoryEngine.context(of: entry.memory, in: entry.space, part))
   }
 
   /// The record of a ready entry. One that is damaged, or whose key is gone, is made again.

@@ -90,7 +90,7 @@ extension MemoryEngine {
         guard let form = try record(of: entry)?.attributes.form else { continue }
         let context = MemoryEngine.context(entry.space, entry.memory, form)
         guard let sealed = try store.text(of: entry.memory)?.bytes,
-          let text = try secret(for: sealed, in: entry.space)?.open(sealed, context: context)
+          let text = try secret(for: sealed, in: entry.space)?.decrypt(sealed, context: context)
         else {
           try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }
           continue
@@ -114,7 +114,7 @@ extension MemoryEngine {
       else { continue }
       let context = MemoryEngine.context(of: text.memory, in: text.space, .vector)
       let vector = numbers.flatMap { TextVector($0) }
-      rows.append((entry, vector, vector.map { secret.seal($0.bytes, context: context) } ?? []))
+      rows.append((entry, vector, vector.map { secret.encrypt($0.bytes, context: context) } ?? []))
     }
     try catalog.change { (writer) throws(SQLiteError) in
       for (entry, vector, sealed) in rows {

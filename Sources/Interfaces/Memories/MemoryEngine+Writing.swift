@@ -91,8 +91,8 @@ extension MemoryEngine {
       let reused = summary != nil || earlier?.isSealed(to: key.publicKey) == true ? earlier : nil
       let context = MemoryEngine.context(space, new.memory, new.form)
       let sealed =
-        reused?.bytes ?? key.secret?.seal(new.text, context: context)
-        ?? SpaceSecret.seal(new.text, context: context, to: key.publicKey)
+        reused?.bytes ?? key.secret?.encrypt(new.text, context: context)
+        ?? SpaceSecret.encrypt(new.text, context: context, to: key.publicKey)
       guard let sealed else { throw MemoryEngineFault.notHeld(space) }
       let text = SealedText(memory: new.memory, space: space, bytes: sealed)
       texts.append(text)
@@ -130,7 +130,7 @@ extension MemoryEngine {
     let context = MemoryEngine.context(space, new.memory, new.form)
     if let secret = try store.secrets(of: space).first(where: { known.isSealed(to: $0.publicKey) })
     {
-      guard let kept = secret.open(known.bytes, context: context), new.isKept(as: kept) else {
+      guard let kept = secret.decrypt(known.bytes, context: context), new.isKept(as: kept) else {
         throw MemoryEngineFault.nameTaken(new.memory)
       }
     }

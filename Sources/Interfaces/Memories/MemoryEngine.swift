@@ -224,11 +224,11 @@ package final class MemoryEngine {
   static func open(
     _ text: SealedText, as card: MemoryMetadata, by secrets: [SpaceSecret]
   ) -> [UInt8]? {
-    guard text.digest == card.digest, let mark = SpaceSecret.mark(of: text.bytes) else {
+    guard text.digest == card.digest, let mark = SpaceSecret.keyID(of: text.bytes) else {
       return nil
     }
     let context = context(card.space, card.memory, card.form)
-    return secrets.first { $0.publicKey.words.0 == mark }?.open(text.bytes, context: context)
+    return secrets.first { $0.publicKey.words.0 == mark }?.decrypt(text.bytes, context: context)
   }
 
   /// What a sealed text belongs to.

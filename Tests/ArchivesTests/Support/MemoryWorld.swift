@@ -59,7 +59,7 @@ final class MemoryWorld: MemorySource {
     count += 1
     let memory = MemoryID(high: 3, low: count)
     let (secret, holder) = try #require(secrets[space])
-    let sealed = secret.seal(
+    let sealed = secret.encrypt(
       Array(repeating: 65, count: bytes), context: space.bytes + memory.bytes + [3])
     let text = SealedText(memory: memory, space: space, bytes: sealed)
     texts[holder][memory] = text

@@ -69,7 +69,7 @@ package struct EpochChain: Sendable {
   private let chain: ChainID
   private let links: HandoverLinks
   private var before: (validators: ValidatorSet, signers: Int)?
-  private var memo = SignatureMemo()
+  private var memo = SignatureCache()
 
   /// Starts at the genesis.
   package init(_ trust: LedgerTrust, links: HandoverLinks = .epochs) {
@@ -103,7 +103,7 @@ package struct EpochChain: Sendable {
     guard handover.certificate.statement == expected else {
       throw .handover(epoch: next, "the previous validators signed something else")
     }
-    guard Verified(checking: handover.certificate, in: validators, memo: &memo) != nil else {
+    guard Verified(checking: handover.certificate, in: validators, cache: &memo) != nil else {
       throw .handover(epoch: next, "it is not signed by a quorum of the previous validators")
     }
     before = (validators, handover.certificate.signers.count)
@@ -136,7 +136,7 @@ package struct EpochChain: Sendable {
     guard certificate.statement == expected else {
       throw .certificate(height: header.height, "it belongs to another block")
     }
-    guard Verified(checking: certificate, in: validators, memo: &memo) != nil else {
+    guard Verified(checking: certificate, in: validators, cache: &memo) != nil else {
       throw .certificate(
         height: header.height, "it is not signed by a quorum of the epoch's validators")
     }

@@ -24,7 +24,7 @@ package struct SpaceKeyName: Hashable, Sendable {
 package struct ArchivedKey: Hashable, Sendable {
   /// The encoded size with the greatest number of recipients, in bytes.
   static let bytesMax = 64 + BackupSettings.recipientsMax * (Digest.byteCount + boxBytes)
-  private static let boxBytes = Digest.byteCount + BoxKey.extraByteCount
+  private static let boxBytes = Digest.byteCount + BoxKey.overheadByteCount
 
   /// Which key it is.
   package let name: SpaceKeyName
@@ -36,7 +36,7 @@ package struct ArchivedKey: Hashable, Sendable {
   package init(_ secret: SpaceSecret, of space: SpaceID, to recipients: [ArchiveRecipient]) {
     name = SpaceKeyName(space: space, publicKey: secret.publicKey)
     for recipient in recipients {
-      boxes[recipient.key] = BoxKey.seal(secret.seed.bytes, to: recipient.key)
+      boxes[recipient.key] = BoxKey.encrypt(secret.seed.bytes, to: recipient.key)
     }
   }
 
@@ -47,7 +47,7 @@ package struct ArchivedKey: Hashable, Sendable {
 
   /// The key; `nil` when `box` is no recipient's, or the content is not the key that is named.
   func decrypted(by box: BoxKey) -> SpaceSecret? {
-    guard let seed = boxes[box.publicKey].flatMap(box.open).flatMap({ Digest($0) }) else {
+    guard let seed = boxes[box.publicKey].flatMap(box.decrypt).flatMap({ Digest($0) }) else {
       return nil
     }
     let secret = SpaceSecret(seed: seed)

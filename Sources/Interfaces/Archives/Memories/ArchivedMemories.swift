@@ -135,7 +135,7 @@ package final class ArchivedMemories {
     guard let form = try index.form(ofMissing: text.memory, in: text.space, digest: text.digest)
     else { return false }
     let context = text.space.bytes + text.memory.bytes + [form.rawValue]
-    guard keys.contains(where: { $0.open(text.bytes, context: context) != nil }) else {
+    guard keys.contains(where: { $0.decrypt(text.bytes, context: context) != nil }) else {
       return false
     }
     try index.markFound(text.memory, in: text.space)

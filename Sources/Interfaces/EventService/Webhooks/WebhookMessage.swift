@@ -37,7 +37,7 @@ package struct WebhookMessage: Sendable {
     of parcel: WebhookDeliveryQueue.Payload, signedWith secret: Digest, at seconds: UInt64
   ) -> [Header] {
     let signed = Array("\(parcel.event).\(seconds).".utf8) + parcel.body
-    let signature = Base64.text(MessageCode.bytes(for: signed, by: secret))
+    let signature = Base64.text(HMACSHA256.bytes(for: signed, by: secret))
     return [
       ("Content-Type", "application/json"), ("webhook-id", parcel.event),
       ("webhook-timestamp", "\(seconds)"), ("webhook-signature", "v1,\(signature)"),

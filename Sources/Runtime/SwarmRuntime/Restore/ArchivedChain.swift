@@ -211,9 +211,9 @@ final class ArchivedChain {
   /// Checks the last certificate of an epoch that is executed.
   private func checkSeal() throws {
     guard let certificate = seal.take() else { return }
-    var memo = SignatureMemo()
+    var memo = SignatureCache()
     let epoch = try state?.database.reads.epoch(certificate.statement.epoch)
-    guard let epoch, Verified(checking: certificate, in: epoch.validators, memo: &memo) != nil
+    guard let epoch, Verified(checking: certificate, in: epoch.validators, cache: &memo) != nil
     else {
       throw ArchiveUnusable(
         "its last certificate is not signed by a quorum of epoch \(certificate.statement.epoch)")

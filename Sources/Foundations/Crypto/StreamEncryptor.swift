@@ -1,68 +1,67 @@
 internal import CSodium
 package import Primitives
 
-/// Seals a row of messages under one key, so that whoever opens it notices each one that was
-/// changed, left out, moved or added, and whether the last one is there.
+/// An encryptor for a sequence of messages under one key. Decryption detects modified, dropped,
+/// reordered and inserted messages, and truncation.
 ///
-/// It is libsodium's `crypto_secretstream_xchacha20poly1305`.
-package struct StreamSealing: ~Copyable {
-  /// Bytes of what `StreamOpening` needs beside the key.
+/// It uses libsodium's `crypto_secretstream_xchacha20poly1305`.
+package struct StreamEncryptor: ~Copyable {
   package static let headerByteCount = 24
-  /// Bytes by which a message grows.
-  package static let extraByteCount = 17
+  /// The bytes that encryption adds to a message.
+  package static let overheadByteCount = 17
 
-  /// What `StreamOpening` needs beside the key.
+  /// The stream header, which `StreamDecryptor` needs along with the key.
   package let header: [UInt8]
   private let state: SecretMemory
 
-  /// Begins a row under a key that is used for no other.
+  /// Starts a stream under a key that no other stream uses.
   package init(key: Digest) {
     state = SecretMemory(byteCount: crypto_secretstream_xchacha20poly1305_statebytes())
-    var header = [UInt8](repeating: 0, count: StreamSealing.headerByteCount)
+    var header = [UInt8](repeating: 0, count: StreamEncryptor.headerByteCount)
     let status = unsafe crypto_secretstream_xchacha20poly1305_init_push(
       state.bound(), &header, key.bytes)
     precondition(status == 0, "the stream refused its key")
     self.header = header
   }
 
-  /// Seals the next message. What goes `beside` it must be known to whoever opens it.
-  package mutating func seal(
-    _ message: [UInt8], beside context: [UInt8], isLast: Bool
+  /// Encrypts the next message. `context` is associated data that the decryptor must also supply.
+  package mutating func encrypt(
+    _ message: [UInt8], authenticating context: [UInt8], isLast: Bool
   ) -> [UInt8] {
-    var sealed = [UInt8](repeating: 0, count: message.count + StreamSealing.extraByteCount)
+    var ciphertext = [UInt8](repeating: 0, count: message.count + StreamEncryptor.overheadByteCount)
     let tag = isLast ? crypto_secretstream_xchacha20poly1305_tag_final() : 0
     let status = unsafe crypto_secretstream_xchacha20poly1305_push(
-      state.bound(), &sealed, nil, message, UInt64(message.count), context, UInt64(context.count),
+      state.bound(), &ciphertext, nil, message, UInt64(message.count), context, UInt64(context.count),
       tag)
     precondition(status == 0, "the stream refused \(message.count) bytes")
-    return sealed
+    return ciphertext
   }
 }
 
-/// Opens what `StreamSealing` has sealed, message by message.
-package struct StreamOpening: ~Copyable {
+/// A decryptor for the messages of a `StreamEncryptor`, in order.
+package struct StreamDecryptor: ~Copyable {
   private let state: SecretMemory
 
-  /// Begins with the header that the one who sealed has given.
+  /// Starts a stream with the encryptor's header.
   package init(key: Digest, header: [UInt8]) {
     precondition(
-      header.count == StreamSealing.headerByteCount, "a stream's header of \(header.count) bytes")
+      header.count == StreamEncryptor.headerByteCount, "a stream's header of \(header.count) bytes")
     state = SecretMemory(byteCount: crypto_secretstream_xchacha20poly1305_statebytes())
     let status = unsafe crypto_secretstream_xchacha20poly1305_init_pull(
       state.bound(), header, key.bytes)
     precondition(status == 0, "the stream refused its key")
   }
 
-  /// The next message, and whether it is the last one; `nil` when `sealed` is not what followed.
-  package mutating func open(
-    _ sealed: [UInt8], beside context: [UInt8]
+  /// Decrypts the next message and reports whether it is the last; `nil` if authentication fails.
+  package mutating func decrypt(
+    _ ciphertext: [UInt8], authenticating context: [UInt8]
   ) -> (message: [UInt8], isLast: Bool)? {
-    guard sealed.count >= StreamSealing.extraByteCount else { return nil }
+    guard ciphertext.count >= StreamEncryptor.overheadByteCount else { return nil }
     // One byte more, so that an empty message has an address as well.
-    var message = [UInt8](repeating: 0, count: sealed.count - StreamSealing.extraByteCount + 1)
+    var message = [UInt8](repeating: 0, count: ciphertext.count - StreamEncryptor.overheadByteCount + 1)
     var tag: UInt8 = 0
     let status = unsafe crypto_secretstream_xchacha20poly1305_pull(
-      state.bound(), &message, nil, &tag, sealed, UInt64(sealed.count), context,
+      state.bound(), &message, nil, &tag, ciphertext, UInt64(ciphertext.count), context,
       UInt64(context.count))
     guard status == 0 else { return nil }
     message.removeLast()
@@ -70,7 +69,7 @@ package struct StreamOpening: ~Copyable {
   }
 }
 
-/// Memory for what must not outlive its use: it is kept out of swap and overwritten in the end.
+/// Memory for secrets: kept out of swap, and zeroed when freed.
 private struct SecretMemory: ~Copyable {
   private let start: UnsafeMutableRawPointer
 
