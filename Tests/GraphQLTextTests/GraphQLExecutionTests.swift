@@ -2,12 +2,12 @@ import GraphQLText
 import JSONText
 import Testing
 
-/// Carrying out what was found sound, over a small world of questions and agents.
+/// Tests of executing valid documents against fake questions and agents.
 struct GraphQLExecutionTests {
-  /// Runs a request and notes what is loaded, level by level.
+  /// Runs a request and records the loads of each level.
   private static func run(
     _ document: String, operation: String? = nil, _ variables: String = "null",
-    load: (String, GraphQLCall) -> Result<JSONValue, GraphQLError> = world
+    load: (String, GraphQLCall) -> Result<JSONValue, GraphQLError> = resolve
   ) throws -> (answer: JSONValue, levels: [[String]]) {
     let (schema, loads) = SchemaReader.golden
     let request = GraphQLRequest(
@@ -21,12 +21,12 @@ struct GraphQLExecutionTests {
     var levels: [[String]] = []
     while !execution.calls.isEmpty {
       levels.append(execution.calls.map { loads[$0.load] })
-      execution.answer(execution.calls.map { load(loads[$0.load], $0) })
+      execution.resume(execution.calls.map { load(loads[$0.load], $0) })
     }
     return (try JSONValue.parse(execution.response), levels)
   }
 
-  private static func world(
+  private static func resolve(
     _ name: String, _ call: GraphQLCall
   ) -> Result<JSONValue, GraphQLError> {
     let arguments = JSONValue.object(call.arguments)
@@ -53,13 +53,13 @@ struct GraphQLExecutionTests {
     }
   }
 
-  /// The JSON of an answer on one line.
+  /// Returns the response as compact JSON.
   private static func text(_ document: String, _ variables: String = "null") throws -> String {
     String(decoding: try run(document, variables).answer.compact, as: UTF8.self)
   }
 
-  @Test func `a level is loaded at once, and the answer has the order of the request`() throws {
-    let (answer, levels) = try GraphQLExecutionTests.run(
+  @Test func `each level is loaded in one batch, and the response keeps the request's order`() throws {
+    let (response, levels) = try GraphQLExecutionTests.run(
       """
       { questions { nodes { asker { name } answers { nodes { value who: agent { name } } } id } }
         __typename }
@@ -69,12 +69,12 @@ struct GraphQLExecutionTests {
       #"{"asker":{"name":"ada"},"answers":{"nodes":[{"value":"a","who":{"name":"bob"}},"#
       + #"{"value":"b","who":{"name":"eve"}}]},"id":"q"#
     #expect(
-      String(decoding: answer.compact, as: UTF8.self)
+      String(decoding: response.compact, as: UTF8.self)
         == #"{"data":{"questions":{"nodes":["# + question + #"0"},"# + question
         + #"1"}]},"__typename":"Query"}}"#)
   }
 
-  @Test func `selections that share a place are merged, and conditions leave some out`() throws {
+  @Test func `selections with one response key are merged, and skip and include apply`() throws {
     let document =
       """
       query ($yes: Boolean = true) {
@@ -95,30 +95,30 @@ struct GraphQLExecutionTests {
         == #"{"data":{"question":{}}}"#)
   }
 
-  @Test func `what cannot be loaded is null, with an error that leads there`() throws {
+  @Test func `a failed load yields null and an error with its path`() throws {
     #expect(
       try GraphQLExecutionTests.text(
         "{ a: question(id: 1) { id }\n b: question(id: \"none\") { id } }")
         == #"{"errors":[{"message":"There is none.","locations":[{"line":2,"column":2}],"#
         + #""path":["b"],"extensions":{"status":404}}],"data":{"a":{"id":"1"},"b":null}}"#)
-    let (answer, _) = try GraphQLExecutionTests.run("{ questions { nodes { asker { name } } } }") {
-      $0 == "Question.asker" ? .failure(GraphQLError("No.")) : GraphQLExecutionTests.world($0, $1)
+    let (response, _) = try GraphQLExecutionTests.run("{ questions { nodes { asker { name } } } }") {
+      $0 == "Question.asker" ? .failure(GraphQLError("No.")) : GraphQLExecutionTests.resolve($0, $1)
     }
     #expect(
-      answer["errors"]?.array?.map { $0["path"] } == [
+      response["errors"]?.array?.map { $0["path"] } == [
         ["questions", "nodes", .integer(0), "asker"], ["questions", "nodes", .integer(1), "asker"],
       ])
   }
 
-  @Test func `mutations run one after another, each with all that is below it`() throws {
-    let (answer, levels) = try GraphQLExecutionTests.run(
+  @Test func `mutations run serially, each with its subselections`() throws {
+    let (response, levels) = try GraphQLExecutionTests.run(
       """
       mutation { a: postQuestion(body: {text: "x"}) { id }
         b: postQuestion(body: {text: "y"}) { id } }
       """
     )
     #expect(levels == [["Mutation.postQuestion"], ["Mutation.postQuestion"]])
-    #expect(answer["data"] == ["a": ["id": "x"], "b": ["id": "y"]])
+    #expect(response["data"] == ["a": ["id": "x"], "b": ["id": "y"]])
   }
 
   @Test(arguments: [
@@ -131,19 +131,19 @@ struct GraphQLExecutionTests {
     ),
     (#"{"id":1,"p":{"limit":2147483648}}"#, "at limit: Int cannot represent value: 2147483648"),
   ])
-  func `values of variables are checked by their types`(variables: String, message: String) throws {
+  func `variable values are checked against their types`(variables: String, message: String) throws {
     let document =
       """
       query ($id: ID!, $f: QuestionFilters, $p: Pagination) {
         question(id: $id) { id } questions(filters: $f, pagination: $p) { eventsAfter } }
       """
-    let (answer, _) = try GraphQLExecutionTests.run(document, variables)
-    let found = answer["errors"]?.array?.first?["message"]?.string ?? ""
+    let (response, _) = try GraphQLExecutionTests.run(document, variables)
+    let found = response["errors"]?.array?.first?["message"]?.string ?? ""
     #expect(found.contains(message), "\(found)")
-    #expect(answer["data"] == nil)
+    #expect(response["data"] == nil)
   }
 
-  @Test func `arguments come as they were meant, and without what was left out`() throws {
+  @Test func `arguments are coerced, and omitted ones stay absent`() throws {
     var seen: [JSONMember] = []
     _ = try GraphQLExecutionTests.run(
       """
@@ -160,7 +160,7 @@ struct GraphQLExecutionTests {
         == #"{"body":{"text":"x","choices":["one"],"deadlineSeconds":1e3,"category":"creative"}}"#)
   }
 
-  @Test func `one of several operations is chosen by its name`() throws {
+  @Test func `an operation is selected by name`() throws {
     let document = "query A { question(id: 1) { id } } query B { question(id: 2) { id } }"
     #expect(
       try GraphQLExecutionTests.run(document, operation: "B").answer["data"]
@@ -169,29 +169,29 @@ struct GraphQLExecutionTests {
       ("C", "Unknown operation named 'C'."),
       (nil, "Must provide operation name if query contains multiple operations."),
     ] {
-      let (answer, _) = try GraphQLExecutionTests.run(document, operation: name)
-      #expect(answer["errors"]?.array?.first?["message"]?.string == message)
+      let (response, _) = try GraphQLExecutionTests.run(document, operation: name)
+      #expect(response["errors"]?.array?.first?["message"]?.string == message)
     }
   }
 
-  @Test func `an answer has a bound, and says where it was reached`() throws {
+  @Test func `response size is bounded, and the error has the path that exceeded it`() throws {
     let text = String(repeating: "x", count: 1_000)
-    let (answer, levels) = try GraphQLExecutionTests.run(
+    let (response, levels) = try GraphQLExecutionTests.run(
       "{ a: questions { nodes { text asker { name } } } b: question(id: 1) { id } }"
     ) {
       $0 == "Query.questions"
         ? .success(["nodes": .array(Array(repeating: ["text": .string(text)], count: 3_000))])
-        : GraphQLExecutionTests.world($0, $1)
+        : GraphQLExecutionTests.resolve($0, $1)
     }
     #expect(levels.count == 1)
-    #expect(answer["data"] == ["a": .null, "b": .null])
-    #expect(answer["errors"]?.array?.count == 1)
-    #expect(answer["errors"]?.array?.first?["path"] == ["a"])
+    #expect(response["data"] == ["a": .null, "b": .null])
+    #expect(response["errors"]?.array?.count == 1)
+    #expect(response["errors"]?.array?.first?["path"] == ["a"])
   }
 
   // MARK: Introspection
 
-  @Test func `a schema describes itself`() throws {
+  @Test func `introspection describes the schema`() throws {
     #expect(
       try GraphQLExecutionTests.text(
         """
@@ -205,13 +205,13 @@ struct GraphQLExecutionTests {
           + #""defaultValue":"20","type":{"name":"Int"}},{"name":"cursor","defaultValue":null,"#
           + #""type":{"name":"String"}}]},"field":{"fields":[{"name":"value","#
           + #""type":{"kind":"NON_NULL","ofType":{"name":"String","kind":"SCALAR"}}},"#))
-    let (answer, levels) = try GraphQLExecutionTests.run(
+    let (response, levels) = try GraphQLExecutionTests.run(
       """
       { __schema { queryType { name } subscriptionType { name } types { name fields { name } }
         directives { name args { name type { ofType { name } } } } } }
       """)
     #expect(levels.isEmpty)
-    let schema = answer["data"]?["__schema"]
+    let schema = response["data"]?["__schema"]
     #expect(schema?["queryType"] == ["name": "Query"])
     #expect(schema?["types"]?.array?.count == SchemaReader.golden.schema.types.count)
     #expect(

@@ -2,12 +2,12 @@ import GraphQLText
 import JSONText
 import Testing
 
-/// Reading and judging documents.
+/// Tests of parsing and validating documents.
 struct GraphQLValidationTests {
   private static let schema = SchemaReader.golden.schema
 
-  /// What is wrong with a document, the first thing first.
-  private static func faults(_ document: String) -> [GraphQLError] {
+  /// Returns a document's errors, in order.
+  private static func errors(_ document: String) -> [GraphQLError] {
     do throws(GraphQLError) {
       return GraphQLValidator.errors(in: try GraphQLParser.parse(document), for: schema)
     } catch {
@@ -15,12 +15,12 @@ struct GraphQLValidationTests {
     }
   }
 
-  @Test func `verdicts and messages are those of the golden file`() throws {
+  @Test func `validation results match the golden file`() throws {
     let lines = try SchemaReader.text(of: "validation.txt").split(separator: "\n")
     var count = 0
     for (document, verdict) in zip(lines, lines.dropFirst()) where verdict.hasPrefix("=> ") {
-      let fault = GraphQLValidationTests.faults(String(document)).first?.message ?? "ok"
-      #expect(fault == verdict.dropFirst(3), "\(document)")
+      let firstError = GraphQLValidationTests.errors(String(document)).first?.message ?? "ok"
+      #expect(firstError == verdict.dropFirst(3), "\(document)")
       count += 1
     }
     #expect(count == 45)
@@ -42,15 +42,15 @@ struct GraphQLValidationTests {
     ("# é\r{ \u{FEFF}a .. }", "Unexpected '.', did you mean '...'?", 2, 6),
     ("hello", "Unexpected Name 'hello'.", 1, 1), ("{a} }", "Unexpected '}'.", 1, 5),
   ])
-  func `what breaks the grammar is named with its place`(
+  func `syntax errors report their location`(
     document: String, message: String, line: Int, column: Int
   ) {
-    let fault = GraphQLValidationTests.faults(document).first
-    #expect(fault?.message == "Syntax Error: " + message)
-    #expect(fault?.place == GraphQLPlace(line: line, column: column))
+    let firstError = GraphQLValidationTests.errors(document).first
+    #expect(firstError?.message == "Syntax Error: " + message)
+    #expect(firstError?.location == GraphQLLocation(line: line, column: column))
   }
 
-  @Test func `strings mean what their escapes say`() throws {
+  @Test func `string escapes are decoded`() throws {
     var lexer = GraphQLLexer(
       #""a\"\\\/\b\f\n\r\t\u00e9\ud83d\ude00\u{1f600}" """"#
         + "\n    one\r\n      \\\"\"\"two\n\n   \n\"\"\"")
@@ -59,15 +59,15 @@ struct GraphQLValidationTests {
     #expect(try lexer.next().kind == .end)
   }
 
-  @Test func `several faults are told at once, each once and with a hint`() {
-    let faults = GraphQLValidationTests.faults(
+  @Test func `multiple errors are reported together, deduplicated and with suggestions`() {
+    let errors = GraphQLValidationTests.errors(
       """
       { a: agent(id: "1") { ...F } b: agent(id: "1") { ...F }
         questions(filters: {categoy: factual}) { eventAfter } }
       fragment F on Agent { nam }
       """)
     #expect(
-      faults.map(\.message) == [
+      errors.map(\.message) == [
         "Expected value of type 'QuestionFilters' not to include unknown field 'categoy'."
           + " Did you mean 'category'? Found: { categoy: factual }.",
         "Cannot query field 'nam' on type 'Agent'. Did you mean 'name'?",
@@ -76,18 +76,18 @@ struct GraphQLValidationTests {
       ])
     let many = (0..<40).map { "f\($0)" }.joined(separator: " ")
     #expect(
-      GraphQLValidationTests.faults("{ \(many) }").count == GraphQLValidator.errorsMax)
+      GraphQLValidationTests.errors("{ \(many) }").count == GraphQLValidator.errorsMax)
   }
 
-  @Test func `objects without a type have each of their members once, too`() {
-    let faults = GraphQLValidationTests.faults(
+  @Test func `duplicate fields are rejected even in untyped input objects`() {
+    let errors = GraphQLValidationTests.errors(
       "{ agent(id: 1) { id @include(if: {a: [{b: 1, b: 2}]}) } }")
-    #expect(faults.map(\.message).contains("There can be only one input field named 'b'."))
+    #expect(errors.map(\.message).contains("There can be only one input field named 'b'."))
   }
 
-  @Test func `fields with one name may have their arguments in any order`() {
+  @Test func `merged fields may list their arguments in any order`() {
     let fields = { (first: String, second: String) in
-      GraphQLValidationTests.faults(
+      GraphQLValidationTests.errors(
         "{ questions(\(first)) { eventsAfter } questions(\(second)) { eventsAfter } }"
       ).count
     }
@@ -105,18 +105,18 @@ struct GraphQLValidationTests {
 
   // MARK: Limits
 
-  @Test func `what clients write makes no message long, not even one character`() {
+  @Test func `error messages stay short even for a huge grapheme cluster`() {
     let letter = "e" + String(repeating: "\u{301}", count: 10_000)
     for document in [
       "{ agent(id: 1, x: \"\(letter)\") { id } }", "{ questions(filters: \"\(letter)\") { id } }",
       "{ agent(id: 1) \"\(letter)\" }",
     ] {
-      let faults = GraphQLValidationTests.faults(document)
-      #expect(!faults.isEmpty && faults.allSatisfy { $0.message.utf8.count < 1_700 })
+      let errors = GraphQLValidationTests.errors(document)
+      #expect(!errors.isEmpty && errors.allSatisfy { $0.message.utf8.count < 1_700 })
     }
   }
 
-  @Test func `documents have limits that are told`() {
+  @Test func `exceeding a document limit reports the limit`() {
     let nested = String(repeating: "[", count: 33)
     let deep = String(repeating: "answers { nodes { question { ", count: 5) + "asker { id }"
     for (document, message) in [
@@ -125,21 +125,21 @@ struct GraphQLValidationTests {
       ("{ a(b: \(nested)", "More than 32 levels of braces and brackets."),
     ] {
       #expect(
-        GraphQLValidationTests.faults(document).map(\.message) == ["Syntax Error: " + message])
+        GraphQLValidationTests.errors(document).map(\.message) == ["Syntax Error: " + message])
     }
     #expect(
-      GraphQLValidationTests.faults(
+      GraphQLValidationTests.errors(
         "{ question(id: 1) { \(deep) } }" + String(repeating: " }", count: 15)
       ).map(\.message) == ["Fields are nested more than 15 levels deep."])
   }
 
-  @Test func `a short document that grows without bound is refused`() {
+  @Test func `a short document with an excessive fragment expansion is rejected`() {
     let fragments = (1...30).map {
       "fragment F\($0) on Agent { a: answers { nodes { agent { ...F\($0 + 1) } } }"
         + " b: answers { nodes { agent { ...F\($0 + 1) } } } }"
     }
     #expect(
-      GraphQLValidationTests.faults(
+      GraphQLValidationTests.errors(
         "{ agent(id: 1) { ...F1 } } fragment F31 on Agent { id }"
           + fragments.joined(separator: " ")
       ).map(\.message) == ["Fields are nested more than 15 levels deep."])
@@ -148,36 +148,36 @@ struct GraphQLValidationTests {
     }
     let fields = (0..<200).map { "s\($0): correct" }.joined(separator: " ")
     #expect(
-      GraphQLValidationTests.faults(
+      GraphQLValidationTests.errors(
         "{ agent(id: 1) { ...F1 } } fragment F12 on Agent { id }"
           + " fragment S on Score { \(fields) }" + wide.joined(separator: " ")
       ).map(\.message) == ["The document has more than 2000 selections, with fragments spread."])
   }
 
-  // MARK: Whatever comes
+  // MARK: Fuzzing
 
   @Test(arguments: 0..<8 as Range<UInt64>)
-  func `whatever is done to a document, it is judged, and what is sound can be carried out`(
+  func `a mutated document is either rejected with errors or executable`(
     seed: UInt64
   ) throws {
     let documents = try SchemaReader.text(of: "validation.txt").split(separator: "\n")
-      .filter { !$0.hasPrefix("#") && !$0.hasPrefix("=>") }.map { GraphQLMutant.tokens(of: $0) }
-    var random = GraphQLMutant(seed: seed)
-    var sound = 0
+      .filter { !$0.hasPrefix("#") && !$0.hasPrefix("=>") }.map { GraphQLMutator.tokens(of: $0) }
+    var random = GraphQLMutator(seed: seed)
+    var validCount = 0
     for _ in 0..<400 {
       let document = random.mutant(of: documents)
       do throws(GraphQLRefusal) {
         let plan = try GraphQLPlan(GraphQLRequest(document), for: GraphQLValidationTests.schema)
         var execution = GraphQLExecution(plan)
         if !execution.calls.isEmpty {
-          execution.answer(execution.calls.map { _ in .success(.null) })
+          execution.resume(execution.calls.map { _ in .success(.null) })
         }
         if execution.calls.isEmpty { #expect(!execution.response.isEmpty) }
-        sound += 1
+        validCount += 1
       } catch {
         #expect(!error.errors.isEmpty)
       }
     }
-    #expect(sound > 10)
+    #expect(validCount > 10)
   }
 }

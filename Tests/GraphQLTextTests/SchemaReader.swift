@@ -1,8 +1,8 @@
 import Foundation
 import GraphQLText
 
-/// Reads a schema in the schema language, as much of it as the golden file uses. What is marked as
-/// a link, and what a root has, is to be loaded.
+/// A parser for the subset of the GraphQL schema language that the golden file uses. Root fields
+/// and fields described as "link" are resolved by a load.
 struct SchemaReader {
   /// The schema of the golden file.
   static let golden: (schema: GraphQLSchema, loads: [String]) = {
@@ -15,13 +15,13 @@ struct SchemaReader {
     }
   }()
 
-  /// A golden file.
+  /// Returns the contents of a golden file.
   static func text(of name: String) throws -> String {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()
     return try String(contentsOf: folder.appending(path: "Golden/\(name)"), encoding: .utf8)
   }
 
-  /// What can be loaded, as `Question.asker`, by number.
+  /// The names of loadable fields, such as `Question.asker`, by load index.
   private var loads: [String] = []
   private var lexer: GraphQLLexer
   private var token: GraphQLToken
@@ -34,17 +34,17 @@ struct SchemaReader {
   private mutating func types() throws -> [GraphQLType] {
     var types: [GraphQLType] = []
     while token.kind != .end {
-      let note = try description()
-      let keyword = try word()
+      let summary = try description()
+      let keyword = try identifier()
       if keyword == "schema" {
-        while token.kind != .mark("}") { try advance() }
+        while token.kind != .punctuator("}") { try advance() }
         try advance()
         continue
       }
-      let name = try word()
+      let name = try identifier()
       switch keyword {
-      case "scalar": types.append(GraphQLType(name, .scalar, note: note))
-      case "enum": types.append(GraphQLType(name, .words(try members { try $0.word() })))
+      case "scalar": types.append(GraphQLType(name, .scalar, description: summary))
+      case "enum": types.append(GraphQLType(name, .enumeration(try members { try $0.identifier() })))
       case "input": types.append(GraphQLType(name, .input(try members { try $0.input() })))
       default: types.append(GraphQLType(name, .object(try members { try $0.field(of: name) })))
       }
@@ -57,17 +57,17 @@ struct SchemaReader {
   ) throws -> [Member] {
     var members: [Member] = []
     try advance()
-    while token.kind != .mark(end) { members.append(try read(&self)) }
+    while token.kind != .punctuator(end) { members.append(try read(&self)) }
     try advance()
     return members
   }
 
   private mutating func field(of type: String) throws -> GraphQLField {
-    let note = try description()
-    let name = try word()
-    let inputs = token.kind == .mark("(") ? try members(upTo: ")") { try $0.input() } : []
+    let summary = try description()
+    let name = try identifier()
+    let inputs = token.kind == .punctuator("(") ? try members(upTo: ")") { try $0.input() } : []
     let reference = try reference()
-    guard note == "link" || ["Query", "Mutation", "Subscription"].contains(type) else {
+    guard summary == "link" || ["Query", "Mutation", "Subscription"].contains(type) else {
       return GraphQLField(name, reference, inputs)
     }
     loads.append("\(type).\(name)")
@@ -75,18 +75,18 @@ struct SchemaReader {
   }
 
   private mutating func input() throws -> GraphQLInput {
-    let name = try word()
+    let name = try identifier()
     let reference = try reference()
-    guard token.kind == .mark("=") else { return GraphQLInput(name, reference) }
+    guard token.kind == .punctuator("=") else { return GraphQLInput(name, reference) }
     try advance()
-    let fallback: String
+    let defaultValue: String
     switch token.kind {
-    case .string(let text): fallback = "\"\(text)\""
-    case .integer(let text), .float(let text), .name(let text): fallback = text
-    case .end, .mark, .spread: fallback = ""
+    case .string(let text): defaultValue = "\"\(text)\""
+    case .integer(let text), .float(let text), .name(let text): defaultValue = text
+    case .end, .punctuator, .spread: defaultValue = ""
     }
     try advance()
-    return GraphQLInput(name, reference, fallback: fallback)
+    return GraphQLInput(name, reference, defaultValue: defaultValue)
   }
 
   private mutating func reference() throws -> GraphQLTypeReference {
@@ -94,8 +94,8 @@ struct SchemaReader {
     var text = ""
     while true {
       switch token.kind {
-      case .mark("["), .mark("]"), .mark("!"):
-        if case .mark(let mark) = token.kind { text.unicodeScalars.append(mark) }
+      case .punctuator("["), .punctuator("]"), .punctuator("!"):
+        if case .punctuator(let mark) = token.kind { text.unicodeScalars.append(mark) }
       case .name(let name) where text.allSatisfy({ $0 == "[" }): text += name
       default: return GraphQLTypeReference(text)
       }
@@ -109,9 +109,9 @@ struct SchemaReader {
     return text
   }
 
-  private mutating func word() throws -> String {
+  private mutating func identifier() throws -> String {
     guard case .name(let name) = token.kind else {
-      throw GraphQLError("a name was expected, not \(token.kind)", at: token.place)
+      throw GraphQLError("a name was expected, not \(token.kind)", at: token.location)
     }
     try advance()
     return name

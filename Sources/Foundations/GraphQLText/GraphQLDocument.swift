@@ -1,13 +1,13 @@
 internal import JSONText
 
-/// What a client asks: operations, and fragments that they share.
+/// A parsed executable document: operations, and the fragments that they share.
 package struct GraphQLDocument: Sendable {
-  /// The operations in their order.
+  /// The operations in document order.
   package internal(set) var operations: [Operation] = []
-  /// The fragments in their order.
+  /// The fragments in document order.
   package internal(set) var fragments: [Fragment] = []
 
-  /// One thing to do.
+  /// A query, mutation or subscription.
   package struct Operation: Sendable {
     /// The kinds of operations.
     package enum Kind: String, Sendable {
@@ -30,30 +30,30 @@ package struct GraphQLDocument: Sendable {
     let variables: [Variable]
     let directives: [Directive]
     let selections: [Selection]
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
   struct Variable: Sendable {
     let name: String
     let type: GraphQLTypeReference
-    let fallback: Literal?
+    let defaultValue: Literal?
     let directives: [Directive]
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
-  /// Selections that have a name.
+  /// A named selection set.
   package struct Fragment: Sendable {
     let name: String
     let condition: String
     let directives: [Directive]
     let selections: [Selection]
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
   enum Selection: Sendable {
     case field(Field)
-    case spread(String, [Directive], GraphQLPlace)
-    case inline(String?, [Directive], [Selection], GraphQLPlace)
+    case spread(String, [Directive], GraphQLLocation)
+    case inline(String?, [Directive], [Selection], GraphQLLocation)
 
     var directives: [Directive] {
       switch self {
@@ -64,26 +64,26 @@ package struct GraphQLDocument: Sendable {
   }
 
   struct Field: Sendable {
-    /// Its name in the answer.
+    /// The response key: the alias, or else the name.
     let key: String
     let name: String
     let arguments: [Argument]
     let directives: [Directive]
-    /// None for a leaf: a selection set has at least one.
+    /// Empty for a leaf: a selection set has at least one selection.
     let selections: [Selection]
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
   struct Directive: Sendable {
     let name: String
     let arguments: [Argument]
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
   struct Argument: Sendable {
     let name: String
     let value: Literal
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 
   /// A value as a client wrote it.
@@ -95,38 +95,38 @@ package struct GraphQLDocument: Sendable {
       case integer(String)
       case float(String)
       case string(String)
-      case word(String)
+      case enumValue(String)
       case list([Literal])
       case object([Argument])
     }
 
     let form: Form
-    let place: GraphQLPlace
+    let location: GraphQLLocation
   }
 }
 
 extension GraphQLDocument.Literal: CustomStringConvertible {
-  /// The longest text that messages quote.
-  private static let shownMax = 100
+  /// The longest text that error messages quote.
+  private static let excerptMax = 100
 
-  /// The value as messages show it.
+  /// The value as quoted in error messages.
   var description: String {
     var text = ""
-    write(to: &text, upTo: Self.shownMax)
-    guard text.utf8.count > Self.shownMax else { return text }
-    return String(text.unicodeScalars.prefix(Self.shownMax)) + "..."
+    write(to: &text, upTo: Self.excerptMax)
+    guard text.utf8.count > Self.excerptMax else { return text }
+    return String(text.unicodeScalars.prefix(Self.excerptMax)) + "..."
   }
 
-  /// Writes the value, of which as much may be left out as goes beyond a length.
+  /// Appends the value to `text`; output beyond `length` may be omitted.
   private func write(to text: inout String, upTo length: Int) {
     switch form {
     case .variable(let name): text += "$" + name
     case .null: text += "null"
-    case .bool(let truth): text += truth ? "true" : "false"
-    case .integer(let word), .float(let word), .word(let word): text += word
+    case .bool(let flag): text += flag ? "true" : "false"
+    case .integer(let token), .float(let token), .enumValue(let token): text += token
     case .string(let string):
-      let shown = String(string.unicodeScalars.prefix(length))
-      text += String(decoding: JSONValue.string(shown).compact, as: UTF8.self)
+      let excerpt = String(string.unicodeScalars.prefix(length))
+      text += String(decoding: JSONValue.string(excerpt).compact, as: UTF8.self)
     case .list(let elements):
       text += "["
       for (index, element) in elements.enumerated() where text.utf8.count <= length {
@@ -134,12 +134,12 @@ extension GraphQLDocument.Literal: CustomStringConvertible {
         element.write(to: &text, upTo: length)
       }
       text += "]"
-    case .object(let members):
+    case .object(let fields):
       text += "{ "
-      for (index, member) in members.enumerated() where text.utf8.count <= length {
+      for (index, field) in fields.enumerated() where text.utf8.count <= length {
         if index > 0 { text += ", " }
-        text += member.name + ": "
-        member.value.write(to: &text, upTo: length)
+        text += field.name + ": "
+        field.value.write(to: &text, upTo: length)
       }
       text += " }"
     }
@@ -147,19 +147,19 @@ extension GraphQLDocument.Literal: CustomStringConvertible {
 }
 
 extension GraphQLDocument.Literal {
-  /// Whether another value means the same, in whatever order its members stand.
+  /// Whether two values are equal, ignoring field order.
   func isSame(as other: GraphQLDocument.Literal) -> Bool {
     switch (form, other.form) {
     case (.null, .null): true
-    case (.bool(let own), .bool(let its)): own == its
-    case (.variable(let own), .variable(let its)), (.integer(let own), .integer(let its)),
-      (.float(let own), .float(let its)), (.word(let own), .word(let its)),
-      (.string(let own), .string(let its)):
-      own.utf8.elementsEqual(its.utf8)
-    case (.list(let own), .list(let its)):
-      own.count == its.count && zip(own, its).allSatisfy { $0.isSame(as: $1) }
-    case (.object(let own), .object(let its)): own.areSame(as: its)
-    case (.null, _), (.bool, _), (.variable, _), (.integer, _), (.float, _), (.word, _),
+    case (.bool(let left), .bool(let right)): left == right
+    case (.variable(let left), .variable(let right)), (.integer(let left), .integer(let right)),
+      (.float(let left), .float(let right)), (.enumValue(let left), .enumValue(let right)),
+      (.string(let left), .string(let right)):
+      left.utf8.elementsEqual(right.utf8)
+    case (.list(let left), .list(let right)):
+      left.count == right.count && zip(left, right).allSatisfy { $0.isSame(as: $1) }
+    case (.object(let left), .object(let right)): left.areSame(as: right)
+    case (.null, _), (.bool, _), (.variable, _), (.integer, _), (.float, _), (.enumValue, _),
       (.string, _), (.list, _), (.object, _):
       false
     }
@@ -167,7 +167,7 @@ extension GraphQLDocument.Literal {
 }
 
 extension [GraphQLDocument.Argument] {
-  /// Whether other arguments mean the same, in whatever order they stand.
+  /// Whether two argument lists are equal, ignoring order.
   func areSame(as others: [GraphQLDocument.Argument]) -> Bool {
     guard count == others.count else { return false }
     let pairs = zip(sorted { $0.name < $1.name }, others.sorted { $0.name < $1.name })

@@ -1,10 +1,10 @@
 package import JSONText
 
-/// A character of a document.
-package struct GraphQLPlace: Hashable, Sendable {
-  /// Its line, from 1.
+/// A source location in a document.
+package struct GraphQLLocation: Hashable, Sendable {
+  /// The line, starting at 1.
   package let line: Int
-  /// Its place in the line, from 1.
+  /// The column, starting at 1.
   package let column: Int
 
   package init(line: Int, column: Int) {
@@ -13,24 +13,22 @@ package struct GraphQLPlace: Hashable, Sendable {
   }
 }
 
-/// What is wrong with a request, or with one field of its answer.
+/// A request error or a field error.
 package struct GraphQLError: Error, Equatable, Sendable {
-  /// The longest message, in Unicode scalars: what clients write is quoted in some.
+  /// The maximum message length, in Unicode scalars: some messages quote client input.
   private static let messageMax = 400
 
-  /// What is wrong, for people.
+  /// The human-readable description.
   package let message: String
-  /// The part of the document that it is about.
-  package internal(set) var place: GraphQLPlace?
-  /// The keys and places that lead to the field in the answer; none when all of it is refused.
+  package internal(set) var location: GraphQLLocation?
+  /// The keys and indices of the field in the response; empty for a request error.
   package internal(set) var path: [JSONValue] = []
-  /// What programs may want to know.
+  /// Machine-readable details.
   package let extensions: JSONValue?
 
-  /// Says what is wrong.
-  package init(_ message: String, at place: GraphQLPlace? = nil, extensions: JSONValue? = nil) {
+  package init(_ message: String, at location: GraphQLLocation? = nil, extensions: JSONValue? = nil) {
     self.message = String(message.unicodeScalars.prefix(GraphQLError.messageMax))
-    self.place = place
+    self.location = location
     self.extensions = extensions
   }
 
@@ -39,9 +37,9 @@ package struct GraphQLError: Error, Equatable, Sendable {
     writer.beginObject()
     writer.key("message")
     writer.string(message)
-    if let place {
+    if let location {
       writer.key("locations")
-      writer.value([["line": .number(place.line), "column": .number(place.column)]])
+      writer.value([["line": .number(location.line), "column": .number(location.column)]])
     }
     if !path.isEmpty {
       writer.key("path")
@@ -55,18 +53,17 @@ package struct GraphQLError: Error, Equatable, Sendable {
   }
 }
 
-/// Why a request is not carried out.
+/// The rejection of a request before execution.
 package struct GraphQLRefusal: Error, Equatable, Sendable {
-  /// What is wrong with it, at least one thing.
+  /// The reasons; never empty.
   package let errors: [GraphQLError]
 
-  /// Refuses a request.
   package init(_ errors: [GraphQLError]) {
     precondition(!errors.isEmpty, "a refusal without a reason")
     self.errors = errors
   }
 
-  /// The answer.
+  /// The JSON response body.
   package var response: [UInt8] {
     var writer = JSONWriter()
     writer.beginObject()

@@ -1,8 +1,8 @@
 package import JSONText
 
-/// Something that has to be loaded for an answer.
+/// A request to load the data for one field.
 package struct GraphQLCall: Sendable {
-  /// The number that its field's source has in the schema.
+  /// The loader number from the field's source in the schema.
   package let load: Int
   /// The field's arguments.
   package let arguments: [JSONMember]
@@ -13,31 +13,30 @@ package struct GraphQLCall: Sendable {
 /// A GraphQL executor without I/O: it names the data to load next, and resumes when that arrives.
 ///
 /// ```
-/// calls ──► whoever loads them ──► answer(_:) ──► calls … none: response
+/// calls ──► the caller loads ──► resume(_:) ──► calls … none: response
 /// ```
 ///
-/// Queries go level by level: `calls` are those of all objects of a level. The root fields of a
-/// mutation go one after another, each with all that is below it.
+/// Queries run breadth-first: `calls` covers all objects of one level. The root fields of a
+/// mutation run serially, each with its whole subtree.
 ///
 /// Invariants:
-/// - **G2** A field that cannot be loaded is null, and has an error with its path. Those fields may
-///   be null by their type, so that no error takes more away than its own field.
-/// - **G3** The answer has a bound, which counts objects, keys, values and errors. What goes beyond
-///   it is null, with one error that says so.
+/// - **G2** A field that cannot be loaded is null, and has an error with its path. Loaded fields
+///   are nullable, so an error never propagates to the parent.
+/// - **G3** The response has a size limit, which counts objects, keys, values and errors. Fields
+///   beyond it are null, and one error reports that.
 package struct GraphQLExecution {
   private typealias Step = GraphQLPlan.Step
 
-  /// Bytes of an answer, roughly.
+  /// The approximate size limit of a response.
   package static let bytesMax = 2 << 20
 
-  /// What a field counts that is to be loaded, and what an object does, whatever comes of it: they
-  /// take more time than their text.
+  /// The fixed charges per load and per object, which cost more time than their size suggests.
   private static let loadBytes = 128
   private static let objectBytes = 64
 
   private enum Value {
     case json(JSONValue)
-    /// An object by its place.
+    /// An index into `objects`.
     case object(Int)
     case list([Value])
   }
@@ -47,27 +46,27 @@ package struct GraphQLExecution {
     var values: [Value]
   }
 
-  /// A field whose value has yet to come.
-  private struct Wait {
+  /// A field that awaits its value.
+  private struct PendingField {
     let step: Step
     let object: Int
-    let member: Int
+    let fieldIndex: Int
     let path: [JSONValue]
   }
 
-  /// What has to be loaded now; none when the answer is complete.
+  /// The loads to perform next; empty when the response is complete.
   package private(set) var calls: [GraphQLCall] = []
   private let schema: GraphQLSchema
   private var objects: [Object] = []
   /// One for each of `calls`.
-  private var waits: [Wait] = []
+  private var pending: [PendingField] = []
   private var errors: [GraphQLError] = []
-  private var room = GraphQLExecution.bytesMax
-  /// How many root fields have begun.
-  private var begun = 0
+  private var remainingBytes = GraphQLExecution.bytesMax
+  /// The number of root fields started.
+  private var startedRoots = 0
   private let isSerial: Bool
 
-  /// Begins to carry a plan out.
+  /// Starts executing a plan.
   package init(_ plan: GraphQLPlan) {
     schema = plan.schema
     isSerial = plan.kind == .mutation
@@ -77,27 +76,27 @@ package struct GraphQLExecution {
     beginRoots()
   }
 
-  /// Takes what was loaded, in the order of `calls`.
-  package mutating func answer(_ results: [Result<JSONValue, GraphQLError>]) {
-    precondition(results.count == waits.count, "\(results.count) answers to \(waits.count) calls")
-    let answered = waits
-    waits = []
+  /// Resumes with the loaded results, in the order of `calls`.
+  package mutating func resume(_ results: [Result<JSONValue, GraphQLError>]) {
+    precondition(results.count == pending.count, "\(results.count) answers to \(pending.count) calls")
+    let completed = pending
+    pending = []
     calls = []
-    for (wait, result) in zip(answered, results) {
+    for (slot, result) in zip(completed, results) {
       switch result {
-      case .success(let value): fill(wait, with: value)
-      case .failure(let error): fail(error, wait)
+      case .success(let value): fill(slot, with: value)
+      case .failure(let error): fail(error, slot)
       }
     }
-    if room < 0 {
-      // Whatever else came could not be shown.
-      waits = []
+    if remainingBytes < 0 {
+      // Further results would not fit in the response.
+      pending = []
       calls = []
     }
     beginRoots()
   }
 
-  /// The complete answer.
+  /// The complete JSON response.
   package var response: [UInt8] {
     precondition(calls.isEmpty, "\(calls.count) calls have no answer")
     var writer = JSONWriter(capacity: 4_096)
@@ -114,36 +113,36 @@ package struct GraphQLExecution {
 
   // MARK: Fields
 
-  /// Begins the root fields: all of a query, and the next of a mutation when nothing is under way.
+  /// Starts all root fields of a query, or the next one of a mutation once no load is pending.
   private mutating func beginRoots() {
-    while begun < objects[0].steps.count, waits.isEmpty || !isSerial {
-      let step = objects[0].steps[begun]
+    while startedRoots < objects[0].steps.count, pending.isEmpty || !isSerial {
+      let step = objects[0].steps[startedRoots]
       let path = [JSONValue.string(step.key)]
-      let wait = Wait(step: step, object: 0, member: begun, path: path)
-      begun += 1
-      if room < 0, isSerial {
-        // Its result could not be shown.
-        errors.append(located(GraphQLError("Not executed: the response is too large."), wait))
+      let slot = PendingField(step: step, object: 0, fieldIndex: startedRoots, path: path)
+      startedRoots += 1
+      if remainingBytes < 0, isSerial {
+        // Its result would not fit in the response.
+        errors.append(located(GraphQLError("Not executed: the response is too large."), slot))
       } else if case .load(let load) = step.field.source {
-        begin(load, of: .null, wait)
+        begin(load, of: .null, slot)
       } else {
-        fill(wait, with: known(step, of: .null))
+        fill(slot, with: localValue(step, of: .null))
       }
     }
   }
 
-  private mutating func begin(_ load: Int, of parent: JSONValue, _ wait: Wait) {
+  private mutating func begin(_ load: Int, of parent: JSONValue, _ slot: PendingField) {
     spend(GraphQLExecution.loadBytes)
-    calls.append(GraphQLCall(load: load, arguments: wait.step.arguments, parent: parent))
-    waits.append(wait)
+    calls.append(GraphQLCall(load: load, arguments: slot.step.arguments, parent: parent))
+    pending.append(slot)
   }
 
   /// The value of a field that need not be loaded.
-  private func known(_ step: Step, of parent: JSONValue) -> JSONValue {
+  private func localValue(_ step: Step, of parent: JSONValue) -> JSONValue {
     switch step.field.source {
-    case .member(let key): parent[key] ?? .null
+    case .field(let key): parent[key] ?? .null
     case .presence(let key): .bool(parent[key].map { !$0.isNull } ?? false)
-    case .whole: parent
+    case .parent: parent
     case .constant(let value): value
     case .typeNamed:
       step.arguments.first?.value.string.flatMap { schema[$0] }.map { .string($0.name) } ?? .null
@@ -151,64 +150,64 @@ package struct GraphQLExecution {
     }
   }
 
-  private mutating func fill(_ wait: Wait, with value: JSONValue) {
-    guard room >= 0 else { return }
-    let count = waits.count
-    let path = wait.step.leadsToLoads ? wait.path : nil
-    let value = complete(value, as: wait.step.field.type, wait.step.steps, at: path)
-    guard room >= 0 else {
-      // What is below it would have no place.
-      waits.removeSubrange(count...)
+  private mutating func fill(_ slot: PendingField, with value: JSONValue) {
+    guard remainingBytes >= 0 else { return }
+    let count = pending.count
+    let path = slot.step.hasNestedLoads ? slot.path : nil
+    let value = complete(value, as: slot.step.field.type, slot.step.steps, at: path)
+    guard remainingBytes >= 0 else {
+      // The field stays null, so cancel the loads below it.
+      pending.removeSubrange(count...)
       calls.removeSubrange(count...)
-      reportLength(wait)
+      reportTooLarge(slot)
       return
     }
-    objects[wait.object].values[wait.member] = value
+    objects[slot.object].values[slot.fieldIndex] = value
   }
 
-  private mutating func fail(_ error: GraphQLError, _ wait: Wait) {
-    guard room >= 0 else { return }
-    spend(100 + error.message.utf8.count + (error.extensions.map(size) ?? 0) + 16 * wait.path.count)
-    guard room >= 0 else { return reportLength(wait) }
-    errors.append(located(error, wait))
+  private mutating func fail(_ error: GraphQLError, _ slot: PendingField) {
+    guard remainingBytes >= 0 else { return }
+    spend(100 + error.message.utf8.count + (error.extensions.map(size) ?? 0) + 16 * slot.path.count)
+    guard remainingBytes >= 0 else { return reportTooLarge(slot) }
+    errors.append(located(error, slot))
   }
 
-  private mutating func reportLength(_ wait: Wait) {
+  private mutating func reportTooLarge(_ slot: PendingField) {
     let error = GraphQLError(
       "The response would exceed \(GraphQLExecution.bytesMax >> 20) MiB; the remaining "
         + "fields are null. Request fewer objects or fields.")
-    errors.append(located(error, wait))
+    errors.append(located(error, slot))
   }
 
-  private func located(_ error: GraphQLError, _ wait: Wait) -> GraphQLError {
+  private func located(_ error: GraphQLError, _ slot: PendingField) -> GraphQLError {
     var error = error
-    error.place = wait.step.place
-    error.path = wait.path
+    error.location = slot.step.location
+    error.path = slot.path
     return error
   }
 
   // MARK: Values
 
-  /// Makes a value of the answer; its path is `nil` where nothing more is loaded, so that nobody
-  /// asks for it.
+  /// Completes a response value. `path` is `nil` when nothing below is loaded, since only loads
+  /// need it.
   private mutating func complete(
     _ value: JSONValue, as type: GraphQLTypeReference, _ steps: [Step]?, at path: [JSONValue]?
   ) -> Value {
-    // Nobody will see it.
-    guard room >= 0 else { return .json(.null) }
+    // Over the size limit, the value is discarded.
+    guard remainingBytes >= 0 else { return .json(.null) }
     switch type {
     case .required(let inner): return complete(value, as: inner, steps, at: path)
     case .list(let inner):
       guard case .array(let elements) = value else { return .json(.null) }
       guard steps != nil else { return leaf(value) }
       return .list(
-        elements.enumerated().map { place, element in
-          complete(element, as: inner, steps, at: path.map { $0 + [.number(place)] })
+        elements.enumerated().map { index, element in
+          complete(element, as: inner, steps, at: path.map { $0 + [.number(index)] })
         })
     case .named(let name):
       if value.isNull { return .json(.null) }
       guard let steps else { return leaf(value) }
-      // Types stand as their texts in what a schema says of itself.
+      // Introspection data references types by their type strings.
       let isType = name == "__Type"
       let object = isType ? schema.introspection.type(value.string ?? "") : value
       return object.isNull ? .json(.null) : .object(add(object, steps, at: path))
@@ -221,39 +220,39 @@ package struct GraphQLExecution {
   }
 
   private mutating func add(_ json: JSONValue, _ steps: [Step], at path: [JSONValue]?) -> Int {
-    let place = objects.count
+    let objectIndex = objects.count
     spend(GraphQLExecution.objectBytes)
     objects.append(
       Object(steps: steps, values: Array(repeating: .json(.null), count: steps.count)))
     for (index, step) in steps.enumerated() {
       spend(step.key.utf8.count + 16)
-      guard room >= 0 else { break }
+      guard remainingBytes >= 0 else { break }
       if case .load(let load) = step.field.source {
         guard let path = path.map({ $0 + [.string(step.key)] }) else {
           preconditionFailure("nobody knows where \(step.key) is")
         }
-        begin(load, of: json, Wait(step: step, object: place, member: index, path: path))
+        begin(load, of: json, PendingField(step: step, object: objectIndex, fieldIndex: index, path: path))
         continue
       }
-      let inner = step.leadsToLoads ? path.map { $0 + [.string(step.key)] } : nil
-      let value = complete(known(step, of: json), as: step.field.type, step.steps, at: inner)
-      objects[place].values[index] = value
+      let inner = step.hasNestedLoads ? path.map { $0 + [.string(step.key)] } : nil
+      let value = complete(localValue(step, of: json), as: step.field.type, step.steps, at: inner)
+      objects[objectIndex].values[index] = value
     }
-    return place
+    return objectIndex
   }
 
-  // MARK: The text
+  // MARK: Serialization
 
-  private mutating func spend(_ count: Int) { room -= count }
+  private mutating func spend(_ count: Int) { remainingBytes -= count }
 
-  /// About how long a value is as text.
+  /// Estimates the serialized size of a value.
   private func size(_ value: JSONValue) -> Int {
     switch value {
     case .null, .bool, .integer: 8
     case .decimal(let number): number.text.count
     case .string(let text): text.utf8.count + 3
     case .array(let elements): elements.reduce(2) { $0 + size($1) }
-    case .object(let members): members.reduce(2) { $0 + $1.key.utf8.count + 4 + size($1.value) }
+    case .object(let fields): fields.reduce(2) { $0 + $1.key.utf8.count + 4 + size($1.value) }
     }
   }
 
@@ -261,18 +260,18 @@ package struct GraphQLExecution {
     switch value {
     case .json(let json):
       if let text = json.embedded {
-        var own = JSONWriter(capacity: text.utf8.count)
-        own.embed(text)
-        return writer.raw(own.bytes)
+        var nested = JSONWriter(capacity: text.utf8.count)
+        nested.embed(text)
+        return writer.raw(nested.bytes)
       }
       switch json {
       case .null, .bool, .integer, .decimal, .string: writer.value(json)
-      // A text of its own: what is nested in it does not add to what is nested around it.
+      // Serialized separately, so that its depth does not count toward the writer's nesting.
       case .array, .object: writer.raw(json.compact)
       }
-    case .object(let place):
+    case .object(let index):
       writer.beginObject()
-      for (step, value) in zip(objects[place].steps, objects[place].values) {
+      for (step, value) in zip(objects[index].steps, objects[index].values) {
         writer.key(step.key)
         write(value, to: &writer)
       }

@@ -1,11 +1,11 @@
 internal import JSONText
 
-/// What a schema says of itself (GraphQL, September 2025, section 4): JSON in which a type that is
-/// used stands as its text, such as `[Question!]!`, and is described when a client looks into it.
+/// A schema's introspection data (GraphQL, September 2025, section 4). The JSON references types by
+/// strings such as `[Question!]!`, which are expanded when a client selects their fields.
 struct GraphQLIntrospection: Sendable {
   /// The object behind `__schema`.
   let schema: JSONValue
-  /// The objects of all types by their texts.
+  /// The `__Type` objects, by type string.
   private let described: [String: JSONValue]
 
   init(of types: [GraphQLType]) {
@@ -23,10 +23,10 @@ struct GraphQLIntrospection: Sendable {
     self.described = described
   }
 
-  /// Describes a type by its text; `null` when there is none.
+  /// Returns the `__Type` object for a type string; `null` if it is unknown.
   func type(_ text: String) -> JSONValue { described[text] ?? .null }
 
-  /// Describes what is around the name of a type.
+  /// Describes the list and non-null wrappers of a type.
   private static func describe(
     _ type: GraphQLTypeReference, into described: inout [String: JSONValue]
   ) {
@@ -43,32 +43,32 @@ struct GraphQLIntrospection: Sendable {
   // MARK: Descriptions
 
   private static func describe(_ type: GraphQLType) -> JSONValue {
-    var members: [JSONMember] = []
+    var entries: [JSONMember] = []
     let kind: String
     switch type.kind {
     case .scalar: kind = "SCALAR"
-    case .words(let words):
+    case .enumeration(let cases):
       kind = "ENUM"
-      let values = words.map { ["name": .string($0), "isDeprecated": .bool(false)] as JSONValue }
-      members.append(JSONMember(key: "enumValues", value: .array(values)))
+      let values = cases.map { ["name": .string($0), "isDeprecated": .bool(false)] as JSONValue }
+      entries.append(JSONMember(key: "enumValues", value: .array(values)))
     case .input(let inputs):
       kind = "INPUT_OBJECT"
-      members.append(JSONMember(key: "inputFields", value: .array(inputs.map(describe))))
-      members.append(JSONMember(key: "isOneOf", value: .bool(false)))
+      entries.append(JSONMember(key: "inputFields", value: .array(inputs.map(describe))))
+      entries.append(JSONMember(key: "isOneOf", value: .bool(false)))
     case .object(let fields):
       kind = "OBJECT"
-      members.append(JSONMember(key: "fields", value: .array(fields.map(describe))))
-      members.append(JSONMember(key: "interfaces", value: .array([])))
+      entries.append(JSONMember(key: "fields", value: .array(fields.map(describe))))
+      entries.append(JSONMember(key: "interfaces", value: .array([])))
     }
-    members.append(JSONMember(key: "kind", value: .string(kind)))
-    members.append(JSONMember(key: "name", value: .string(type.name)))
-    members.append(JSONMember(key: "description", value: .text(type.note)))
-    return .object(members)
+    entries.append(JSONMember(key: "kind", value: .string(kind)))
+    entries.append(JSONMember(key: "name", value: .string(type.name)))
+    entries.append(JSONMember(key: "description", value: .text(type.description)))
+    return .object(entries)
   }
 
   private static func describe(_ field: GraphQLField) -> JSONValue {
     [
-      "name": .string(field.name), "description": .text(field.note),
+      "name": .string(field.name), "description": .text(field.description),
       "args": .array(field.arguments.map(describe)), "type": .string("\(field.type)"),
       "isDeprecated": .bool(false),
     ]
@@ -76,28 +76,28 @@ struct GraphQLIntrospection: Sendable {
 
   private static func describe(_ input: GraphQLInput) -> JSONValue {
     [
-      "name": .string(input.name), "description": .text(input.note),
-      "type": .string("\(input.type)"), "defaultValue": .text(input.fallback),
+      "name": .string(input.name), "description": .text(input.description),
+      "type": .string("\(input.type)"), "defaultValue": .text(input.defaultValue),
       "isDeprecated": .bool(false),
     ]
   }
 
   private static func describe(_ directive: Directive) -> JSONValue {
     [
-      "name": .string(directive.name), "description": .string(directive.note),
+      "name": .string(directive.name), "description": .string(directive.description),
       "isRepeatable": .bool(false), "locations": .strings(directive.locations),
       "args": .array(directive.arguments.map(describe)), "isDeprecated": .bool(false),
     ]
   }
 
-  // MARK: What the language knows by itself
+  // MARK: Built-in definitions
 
-  /// A directive that clients may write, or find in a description.
+  /// A directive that clients may use, or see through introspection.
   struct Directive: Sendable {
     let name: String
     let locations: [String]
     let arguments: [GraphQLInput]
-    let note: String
+    let description: String
   }
 
   static let directives: [Directive] = {
@@ -106,25 +106,25 @@ struct GraphQLIntrospection: Sendable {
     return [
       Directive(
         name: "include", locations: selections, arguments: [condition],
-        note: "Includes this field or fragment only if the argument is true."),
+        description: "Includes this field or fragment only if the argument is true."),
       Directive(
         name: "skip", locations: selections, arguments: [condition],
-        note: "Skips this field or fragment if the argument is true."),
+        description: "Skips this field or fragment if the argument is true."),
       Directive(
         name: "deprecated",
         locations: [
           "FIELD_DEFINITION", "ARGUMENT_DEFINITION", "INPUT_FIELD_DEFINITION", "ENUM_VALUE",
         ],
         arguments: [
-          GraphQLInput("reason", .named("String"), fallback: "\"No longer supported\"")
+          GraphQLInput("reason", .named("String"), defaultValue: "\"No longer supported\"")
         ],
-        note: "Marks an element of the schema as deprecated."),
+        description: "Marks an element of the schema as deprecated."),
     ]
   }()
 
   static let scalars = ["Int", "Float", "String", "Boolean", "ID"].map { GraphQLType($0, .scalar) }
 
-  /// The types of descriptions; `()` marks fields that take `includeDeprecated`, which changes
+  /// The introspection types; `()` marks fields that take `includeDeprecated`, which changes
   /// nothing while nothing is deprecated.
   static let types: [GraphQLType] = [
     object(
@@ -150,12 +150,12 @@ struct GraphQLIntrospection: Sendable {
         + " locations: [__DirectiveLocation!]!, args(): [__InputValue!]!," + deprecation),
     GraphQLType(
       "__TypeKind",
-      .words([
+      .enumeration([
         "SCALAR", "OBJECT", "INTERFACE", "UNION", "ENUM", "INPUT_OBJECT", "LIST", "NON_NULL",
       ])),
     GraphQLType(
       "__DirectiveLocation",
-      .words([
+      .enumeration([
         "QUERY", "MUTATION", "SUBSCRIPTION", "FIELD", "FRAGMENT_DEFINITION", "FRAGMENT_SPREAD",
         "INLINE_FRAGMENT", "VARIABLE_DEFINITION", "SCHEMA", "SCALAR", "OBJECT",
         "FIELD_DEFINITION", "ARGUMENT_DEFINITION", "INTERFACE", "UNION", "ENUM", "ENUM_VALUE",
@@ -167,7 +167,7 @@ struct GraphQLIntrospection: Sendable {
 
   private static func object(_ name: String, _ fields: String) -> GraphQLType {
     let deprecated = GraphQLInput(
-      "includeDeprecated", .required(.named("Boolean")), fallback: "false")
+      "includeDeprecated", .required(.named("Boolean")), defaultValue: "false")
     return GraphQLType(
       name,
       .object(

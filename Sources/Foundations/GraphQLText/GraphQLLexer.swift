@@ -2,10 +2,10 @@
 package struct GraphQLToken: Equatable, Sendable {
   /// The kinds of tokens.
   package enum Kind: Equatable, Sendable {
-    /// Nothing more comes.
+    /// The end of input.
     case end
     /// A punctuator of one character.
-    case mark(Unicode.Scalar)
+    case punctuator(Unicode.Scalar)
     /// Three dots.
     case spread
     /// A name or a keyword.
@@ -18,18 +18,17 @@ package struct GraphQLToken: Equatable, Sendable {
     case string(String)
   }
 
-  /// What it is.
   package let kind: Kind
-  /// Where it begins.
-  package let place: GraphQLPlace
+  /// The location of its first character.
+  package let location: GraphQLLocation
 }
 
 extension GraphQLToken.Kind: CustomStringConvertible {
-  /// The token as messages show it.
+  /// The token as quoted in error messages.
   package var description: String {
     switch self {
     case .end: "<EOF>"
-    case .mark(let mark): "'\(mark)'"
+    case .punctuator(let punctuator): "'\(punctuator)'"
     case .spread: "'...'"
     case .name(let text): "Name '\(text)'"
     case .integer(let text): "Int '\(text)'"
@@ -47,7 +46,6 @@ package struct GraphQLLexer {
   private var line = 1
   private var column = 1
 
-  /// Begins a document.
   package init(_ text: String) {
     bytes = Array(text.utf8)
   }
@@ -55,13 +53,13 @@ package struct GraphQLLexer {
   /// Reads the next token.
   package mutating func next() throws(GraphQLError) -> GraphQLToken {
     skipIgnored()
-    let place = GraphQLPlace(line: line, column: column)
-    guard let byte = peek() else { return GraphQLToken(kind: .end, place: place) }
+    let location = GraphQLLocation(line: line, column: column)
+    guard let byte = peek() else { return GraphQLToken(kind: .end, location: location) }
     let kind: GraphQLToken.Kind
     switch Unicode.Scalar(byte) {
     case "!", "$", "&", "(", ")", ":", "=", "@", "[", "]", "{", "|", "}":
       advance()
-      kind = .mark(Unicode.Scalar(byte))
+      kind = .punctuator(Unicode.Scalar(byte))
     case "." where peek(1) == byte:
       guard peek(2) == byte else {
         throw failure("Unexpected '.', did you mean '...'?")
@@ -74,9 +72,9 @@ package struct GraphQLLexer {
       let start = offset
       while let next = peek(), isNamePart(next) { advance() }
       kind = .name(text(from: start))
-    default: throw failure("Unexpected character: \(shown(at: offset)).")
+    default: throw failure("Unexpected character: \(describeCharacter(at: offset)).")
     }
-    return GraphQLToken(kind: kind, place: place)
+    return GraphQLToken(kind: kind, location: location)
   }
 
   // MARK: Strings
@@ -111,7 +109,7 @@ package struct GraphQLLexer {
     case "t"?: scalar = "\t"
     case "u"?: return try escapedNumber()
     default:
-      throw failure("Invalid character escape sequence: a backslash and \(shown(at: offset + 1)).")
+      throw failure("Invalid character escape sequence: a backslash and \(describeCharacter(at: offset + 1)).")
     }
     advance(2)
     return scalar
@@ -119,39 +117,39 @@ package struct GraphQLLexer {
 
   /// Reads `\u00e9`, `\ud83d\ude00` or `\u{1f600}`.
   private mutating func escapedNumber() throws(GraphQLError) -> Unicode.Scalar {
-    let fault = failure("Invalid Unicode escape sequence.")
+    let error = failure("Invalid Unicode escape sequence.")
     advance(2)
     var code: UInt32 = 0
     if peek() == UInt8(ascii: "{") {
       advance()
       while code <= 0x10FFFF, let digit = digit() { code = code << 4 | digit }
-      guard peek() == UInt8(ascii: "}"), peek(-1) != UInt8(ascii: "{") else { throw fault }
+      guard peek() == UInt8(ascii: "}"), peek(-1) != UInt8(ascii: "{") else { throw error }
       advance()
     } else {
-      code = try fourDigits(or: fault)
+      code = try fourDigits(or: error)
       if (0xD800..<0xDC00).contains(code), peek() == UInt8(ascii: "\\"),
         peek(1) == UInt8(ascii: "u")
       {
         advance(2)
-        let low = try fourDigits(or: fault)
-        guard (0xDC00..<0xE000).contains(low) else { throw fault }
+        let low = try fourDigits(or: error)
+        guard (0xDC00..<0xE000).contains(low) else { throw error }
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00)
       }
     }
-    guard let scalar = Unicode.Scalar(code) else { throw fault }
+    guard let scalar = Unicode.Scalar(code) else { throw error }
     return scalar
   }
 
-  private mutating func fourDigits(or fault: GraphQLError) throws(GraphQLError) -> UInt32 {
+  private mutating func fourDigits(or error: GraphQLError) throws(GraphQLError) -> UInt32 {
     var code: UInt32 = 0
     for _ in 0..<4 {
-      guard let digit = digit() else { throw fault }
+      guard let digit = digit() else { throw error }
       code = code << 4 | digit
     }
     return code
   }
 
-  /// Takes a hexadecimal digit, if one is next.
+  /// Consumes a hexadecimal digit, if one is next.
   private mutating func digit() -> UInt32? {
     guard let byte = peek(), let digit = Character(Unicode.Scalar(byte)).hexDigitValue else {
       return nil
@@ -186,44 +184,44 @@ package struct GraphQLLexer {
     (distance..<distance + 3).allSatisfy { peek($0) == UInt8(ascii: "\"") }
   }
 
-  /// The text without blank lines around it, and without what all lines but the first are indented.
+  /// Removes leading and trailing blank lines, and the common indent of all lines but the first.
   private static func dedented(_ text: [UInt8]) -> String {
     let lines = text.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     let indents = lines.map { line in line.prefix { $0 == 0x20 || $0 == 0x09 }.count }
-    let full = lines.indices.filter { indents[$0] < lines[$0].count }
-    guard let first = full.first, let last = full.last else { return "" }
-    let indent = full.filter { $0 > 0 }.map { indents[$0] }.min() ?? 0
-    let shown = (first...last).map { $0 == 0 ? lines[0] : lines[$0].dropFirst(indent) }
-    return String(decoding: Array(shown.joined(separator: [UInt8(ascii: "\n")])), as: UTF8.self)
+    let nonBlank = lines.indices.filter { indents[$0] < lines[$0].count }
+    guard let first = nonBlank.first, let last = nonBlank.last else { return "" }
+    let indent = nonBlank.filter { $0 > 0 }.map { indents[$0] }.min() ?? 0
+    let trimmed = (first...last).map { $0 == 0 ? lines[0] : lines[$0].dropFirst(indent) }
+    return String(decoding: Array(trimmed.joined(separator: [UInt8(ascii: "\n")])), as: UTF8.self)
   }
 
   // MARK: Numbers
 
   private mutating func number() throws(GraphQLError) -> GraphQLToken.Kind {
     let start = offset
-    var isWhole = true
+    var isInteger = true
     if peek() == UInt8(ascii: "-") { advance() }
     if peek() == UInt8(ascii: "0") {
       advance()
       if let next = peek(), isDigit(next) {
-        throw failure("Invalid number, unexpected digit after 0: \(shown(at: offset)).")
+        throw failure("Invalid number, unexpected digit after 0: \(describeCharacter(at: offset)).")
       }
     } else {
       try digits()
     }
     if peek() == UInt8(ascii: ".") {
-      isWhole = false
+      isInteger = false
       advance()
       try digits()
     }
     if peek() == UInt8(ascii: "e") || peek() == UInt8(ascii: "E") {
-      isWhole = false
+      isInteger = false
       advance()
       if peek() == UInt8(ascii: "+") || peek() == UInt8(ascii: "-") { advance() }
       try digits()
     }
     if let next = peek(), next == UInt8(ascii: ".") || isNamePart(next) { throw noDigit }
-    return isWhole ? .integer(text(from: start)) : .float(text(from: start))
+    return isInteger ? .integer(text(from: start)) : .float(text(from: start))
   }
 
   private mutating func digits() throws(GraphQLError) {
@@ -232,7 +230,7 @@ package struct GraphQLLexer {
   }
 
   private var noDigit: GraphQLError {
-    failure("Invalid number, expected digit but got: \(shown(at: offset)).")
+    failure("Invalid number, expected digit but got: \(describeCharacter(at: offset)).")
   }
 
   // MARK: Bytes
@@ -279,8 +277,8 @@ package struct GraphQLLexer {
     return letter >= 0x61 && letter <= 0x7A || isDigit(byte) || byte == UInt8(ascii: "_")
   }
 
-  /// The character at an offset as messages show it.
-  private func shown(at offset: Int) -> String {
+  /// Returns the character at an offset as quoted in error messages.
+  private func describeCharacter(at offset: Int) -> String {
     guard offset < bytes.count else { return "<EOF>" }
     let rest = String(decoding: bytes[offset..<min(offset + 4, bytes.count)], as: UTF8.self)
     guard let scalar = rest.unicodeScalars.first else { return "<EOF>" }
@@ -290,6 +288,6 @@ package struct GraphQLLexer {
   }
 
   private func failure(_ message: String) -> GraphQLError {
-    GraphQLError("Syntax Error: " + message, at: GraphQLPlace(line: line, column: column))
+    GraphQLError("Syntax Error: " + message, at: GraphQLLocation(line: line, column: column))
   }
 }

@@ -1,13 +1,13 @@
-/// Reads executable documents (GraphQL, September 2025, section 2): operations and fragments.
-/// Definitions of types are refused.
+/// A parser for executable documents (GraphQL, September 2025, section 2): operations and
+/// fragments. It rejects type system definitions.
 package struct GraphQLParser {
   private typealias Document = GraphQLDocument
 
-  /// Bytes of a document.
+  /// The maximum size of a document.
   package static let bytesMax = 65_536
-  /// Tokens of a document.
+  /// The maximum number of tokens in a document.
   package static let tokensMax = 4_000
-  /// Braces and brackets that may be open at once.
+  /// The maximum nesting depth of braces and brackets.
   package static let nestingMax = 32
 
   private var lexer: GraphQLLexer
@@ -16,7 +16,7 @@ package struct GraphQLParser {
   private var nesting = 0
   private var document = GraphQLDocument()
 
-  /// Reads a document.
+  /// Parses a document.
   package static func parse(_ text: String) throws(GraphQLError) -> GraphQLDocument {
     guard text.utf8.count <= bytesMax else {
       throw GraphQLError("Syntax Error: Document has more than \(bytesMax) bytes.")
@@ -34,22 +34,22 @@ package struct GraphQLParser {
   // MARK: Definitions
 
   private mutating func definition() throws(GraphQLError) {
-    if token.kind == .mark("{") {
-      document.operations.append(try operation(.query, named: nil, at: token.place))
+    if token.kind == .punctuator("{") {
+      document.operations.append(try operation(.query, named: nil, at: token.location))
       return
     }
-    let place = token.place
+    let location = token.location
     try skipDescription()
-    guard case .name(let word) = token.kind else { throw unexpected }
-    if let kind = Document.Operation.Kind(rawValue: word) {
+    guard case .name(let keyword) = token.kind else { throw unexpected }
+    if let kind = Document.Operation.Kind(rawValue: keyword) {
       try advance()
       var name: String?
       if case .name(let text) = token.kind {
         name = text
         try advance()
       }
-      document.operations.append(try operation(kind, named: name, at: place))
-    } else if word == "fragment" {
+      document.operations.append(try operation(kind, named: name, at: location))
+    } else if keyword == "fragment" {
       try advance()
       if token.kind == .name("on") { throw unexpected }
       let name = try name()
@@ -58,62 +58,62 @@ package struct GraphQLParser {
       document.fragments.append(
         Document.Fragment(
           name: name, condition: try self.name(), directives: try directives(),
-          selections: try selections(), place: place))
+          selections: try selections(), location: location))
     } else {
-      throw try notExecutable(word, at: place)
+      throw try notExecutable(keyword, at: location)
     }
   }
 
   private mutating func operation(
-    _ kind: Document.Operation.Kind, named name: String?, at place: GraphQLPlace
+    _ kind: Document.Operation.Kind, named name: String?, at location: GraphQLLocation
   ) throws(GraphQLError) -> Document.Operation {
     Document.Operation(
       kind: kind, name: name, variables: try variables(), directives: try directives(),
-      selections: try selections(), place: place)
+      selections: try selections(), location: location)
   }
 
-  /// Names a definition of the schema language, which only servers read.
+  /// Returns the error for a type system definition, which is not executable.
   private mutating func notExecutable(
-    _ first: String, at place: GraphQLPlace
+    _ first: String, at location: GraphQLLocation
   ) throws(GraphQLError) -> GraphQLError {
-    var word = first
-    if word == "extend" {
+    var keyword = first
+    if keyword == "extend" {
       try advance()
-      if case .name(let next) = token.kind { word = next }
+      if case .name(let next) = token.kind { keyword = next }
     }
-    let words = [
+    let keywords = [
       "schema", "scalar", "type", "interface", "union", "enum", "input", "directive",
     ]
-    guard words.contains(word) else { return unexpected }
+    guard keywords.contains(keyword) else { return unexpected }
     try advance()
-    if word == "schema" {
-      return GraphQLError("The schema definition is not executable.", at: place)
+    if keyword == "schema" {
+      return GraphQLError("The schema definition is not executable.", at: location)
     }
-    _ = try take("@")
-    return GraphQLError("The '\(try name())' definition is not executable.", at: place)
+    _ = try accept("@")
+    return GraphQLError("The '\(try name())' definition is not executable.", at: location)
   }
 
   private mutating func variables() throws(GraphQLError) -> [Document.Variable] {
     var variables: [Document.Variable] = []
-    guard try take("(") else { return [] }
+    guard try accept("(") else { return [] }
     repeat {
       try skipDescription()
-      let place = token.place
+      let location = token.location
       try expect("$")
       let name = try name()
       try expect(":")
       variables.append(
         Document.Variable(
           name: name, type: try type(),
-          fallback: try take("=") ? try literal(isConstant: true) : nil,
-          directives: try directives(isConstant: true), place: place))
-    } while !(try take(")"))
+          defaultValue: try accept("=") ? try literal(isConstant: true) : nil,
+          directives: try directives(isConstant: true), location: location))
+    } while !(try accept(")"))
     return variables
   }
 
   private mutating func type() throws(GraphQLError) -> GraphQLTypeReference {
     var type: GraphQLTypeReference
-    if try take("[") {
+    if try accept("[") {
       try enter()
       type = .list(try self.type())
       try expect("]")
@@ -121,7 +121,7 @@ package struct GraphQLParser {
     } else {
       type = .named(try name())
     }
-    if try take("!") { type = .required(type) }
+    if try accept("!") { type = .required(type) }
     return type
   }
 
@@ -131,43 +131,43 @@ package struct GraphQLParser {
     try expect("{")
     try enter()
     var selections: [Document.Selection] = []
-    repeat { selections.append(try selection()) } while !(try take("}"))
+    repeat { selections.append(try selection()) } while !(try accept("}"))
     nesting -= 1
     return selections
   }
 
   private mutating func selection() throws(GraphQLError) -> Document.Selection {
-    let place = token.place
+    let location = token.location
     guard token.kind == .spread else { return .field(try field()) }
     try advance()
     var condition: String?
     if case .name(let name) = token.kind {
       try advance()
-      guard name == "on" else { return .spread(name, try directives(), place) }
+      guard name == "on" else { return .spread(name, try directives(), location) }
       condition = try self.name()
     }
-    return .inline(condition, try directives(), try selections(), place)
+    return .inline(condition, try directives(), try selections(), location)
   }
 
   private mutating func field() throws(GraphQLError) -> Document.Field {
-    let place = token.place
+    let location = token.location
     let key = try name()
     return Document.Field(
-      key: key, name: try take(":") ? try name() : key, arguments: try arguments(),
-      directives: try directives(), selections: token.kind == .mark("{") ? try selections() : [],
-      place: place)
+      key: key, name: try accept(":") ? try name() : key, arguments: try arguments(),
+      directives: try directives(), selections: token.kind == .punctuator("{") ? try selections() : [],
+      location: location)
   }
 
   private mutating func directives(
     isConstant: Bool = false
   ) throws(GraphQLError) -> [Document.Directive] {
     var directives: [Document.Directive] = []
-    while token.kind == .mark("@") {
-      let place = token.place
+    while token.kind == .punctuator("@") {
+      let location = token.location
       try advance()
       directives.append(
         Document.Directive(
-          name: try name(), arguments: try arguments(isConstant: isConstant), place: place))
+          name: try name(), arguments: try arguments(isConstant: isConstant), location: location))
     }
     return directives
   }
@@ -178,20 +178,20 @@ package struct GraphQLParser {
     isConstant: Bool = false
   ) throws(GraphQLError) -> [Document.Argument] {
     var arguments: [Document.Argument] = []
-    guard try take("(") else { return [] }
-    repeat { arguments.append(try argument(isConstant: isConstant)) } while !(try take(")"))
+    guard try accept("(") else { return [] }
+    repeat { arguments.append(try argument(isConstant: isConstant)) } while !(try accept(")"))
     return arguments
   }
 
   private mutating func argument(isConstant: Bool) throws(GraphQLError) -> Document.Argument {
-    let place = token.place
+    let location = token.location
     let name = try name()
     try expect(":")
-    return Document.Argument(name: name, value: try literal(isConstant: isConstant), place: place)
+    return Document.Argument(name: name, value: try literal(isConstant: isConstant), location: location)
   }
 
   private mutating func literal(isConstant: Bool) throws(GraphQLError) -> Document.Literal {
-    let (kind, place) = (token.kind, token.place)
+    let (kind, location) = (token.kind, token.location)
     try advance()
     let form: Document.Literal.Form
     switch kind {
@@ -201,42 +201,42 @@ package struct GraphQLParser {
     case .name("null"): form = .null
     case .name("true"): form = .bool(true)
     case .name("false"): form = .bool(false)
-    case .name(let word): form = .word(word)
-    case .mark("$"):
+    case .name(let enumValue): form = .enumValue(enumValue)
+    case .punctuator("$"):
       let name = try name()
       guard !isConstant else {
         throw GraphQLError(
-          "Syntax Error: Unexpected variable '$\(name)' in constant value.", at: place)
+          "Syntax Error: Unexpected variable '$\(name)' in constant value.", at: location)
       }
       form = .variable(name)
-    case .mark("["):
+    case .punctuator("["):
       try enter()
       var elements: [Document.Literal] = []
-      while !(try take("]")) { elements.append(try literal(isConstant: isConstant)) }
+      while !(try accept("]")) { elements.append(try literal(isConstant: isConstant)) }
       nesting -= 1
       form = .list(elements)
-    case .mark("{"):
+    case .punctuator("{"):
       try enter()
-      var members: [Document.Argument] = []
-      while !(try take("}")) { members.append(try argument(isConstant: isConstant)) }
+      var fields: [Document.Argument] = []
+      while !(try accept("}")) { fields.append(try argument(isConstant: isConstant)) }
       nesting -= 1
-      form = .object(members)
-    case .end, .mark, .spread:
-      throw GraphQLError("Syntax Error: Unexpected \(kind).", at: place)
+      form = .object(fields)
+    case .end, .punctuator, .spread:
+      throw GraphQLError("Syntax Error: Unexpected \(kind).", at: location)
     }
-    return Document.Literal(form: form, place: place)
+    return Document.Literal(form: form, location: location)
   }
 
   // MARK: Tokens
 
   private mutating func advance() throws(GraphQLError) {
-    // Behind the end there is nothing to be read, and it stays the end.
+    // Advancing past the end has no effect.
     if token.kind == .end { return }
     tokenCount += 1
     guard tokenCount <= GraphQLParser.tokensMax else {
       throw GraphQLError(
         "Syntax Error: Document contains more than \(GraphQLParser.tokensMax) tokens.",
-        at: token.place)
+        at: token.location)
     }
     token = try lexer.next()
   }
@@ -246,18 +246,18 @@ package struct GraphQLParser {
     guard nesting <= GraphQLParser.nestingMax else {
       throw GraphQLError(
         "Syntax Error: More than \(GraphQLParser.nestingMax) levels of braces and brackets.",
-        at: token.place)
+        at: token.location)
     }
   }
 
-  private mutating func take(_ mark: Unicode.Scalar) throws(GraphQLError) -> Bool {
-    guard token.kind == .mark(mark) else { return false }
+  private mutating func accept(_ punctuator: Unicode.Scalar) throws(GraphQLError) -> Bool {
+    guard token.kind == .punctuator(punctuator) else { return false }
     try advance()
     return true
   }
 
-  private mutating func expect(_ mark: Unicode.Scalar) throws(GraphQLError) {
-    guard try take(mark) else { throw expected("'\(mark)'") }
+  private mutating func expect(_ punctuator: Unicode.Scalar) throws(GraphQLError) {
+    guard try accept(punctuator) else { throw expected("'\(punctuator)'") }
   }
 
   private mutating func name() throws(GraphQLError) -> String {
@@ -271,10 +271,10 @@ package struct GraphQLParser {
   }
 
   private func expected(_ what: String) -> GraphQLError {
-    GraphQLError("Syntax Error: Expected \(what), found \(token.kind).", at: token.place)
+    GraphQLError("Syntax Error: Expected \(what), found \(token.kind).", at: token.location)
   }
 
   private var unexpected: GraphQLError {
-    GraphQLError("Syntax Error: Unexpected \(token.kind).", at: token.place)
+    GraphQLError("Syntax Error: Unexpected \(token.kind).", at: token.location)
   }
 }

@@ -1,10 +1,9 @@
 package import JSONText
 
-/// What a client sends to have something done.
+/// A client's request: a document, an operation name and variables.
 package struct GraphQLRequest: Sendable {
-  /// The document.
   package let document: String
-  /// Which of its operations is meant; `nil` when there is one.
+  /// The name of the operation to run; `nil` if the document has only one.
   package let operation: String?
   /// The values of its variables, an object.
   package let variables: JSONValue?
@@ -16,42 +15,40 @@ package struct GraphQLRequest: Sendable {
   }
 }
 
-/// An operation that can be carried out: fields as they will stand in the answer, with their
-/// arguments.
+/// An executable operation: the response fields in order, with their arguments.
 package struct GraphQLPlan: Sendable {
-  /// A field of the answer. A class, since every object that has it is gone through with it.
+  /// A response field. A class, because all objects that have the field share it during execution.
   final class Step: Sendable {
     let key: String
     let field: GraphQLField
     let arguments: [JSONMember]
     /// The fields of its objects; `nil` for a leaf.
     let steps: [Step]?
-    let place: GraphQLPlace
-    /// Whether something below it has to be loaded.
-    let leadsToLoads: Bool
+    let location: GraphQLLocation
+    /// Whether any nested field needs a load.
+    let hasNestedLoads: Bool
 
     init(
       _ key: String, _ field: GraphQLField, _ arguments: [JSONMember], _ steps: [Step]?,
-      at place: GraphQLPlace
+      at location: GraphQLLocation
     ) {
       self.key = key
       self.field = field
       self.arguments = arguments
       self.steps = steps
-      self.place = place
-      leadsToLoads =
+      self.location = location
+      hasNestedLoads =
         steps?.contains { step in
-          if case .load = step.field.source { true } else { step.leadsToLoads }
+          if case .load = step.field.source { true } else { step.hasNestedLoads }
         } ?? false
     }
   }
 
-  /// What kind of operation it is.
   package let kind: GraphQLDocument.Operation.Kind
   let schema: GraphQLSchema
   let steps: [Step]
 
-  /// Reads and judges a request.
+  /// Parses, validates and plans a request.
   package init(_ request: GraphQLRequest, for schema: GraphQLSchema) throws(GraphQLRefusal) {
     let errors: [GraphQLError]
     do throws(GraphQLError) {
@@ -103,15 +100,15 @@ package struct GraphQLPlan: Sendable {
   }
 }
 
-/// Merges selections that share a place in the answer.
+/// Merges selections that share a response key.
 private struct Planner {
   typealias Document = GraphQLDocument
 
   let schema: GraphQLSchema
   let fragments: [String: [Document.Selection]]
   let arguments: GraphQLArguments
-  /// The values of fields by their places: those of a fragment are the same wherever it is spread.
-  private var values: [GraphQLPlace: [JSONMember]] = [:]
+  /// Coerced arguments, cached by field location: a fragment's are the same wherever it is spread.
+  private var values: [GraphQLLocation: [JSONMember]] = [:]
 
   init(
     schema: GraphQLSchema, fragments: [String: [Document.Selection]], arguments: GraphQLArguments
@@ -142,19 +139,19 @@ private struct Planner {
         inner = try self.steps(of: fields.map(\.selections), on: next)
       }
       let values = try values(of: first, field)
-      steps.append(GraphQLPlan.Step(key, field, values, inner, at: first.place))
+      steps.append(GraphQLPlan.Step(key, field, values, inner, at: first.location))
     }
     return steps
   }
 
   private mutating func values(
-    of field: Document.Field, _ known: GraphQLField
+    of field: Document.Field, _ definition: GraphQLField
   ) throws(GraphQLError) -> [JSONMember] {
     if field.arguments.isEmpty { return [] }
-    if let values = values[field.place] { return values }
-    let made = try arguments.values(of: field.arguments, for: known.arguments)
-    values[field.place] = made
-    return made
+    if let values = values[field.location] { return values }
+    let coerced = try arguments.values(of: field.arguments, for: definition.arguments)
+    values[field.location] = coerced
+    return coerced
   }
 
   private func collect(

@@ -1,21 +1,19 @@
 internal import JSONText
 
-/// All that can be asked, as a value: types by name, of which `Query`, `Mutation` and
-/// `Subscription` are the roots.
+/// A schema: named types, with `Query`, `Mutation` and `Subscription` as the roots.
 ///
-/// Invariant: **G1** every type that a field or an input names is there.
+/// Invariant: **G1** every type that a field or an input references exists.
 package struct GraphQLSchema: Sendable {
-  /// The types, those of the language last.
+  /// The types, with the built-in ones last.
   package let types: [GraphQLType]
-  private let places: [String: Int]
-  /// What clients are told of it.
+  private let indexes: [String: Int]
   let introspection: GraphQLIntrospection
 
-  /// Makes a schema of types with different names; those of the language are added.
-  package init(_ own: [GraphQLType]) {
-    let types = own + GraphQLIntrospection.scalars + GraphQLIntrospection.types
+  /// Creates a schema from uniquely named types, and adds the built-in ones.
+  package init(_ custom: [GraphQLType]) {
+    let types = custom + GraphQLIntrospection.scalars + GraphQLIntrospection.types
     self.types = types
-    places = Dictionary(
+    indexes = Dictionary(
       zip(types.map(\.name), types.indices),
       uniquingKeysWith: { first, second in
         preconditionFailure("two types are called \(types[first].name): \(first), \(second)")
@@ -23,15 +21,15 @@ package struct GraphQLSchema: Sendable {
     introspection = GraphQLIntrospection(of: types)
     for type in types {
       for name in type.usedTypes.map(\.name) {
-        precondition(places[name] != nil, "\(type.name) names \(name), which is no type (G1)")
+        precondition(indexes[name] != nil, "\(type.name) names \(name), which is no type (G1)")
       }
     }
   }
 
   /// The type with a name.
-  package subscript(name: String) -> GraphQLType? { places[name].map { types[$0] } }
+  package subscript(name: String) -> GraphQLType? { indexes[name].map { types[$0] } }
 
-  /// The field of an object type, also one that every object or root has.
+  /// Returns a field of an object type, including meta-fields such as `__typename`.
   func field(_ name: String, of type: GraphQLType) -> GraphQLField? {
     guard case .object(let fields) = type.kind else { return nil }
     if let field = fields.first(where: { $0.name == name }) { return field }
@@ -52,10 +50,10 @@ package struct GraphQLSchema: Sendable {
 }
 
 extension GraphQLType {
-  /// The types that its fields and inputs name.
+  /// The types that its fields and inputs reference.
   var usedTypes: [GraphQLTypeReference] {
     switch kind {
-    case .scalar, .words: []
+    case .scalar, .enumeration: []
     case .input(let inputs): inputs.map(\.type)
     case .object(let fields): fields.flatMap { [$0.type] + $0.arguments.map(\.type) }
     }

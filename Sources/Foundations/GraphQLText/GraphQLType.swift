@@ -1,96 +1,87 @@
 package import JSONText
 
-/// A type that has a name.
+/// A named type.
 package struct GraphQLType: Sendable {
-  /// The kinds of types. There are no interfaces and no unions: whether a fragment applies, and
-  /// which fields may share a name, is decided by that.
+  /// The kinds of types. Fragment matching and field merging rely on there being no interfaces or
+  /// unions.
   package enum Kind: Sendable {
-    /// A leaf. Values of scalars that the language does not know are not looked at.
+    /// A leaf. Values of custom scalars are not validated.
     case scalar
-    /// One of some words.
-    case words([String])
-    /// An object that clients send.
+    /// An enum with its values.
+    case enumeration([String])
+    /// An input object.
     case input([GraphQLInput])
-    /// An object that clients get.
+    /// An output object.
     case object([GraphQLField])
   }
 
-  /// Its name.
   package let name: String
-  /// What it is.
   package let kind: Kind
-  /// What it means; `nil` where the name says it.
-  package let note: String?
+  /// The documentation; `nil` if the name is self-explanatory.
+  package let description: String?
 
-  package init(_ name: String, _ kind: Kind, note: String? = nil) {
+  package init(_ name: String, _ kind: Kind, description: String? = nil) {
     self.name = name
     self.kind = kind
-    self.note = note
+    self.description = description
   }
 }
 
-/// An argument, or a member of an object that clients send.
+/// An argument, or a field of an input object.
 package struct GraphQLInput: Sendable {
-  /// Its name.
   package let name: String
-  /// What it takes.
   package let type: GraphQLTypeReference
-  /// What stands in when it is left out, as a literal. Whoever gets the arguments fills it in.
-  package let fallback: String?
-  /// What it means.
-  package let note: String?
+  /// The default as a literal. The resolver applies it.
+  package let defaultValue: String?
+  package let description: String?
 
   package init(
-    _ name: String, _ type: GraphQLTypeReference, fallback: String? = nil, note: String? = nil
+    _ name: String, _ type: GraphQLTypeReference, defaultValue: String? = nil, description: String? = nil
   ) {
     self.name = name
     self.type = type
-    self.fallback = fallback
-    self.note = note
+    self.defaultValue = defaultValue
+    self.description = description
   }
 
-  /// Whether it may not be left out.
-  package var isNeeded: Bool { type.isRequired && fallback == nil }
+  /// Whether the client must provide it.
+  package var isRequired: Bool { type.isRequired && defaultValue == nil }
 }
 
-/// A field of an object that clients get.
+/// A field of an output object.
 package struct GraphQLField: Sendable {
-  /// Where its value comes from.
+  /// The source of a field's value.
   package enum Source: Sendable {
-    /// A member of the object's JSON.
-    case member(String)
-    /// Whether the object's JSON has a member.
+    /// A field of the object's JSON.
+    case field(String)
+    /// Whether the object's JSON has a non-null field with this name.
     case presence(String)
     /// The object's JSON itself, seen as another type.
-    case whole
-    /// A value that is always the same.
+    case parent
+    /// A constant value.
     case constant(JSONValue)
-    /// Something that has to be loaded, which the schema's maker knows by this number.
+    /// Data to load, by a loader number that the schema's creator assigns.
     case load(Int)
     /// The description of the type that the first argument names.
     case typeNamed
   }
 
-  /// Its name.
   package let name: String
-  /// What it gives.
   package let type: GraphQLTypeReference
-  /// What it takes.
   package let arguments: [GraphQLInput]
-  /// Where its value comes from.
   package let source: Source
-  /// What it means; `nil` where the name says it.
-  package let note: String?
+  /// The documentation; `nil` if the name is self-explanatory.
+  package let description: String?
 
-  /// Describes a field; by default it is the member of the same name.
+  /// Creates a field; the source defaults to the JSON field of the same name.
   package init(
     _ name: String, _ type: GraphQLTypeReference, _ arguments: [GraphQLInput] = [],
-    from source: Source? = nil, note: String? = nil
+    from source: Source? = nil, description: String? = nil
   ) {
     self.name = name
     self.type = type
     self.arguments = arguments
-    self.source = source ?? .member(name)
-    self.note = note
+    self.source = source ?? .field(name)
+    self.description = description
   }
 }

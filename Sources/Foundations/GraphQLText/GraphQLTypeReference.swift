@@ -1,13 +1,13 @@
-/// A type where it is used, such as `[Question!]!`.
+/// A reference to a type, such as `[Question!]!`.
 package indirect enum GraphQLTypeReference: Equatable, Sendable {
-  /// A type by its name; its values may be null.
+  /// A nullable named type.
   case named(String)
-  /// A list, which may be null.
+  /// A nullable list.
   case list(GraphQLTypeReference)
-  /// The same without null.
+  /// A non-null type.
   case required(GraphQLTypeReference)
 
-  /// Reads the text of a reference that is known to be one.
+  /// Parses a reference that is known to be well-formed.
   package init(_ text: some StringProtocol) {
     if text.hasSuffix("!") {
       self = .required(GraphQLTypeReference(text.dropLast()))
@@ -18,7 +18,7 @@ package indirect enum GraphQLTypeReference: Equatable, Sendable {
     }
   }
 
-  /// The name of the type without lists around it.
+  /// The type's name without list and non-null wrappers.
   package var name: String {
     switch self {
     case .named(let name): name
@@ -26,21 +26,21 @@ package indirect enum GraphQLTypeReference: Equatable, Sendable {
     }
   }
 
-  /// Whether null is refused.
+  /// Whether the type is non-null.
   package var isRequired: Bool { if case .required = self { true } else { false } }
 
-  /// The same type with null.
-  package var orNull: GraphQLTypeReference {
+  /// The type without its non-null wrapper.
+  package var nullable: GraphQLTypeReference {
     if case .required(let inner) = self { inner } else { self }
   }
 
-  /// Whether every value of this type is one of another.
-  func fits(_ other: GraphQLTypeReference) -> Bool {
+  /// Whether every value of this type is also a value of `other`.
+  func isAssignable(_ other: GraphQLTypeReference) -> Bool {
     switch (self, other) {
-    case (.required(let own), .required(let its)): own.fits(its)
-    case (.required(let own), .named), (.required(let own), .list): own.fits(other)
-    case (.list(let own), .list(let its)): own.fits(its)
-    case (.named(let own), .named(let its)): own == its
+    case (.required(let left), .required(let right)): left.isAssignable(right)
+    case (.required(let left), .named), (.required(let left), .list): left.isAssignable(other)
+    case (.list(let left), .list(let right)): left.isAssignable(right)
+    case (.named(let left), .named(let right)): left == right
     case (.named, _), (.list, _): false
     }
   }

@@ -1,59 +1,59 @@
 /// Directives, arguments and values.
 extension GraphQLValidator {
-  mutating func check(_ directives: [Document.Directive], on location: String) {
+  mutating func check(_ directives: [Document.Directive], on site: String) {
     var names: Set<String> = []
-    for directive in directives where !isOver {
+    for directive in directives where !isStopped {
       let name = directive.name
-      guard let known = GraphQLIntrospection.directives.first(where: { $0.name == name }) else {
-        report("Unknown directive '@\(name)'.", directive.place)
-        for argument in directive.arguments { use(argument.value) }
+      guard let definition = GraphQLIntrospection.directives.first(where: { $0.name == name }) else {
+        report("Unknown directive '@\(name)'.", directive.location)
+        for argument in directive.arguments { recordUsage(argument.value) }
         continue
       }
-      if !known.locations.contains(location) {
-        let place = location.lowercased().replacing("_", with: " ")
-        report("Directive '@\(name)' may not be used on \(place).", directive.place)
+      if !definition.locations.contains(site) {
+        let location = site.lowercased().replacing("_", with: " ")
+        report("Directive '@\(name)' may not be used on \(location).", directive.location)
       }
       if !names.insert(name).inserted {
-        report("The directive '@\(name)' can only be used once at this location.", directive.place)
+        report("The directive '@\(name)' can only be used once at this location.", directive.location)
       }
       check(
-        directive.arguments, known.arguments, of: "directive '@\(name)'", "@\(name)",
-        directive.place)
+        directive.arguments, definition.arguments, of: "directive '@\(name)'", "@\(name)",
+        directive.location)
     }
   }
 
   mutating func check(
     _ arguments: [Document.Argument], _ inputs: [GraphQLInput], of owner: String, _ name: String,
-    _ place: GraphQLPlace
+    _ location: GraphQLLocation
   ) {
     var names: Set<String> = []
-    for argument in arguments where !isOver {
+    for argument in arguments where !isStopped {
       if !names.insert(argument.name).inserted {
-        report("There can be only one argument named '\(argument.name)'.", argument.place)
+        report("There can be only one argument named '\(argument.name)'.", argument.location)
       }
       if let input = inputs.first(where: { $0.name == argument.name }) {
-        check(argument.value, as: input.type, hasFallback: input.fallback != nil)
+        check(argument.value, as: input.type, hasDefault: input.defaultValue != nil)
       } else {
-        let hint = hint(for: argument.name, at: argument.place, among: inputs.map(\.name))
-        report("Unknown argument '\(argument.name)' on \(owner)." + hint, argument.place)
-        use(argument.value)
+        let hint = hint(for: argument.name, at: argument.location, among: inputs.map(\.name))
+        report("Unknown argument '\(argument.name)' on \(owner)." + hint, argument.location)
+        recordUsage(argument.value)
       }
     }
-    for input in inputs where input.isNeeded && !names.contains(input.name) {
+    for input in inputs where input.isRequired && !names.contains(input.name) {
       report(
         "Argument '\(name)(\(input.name):)' of type '\(input.type)' is required, but it"
-          + " was not provided.", place)
+          + " was not provided.", location)
     }
   }
 
   mutating func check(
-    _ value: Document.Literal, as type: GraphQLTypeReference, hasFallback: Bool = false
+    _ value: Document.Literal, as type: GraphQLTypeReference, hasDefault: Bool = false
   ) {
-    guard spend(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.place) else { return }
+    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else { return }
     switch (value.form, type) {
-    case (.variable(let name), _): use(name, at: value.place, as: type, hasFallback: hasFallback)
+    case (.variable(let name), _): recordUsage(name, at: value.location, as: type, hasDefault: hasDefault)
     case (.null, .required):
-      report("Expected value of non-null type '\(type)' not to be null.", value.place)
+      report("Expected value of non-null type '\(type)' not to be null.", value.location)
     case (_, .required(let inner)): check(value, as: inner)
     case (.null, _): break
     case (.list(let elements), .list(let inner)):
@@ -62,7 +62,7 @@ extension GraphQLValidator {
     case (_, .named(let name)):
       switch schema[name]?.kind {
       case .input(let inputs)?: checkObject(value, inputs, name)
-      case .words(let words)?: checkWord(value, words, name)
+      case .enumeration(let cases)?: checkEnum(value, cases, name)
       case .scalar?: checkScalar(value, name)
       case .object?, nil: preconditionFailure("\(name) is no type of inputs (G1)")
       }
@@ -72,108 +72,108 @@ extension GraphQLValidator {
   private mutating func checkObject(
     _ value: Document.Literal, _ inputs: [GraphQLInput], _ type: String
   ) {
-    guard case .object(let members) = value.form else {
-      report("Expected value of type '\(type)' to be an object, found: \(value).", value.place)
-      use(value)
+    guard case .object(let fields) = value.form else {
+      report("Expected value of type '\(type)' to be an object, found: \(value).", value.location)
+      recordUsage(value)
       return
     }
     var names: Set<String> = []
-    for member in members where !isOver {
-      if !names.insert(member.name).inserted {
-        report("There can be only one input field named '\(member.name)'.", member.place)
+    for field in fields where !isStopped {
+      if !names.insert(field.name).inserted {
+        report("There can be only one input field named '\(field.name)'.", field.location)
       }
-      if let input = inputs.first(where: { $0.name == member.name }) {
-        check(member.value, as: input.type, hasFallback: input.fallback != nil)
+      if let input = inputs.first(where: { $0.name == field.name }) {
+        check(field.value, as: input.type, hasDefault: input.defaultValue != nil)
         continue
       }
-      let hint = hint(for: member.name, at: member.place, among: inputs.map(\.name))
+      let hint = hint(for: field.name, at: field.location, among: inputs.map(\.name))
       let found = hint.isEmpty ? ", found" : ".\(hint) Found"
       report(
-        "Expected value of type '\(type)' not to include unknown field '\(member.name)'\(found):"
-          + " \(value).", member.place)
-      use(member.value)
+        "Expected value of type '\(type)' not to include unknown field '\(field.name)'\(found):"
+          + " \(value).", field.location)
+      recordUsage(field.value)
     }
-    for input in inputs where input.isNeeded && !names.contains(input.name) {
+    for input in inputs where input.isRequired && !names.contains(input.name) {
       report(
         "Expected value of type '\(type)' to include required field '\(input.name)', found:"
-          + " \(value).", value.place)
+          + " \(value).", value.location)
     }
   }
 
-  private mutating func checkWord(_ value: Document.Literal, _ words: [String], _ type: String) {
-    guard case .word(let word) = value.form else {
-      report("Enum '\(type)' cannot represent non-enum value: \(value).", value.place)
-      use(value)
+  private mutating func checkEnum(_ value: Document.Literal, _ cases: [String], _ type: String) {
+    guard case .enumValue(let name) = value.form else {
+      report("Enum '\(type)' cannot represent non-enum value: \(value).", value.location)
+      recordUsage(value)
       return
     }
-    guard !words.contains(word) else { return }
-    let hint = hint(for: word, at: value.place, among: words, as: "the enum value ")
-    report("Value '\(word)' does not exist in '\(type)' enum." + hint, value.place)
+    guard !cases.contains(name) else { return }
+    let hint = hint(for: name, at: value.location, among: cases, as: "the enum value ")
+    report("Value '\(name)' does not exist in '\(type)' enum." + hint, value.location)
   }
 
   private mutating func checkScalar(_ value: Document.Literal, _ type: String) {
-    let wanted: String
+    let mismatch: String
     switch (type, value.form) {
     case ("Int", .integer(let text)):
       guard Int32(text) == nil else { return }
-      wanted = "non 32-bit signed integer"
-    case ("Int", _): wanted = "non-integer"
+      mismatch = "non 32-bit signed integer"
+    case ("Int", _): mismatch = "non-integer"
     case ("Float", .integer), ("Float", .float), ("String", .string), ("Boolean", .bool),
       ("ID", .string), ("ID", .integer):
       return
-    case ("Float", _): wanted = "non numeric"
-    case ("String", _): wanted = "a non string"
-    case ("Boolean", _): wanted = "a non boolean"
-    case ("ID", _): wanted = "a non-string and non-integer"
+    case ("Float", _): mismatch = "non numeric"
+    case ("String", _): mismatch = "a non string"
+    case ("Boolean", _): mismatch = "a non boolean"
+    case ("ID", _): mismatch = "a non-string and non-integer"
     default:
-      // Who defined the scalar looks at its values.
-      use(value)
+      // The resolver validates the values of a custom scalar.
+      recordUsage(value)
       return
     }
-    report("\(type) cannot represent \(wanted) value: \(value)", value.place)
-    use(value)
+    report("\(type) cannot represent \(mismatch) value: \(value)", value.location)
+    recordUsage(value)
   }
 
   // MARK: Variables
 
-  /// Notes the variables in a value whose type is not known.
-  private mutating func use(_ value: Document.Literal) {
-    guard spend(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.place) else { return }
+  /// Records the variables used in a value of unknown type.
+  private mutating func recordUsage(_ value: Document.Literal) {
+    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else { return }
     switch value.form {
-    case .variable(let name): use(name, at: value.place, as: nil, hasFallback: false)
-    case .list(let elements): for element in elements { use(element) }
-    case .object(let members):
+    case .variable(let name): recordUsage(name, at: value.location, as: nil, hasDefault: false)
+    case .list(let elements): for element in elements { recordUsage(element) }
+    case .object(let fields):
       var names: Set<String> = []
-      for member in members where !isOver {
-        if !names.insert(member.name).inserted {
-          report("There can be only one input field named '\(member.name)'.", member.place)
+      for field in fields where !isStopped {
+        if !names.insert(field.name).inserted {
+          report("There can be only one input field named '\(field.name)'.", field.location)
         }
-        use(member.value)
+        recordUsage(field.value)
       }
-    case .null, .bool, .integer, .float, .string, .word: break
+    case .null, .bool, .integer, .float, .string, .enumValue: break
     }
   }
 
-  private mutating func use(
-    _ name: String, at place: GraphQLPlace, as type: GraphQLTypeReference?, hasFallback: Bool
+  private mutating func recordUsage(
+    _ name: String, at location: GraphQLLocation, as type: GraphQLTypeReference?, hasDefault: Bool
   ) {
-    used.insert(name)
+    usedVariables.insert(name)
     guard let variable = variables[name] else {
-      report("Variable '$\(name)' is not defined\(inOperation("by")).", place)
+      report("Variable '$\(name)' is not defined\(inOperation("by")).", location)
       return
     }
     guard let type, schema[variable.type.name] != nil else { return }
-    var wanted = type
+    var expected = type
     if type.isRequired, !variable.type.isRequired {
-      var isNull = variable.fallback == nil
-      if case .null? = variable.fallback?.form { isNull = true }
-      // Something stands in for null.
-      if hasFallback || !isNull { wanted = type.orNull }
+      var isNull = variable.defaultValue == nil
+      if case .null? = variable.defaultValue?.form { isNull = true }
+      // A default allows a nullable variable in a non-null position.
+      if hasDefault || !isNull { expected = type.nullable }
     }
-    if !variable.type.fits(wanted) {
+    if !variable.type.isAssignable(expected) {
       report(
         "Variable '$\(name)' of type '\(variable.type)' used in position expecting type '\(type)'.",
-        place)
+        location)
     }
   }
 }

@@ -1,23 +1,23 @@
-/// Judges a document by a schema before anything of it is carried out (GraphQL, September 2025,
+/// A validator that checks a document against a schema before execution (GraphQL, September 2025,
 /// section 5).
 ///
 /// Since there are only object types, a fragment applies exactly where its type is selected from,
-/// and fields with one name in the answer must be the same field with the same arguments. So the
-/// selections that share a place in the answer are walked together, and one walk covers the rules
-/// on fields, fragments, values, variables and merging.
+/// and fields with the same response key must be the same field with the same arguments. Selections
+/// with the same response path are therefore walked together, and one walk covers the rules on
+/// fields, fragments, values, variables and merging.
 ///
-/// What is walked is counted as often as it is spread, so that short documents which grow without
-/// bound end soon.
+/// A selection is counted once per spread, so a short document with a huge expansion is rejected
+/// early.
 package struct GraphQLValidator {
   typealias Document = GraphQLDocument
 
-  /// The most errors that are told.
+  /// The maximum number of reported errors.
   package static let errorsMax = 16
-  /// Fields and fragments that a document may select.
+  /// The maximum number of fields and fragments that a document selects.
   package static let selectionsMax = 2_000
-  /// Fields that may stand within one another.
+  /// The maximum nesting depth of fields.
   package static let depthMax = 16
-  /// Values that it may give, those of a fragment once for each operation that spreads it.
+  /// The maximum number of values. A fragment's values count once per operation that spreads it.
   package static let valuesMax = 20_000
 
   let schema: GraphQLSchema
@@ -26,21 +26,21 @@ package struct GraphQLValidator {
   private var errors: [GraphQLError] = []
   private var selectionCount = 0
   var valueCount = 0
-  /// Whether a limit is reached; nothing more is looked at then.
-  private(set) var isOver = false
-  /// What was offered for unknown words, by their places.
-  private var hints: [GraphQLPlace: String] = [:]
+  /// Whether validation has stopped at a limit.
+  private(set) var isStopped = false
+  /// Cached suggestions for unknown names, by source location.
+  private var hints: [GraphQLLocation: String] = [:]
   private var spread: Set<String> = []
-  /// Fields that share a place in the answer and may, by their places in the document.
-  private var merged: Set<[GraphQLPlace]> = []
-  /// The name of the operation that is walked.
+  /// The source locations of field pairs already checked for merge conflicts.
+  private var merged: Set<[GraphQLLocation]> = []
+  /// The name of the current operation.
   var operation: String?
   var variables: [String: Document.Variable] = [:]
-  var used: Set<String> = []
-  /// What has been looked at in the operation: it need not be again wherever it is spread.
-  private var seen: Set<GraphQLPlace> = []
+  var usedVariables: Set<String> = []
+  /// Source locations already checked in this operation, which further spreads skip.
+  private var seen: Set<GraphQLLocation> = []
 
-  /// Finds what is wrong with a document: nothing in one that can be carried out.
+  /// Returns a document's validation errors; empty if it can be executed.
   package static func errors(
     in document: GraphQLDocument, for schema: GraphQLSchema
   ) -> [GraphQLError] {
@@ -57,48 +57,48 @@ package struct GraphQLValidator {
 
   private mutating func run() {
     checkNames()
-    for fragment in document.fragments where !isOver { check(fragment) }
+    for fragment in document.fragments where !isStopped { check(fragment) }
     checkCycles()
-    // Otherwise the walk might not end.
+    // A fragment cycle would make the walk infinite.
     guard errors.isEmpty else { return }
-    for operation in document.operations where !isOver { check(operation) }
-    guard !isOver else { return }
+    for operation in document.operations where !isStopped { check(operation) }
+    guard !isStopped else { return }
     for fragment in document.fragments where !spread.contains(fragment.name) {
-      report("Fragment '\(fragment.name)' is never used.", fragment.place)
+      report("Fragment '\(fragment.name)' is never used.", fragment.location)
     }
   }
 
-  mutating func report(_ message: String, _ place: GraphQLPlace) {
-    guard !isOver else { return }
-    let error = GraphQLError(message, at: place)
-    // What is wrong in a fragment is found wherever that is spread.
+  mutating func report(_ message: String, _ location: GraphQLLocation) {
+    guard !isStopped else { return }
+    let error = GraphQLError(message, at: location)
+    // An error in a fragment is found once per spread.
     if !errors.contains(error) { errors.append(error) }
-    isOver = errors.count >= GraphQLValidator.errorsMax
+    isStopped = errors.count >= GraphQLValidator.errorsMax
   }
 
-  /// Offers words for one that is not known. That takes long, so it is done once for each place.
+  /// Returns suggestions for an unknown name. They are expensive, so they are cached per location.
   mutating func hint(
-    for word: String, at place: GraphQLPlace, among words: @autoclosure () -> [String],
+    for name: String, at location: GraphQLLocation, among candidates: @autoclosure () -> [String],
     as kind: String = ""
   ) -> String {
-    if isOver { return "" }
-    if let hint = hints[place] { return hint }
-    let hint = GraphQLHint.text(for: word, among: words(), as: kind)
-    hints[place] = hint
+    if isStopped { return "" }
+    if let hint = hints[location] { return hint }
+    let hint = GraphQLHint.text(for: name, among: candidates(), as: kind)
+    hints[location] = hint
     return hint
   }
 
-  /// Counts what is walked; `false` when that is enough.
-  mutating func spend(
-    _ count: WritableKeyPath<GraphQLValidator, Int>, _ limit: Int, _ what: String,
-    at place: GraphQLPlace
+  /// Increments a counter against its limit. Returns `false` once validation must stop.
+  mutating func charge(
+    _ count: WritableKeyPath<GraphQLValidator, Int>, _ limit: Int, _ noun: String,
+    at location: GraphQLLocation
   ) -> Bool {
     self[keyPath: count] += 1
     if self[keyPath: count] > limit {
-      report("The document has more than \(limit) \(what), with fragments spread.", place)
-      isOver = true
+      report("The document has more than \(limit) \(noun), with fragments spread.", location)
+      isStopped = true
     }
-    return !isOver
+    return !isStopped
   }
 
   // MARK: Definitions
@@ -108,15 +108,15 @@ package struct GraphQLValidator {
     for operation in document.operations {
       if let name = operation.name {
         if !names.insert(name).inserted {
-          report("There can be only one operation named '\(name)'.", operation.place)
+          report("There can be only one operation named '\(name)'.", operation.location)
         }
       } else if document.operations.count > 1 {
-        report("This anonymous operation must be the only defined operation.", operation.place)
+        report("This anonymous operation must be the only defined operation.", operation.location)
       }
     }
     names = []
     for fragment in document.fragments where !names.insert(fragment.name).inserted {
-      report("There can be only one fragment named '\(fragment.name)'.", fragment.place)
+      report("There can be only one fragment named '\(fragment.name)'.", fragment.location)
     }
   }
 
@@ -124,21 +124,21 @@ package struct GraphQLValidator {
     check(fragment.directives, on: "FRAGMENT_DEFINITION")
     switch schema[fragment.condition]?.kind {
     case .object?: break
-    case nil: reportUnknownType(fragment.condition, fragment.place)
-    case .scalar?, .words?, .input?:
+    case nil: reportUnknownType(fragment.condition, fragment.location)
+    case .scalar?, .enumeration?, .input?:
       report(
         "Fragment '\(fragment.name)' cannot condition on non composite type"
-          + " '\(fragment.condition)'.", fragment.place)
+          + " '\(fragment.condition)'.", fragment.location)
     }
   }
 
-  private mutating func reportUnknownType(_ name: String, _ place: GraphQLPlace) {
+  private mutating func reportUnknownType(_ name: String, _ location: GraphQLLocation) {
     let types = schema.types
-    let hint = hint(for: name, at: place, among: types.map(\.name))
-    report("Unknown type '\(name)'." + hint, place)
+    let hint = hint(for: name, at: location, among: types.map(\.name))
+    report("Unknown type '\(name)'." + hint, location)
   }
 
-  /// Refuses fragments that are spread within themselves.
+  /// Rejects fragments that are spread within themselves.
   private mutating func checkCycles() {
     var finished: Set<String> = []
     for fragment in document.fragments { findCycle(from: fragment, [], &finished) }
@@ -149,11 +149,11 @@ package struct GraphQLValidator {
   ) {
     if finished.contains(fragment.name) { return }
     let path = path + [fragment.name]
-    for (name, place) in fragment.selections.flatMap(\.spreads) where !isOver {
+    for (name, location) in fragment.selections.flatMap(\.spreads) where !isStopped {
       if let start = path.firstIndex(of: name) {
         let others = path[(start + 1)...].map { "'\($0)'" }.joined(separator: ", ")
         let via = others.isEmpty ? "" : " via \(others)"
-        report("Cannot spread fragment '\(name)' within itself\(via).", place)
+        report("Cannot spread fragment '\(name)' within itself\(via).", location)
       } else if let next = fragments[name] {
         findCycle(from: next, path, &finished)
       }
@@ -164,45 +164,45 @@ package struct GraphQLValidator {
   private mutating func check(_ operation: Document.Operation) {
     let kind = operation.kind
     guard let root = schema[kind.root] else {
-      report("The \(kind.rawValue) operation is not supported by the schema.", operation.place)
+      report("The \(kind.rawValue) operation is not supported by the schema.", operation.location)
       return
     }
     self.operation = operation.name
     variables = [:]
-    used = []
+    usedVariables = []
     seen = []
-    for variable in operation.variables where !isOver { check(variable) }
+    for variable in operation.variables where !isStopped { check(variable) }
     check(operation.directives, on: kind.rawValue.uppercased())
-    walk([operation.selections], of: root, depth: 1, isSubscribed: kind == .subscription)
-    for variable in operation.variables where !used.contains(variable.name) {
-      report("Variable '$\(variable.name)' is never used\(inOperation("in")).", variable.place)
+    walk([operation.selections], of: root, depth: 1, isSubscription: kind == .subscription)
+    for variable in operation.variables where !usedVariables.contains(variable.name) {
+      report("Variable '$\(variable.name)' is never used\(inOperation("in")).", variable.location)
     }
   }
 
   private mutating func check(_ variable: Document.Variable) {
     if variables.updateValue(variable, forKey: variable.name) != nil {
-      report("There can be only one variable named '$\(variable.name)'.", variable.place)
+      report("There can be only one variable named '$\(variable.name)'.", variable.location)
     }
     switch schema[variable.type.name]?.kind {
-    case nil: reportUnknownType(variable.type.name, variable.place)
+    case nil: reportUnknownType(variable.type.name, variable.location)
     case .object?:
       report(
-        "Variable '$\(variable.name)' cannot be non-input type '\(variable.type)'.", variable.place)
-    case .scalar?, .words?, .input?:
-      if let fallback = variable.fallback { check(fallback, as: variable.type) }
+        "Variable '$\(variable.name)' cannot be non-input type '\(variable.type)'.", variable.location)
+    case .scalar?, .enumeration?, .input?:
+      if let fallback = variable.defaultValue { check(fallback, as: variable.type) }
     }
     check(variable.directives, on: "VARIABLE_DEFINITION")
   }
 
-  /// The name of the operation, if it has one, for the end of a message.
+  /// Returns a message suffix that names the operation; empty if it is anonymous.
   func inOperation(_ preposition: String) -> String {
     operation.map { " \(preposition) operation '\($0)'" } ?? ""
   }
 
   // MARK: Selections
 
-  /// The fields that share a place in the answer.
-  private struct Selected {
+  /// The fields of merged selection sets, grouped by response key.
+  private struct CollectedFields {
     var keys: [String] = []
     var fields: [String: [Document.Field]] = [:]
     var spread: Set<String> = []
@@ -210,17 +210,17 @@ package struct GraphQLValidator {
   }
 
   private mutating func walk(
-    _ sets: [[Document.Selection]], of type: GraphQLType, depth: Int, isSubscribed: Bool = false
+    _ sets: [[Document.Selection]], of type: GraphQLType, depth: Int, isSubscription: Bool = false
   ) {
-    var selected = Selected()
+    var selected = CollectedFields()
     for set in sets { collect(set, of: type, into: &selected) }
-    if isSubscribed { checkSubscription(selected) }
+    if isSubscription { checkSubscription(selected) }
     for key in selected.keys {
-      guard !isOver, let fields = selected.fields[key], let first = fields.first else { return }
+      guard !isStopped, let fields = selected.fields[key], let first = fields.first else { return }
       guard depth <= GraphQLValidator.depthMax else {
         report(
-          "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.", first.place)
-        isOver = true
+          "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.", first.location)
+        isStopped = true
         return
       }
       if fields.count > 1 { checkMerging(fields, as: key) }
@@ -233,75 +233,75 @@ package struct GraphQLValidator {
   }
 
   private mutating func collect(
-    _ selections: [Document.Selection], of type: GraphQLType, into selected: inout Selected
+    _ selections: [Document.Selection], of type: GraphQLType, into selected: inout CollectedFields
   ) {
     for selection in selections {
       guard
-        spend(
-          \.selectionCount, GraphQLValidator.selectionsMax, "selections", at: selection.place)
+        charge(
+          \.selectionCount, GraphQLValidator.selectionsMax, "selections", at: selection.location)
       else { return }
       selected.isConditional =
         selected.isConditional
         || selection.directives.contains { $0.name == "skip" || $0.name == "include" }
-      let isNew = seen.insert(selection.place).inserted
-      if isNew { check(selection.directives, on: selection.location) }
+      let isNew = seen.insert(selection.location).inserted
+      if isNew { check(selection.directives, on: selection.directiveLocation) }
       switch selection {
       case .field(let field):
         if isNew { check(field, of: type) }
         if selected.fields[field.key] == nil { selected.keys.append(field.key) }
         selected.fields[field.key, default: []].append(field)
-      case .spread(let name, _, let place):
+      case .spread(let name, _, let location):
         guard let fragment = fragments[name] else {
-          report("Unknown fragment '\(name)'.", place)
+          report("Unknown fragment '\(name)'.", location)
           continue
         }
         spread.insert(name)
-        guard applies(fragment.condition, to: type, "Fragment '\(name)'", place) else { continue }
-        // A second time it would add nothing.
+        guard applies(fragment.condition, to: type, "Fragment '\(name)'", location) else { continue }
+        // A repeated spread adds no fields.
         guard selected.spread.insert(name).inserted else { continue }
         collect(fragment.selections, of: type, into: &selected)
-      case .inline(let condition, _, let inner, let place):
-        if let condition, !applies(condition, to: type, "Fragment", place) { continue }
+      case .inline(let condition, _, let inner, let location):
+        if let condition, !applies(condition, to: type, "Fragment", location) { continue }
         collect(inner, of: type, into: &selected)
       }
     }
   }
 
   private mutating func applies(
-    _ condition: String, to type: GraphQLType, _ fragment: String, _ place: GraphQLPlace
+    _ condition: String, to type: GraphQLType, _ fragment: String, _ location: GraphQLLocation
   ) -> Bool {
     if condition == type.name { return true }
     switch schema[condition]?.kind {
     case .object?:
       report(
         "\(fragment) cannot be spread here as objects of type '\(type.name)' can never be of type"
-          + " '\(condition)'.", place)
-    case nil: reportUnknownType(condition, place)
-    case .scalar?, .words?, .input?:
-      report("\(fragment) cannot condition on non composite type '\(condition)'.", place)
+          + " '\(condition)'.", location)
+    case nil: reportUnknownType(condition, location)
+    case .scalar?, .enumeration?, .input?:
+      report("\(fragment) cannot condition on non composite type '\(condition)'.", location)
     }
     return false
   }
 
-  private mutating func checkSubscription(_ selected: Selected) {
+  private mutating func checkSubscription(_ selected: CollectedFields) {
     let name = operation.map { "Subscription '\($0)'" } ?? "Anonymous Subscription"
     guard let key = selected.keys.first, let first = selected.fields[key]?.first else { return }
     if selected.isConditional {
       report(
         "\(name) must not use `@skip` or `@include` directives in the top level selection.",
-        first.place)
+        first.location)
     }
     if selected.keys.count > 1 {
-      report("\(name) must select only one top level field.", first.place)
+      report("\(name) must select only one top level field.", first.location)
     }
     if first.name.hasPrefix("__") {
-      report("\(name) must not select an introspection top level field.", first.place)
+      report("\(name) must not select an introspection top level field.", first.location)
     }
   }
 
   private mutating func checkMerging(_ fields: [Document.Field], as key: String) {
     let first = fields[0]
-    for field in fields.dropFirst() where merged.insert([first.place, field.place]).inserted {
+    for field in fields.dropFirst() where merged.insert([first.location, field.location]).inserted {
       let reason: String
       if field.name != first.name {
         reason = "'\(first.name)' and '\(field.name)' are different fields"
@@ -312,45 +312,45 @@ package struct GraphQLValidator {
       }
       report(
         "Fields '\(key)' conflict because \(reason). Use different aliases on the fields to fetch"
-          + " both if this was intentional.", first.place)
+          + " both if this was intentional.", first.location)
     }
   }
 
   private mutating func check(_ field: Document.Field, of type: GraphQLType) {
-    guard let known = schema.field(field.name, of: type) else {
+    guard let definition = schema.field(field.name, of: type) else {
       var hint = ""
       if case .object(let fields) = type.kind {
-        hint = self.hint(for: field.name, at: field.place, among: fields.map(\.name))
+        hint = self.hint(for: field.name, at: field.location, among: fields.map(\.name))
       }
-      report("Cannot query field '\(field.name)' on type '\(type.name)'." + hint, field.place)
+      report("Cannot query field '\(field.name)' on type '\(type.name)'." + hint, field.location)
       return
     }
     var isObject = false
-    if case .object? = schema[known.type.name]?.kind { isObject = true }
+    if case .object? = schema[definition.type.name]?.kind { isObject = true }
     if isObject && field.selections.isEmpty {
       report(
-        "Field '\(field.name)' of type '\(known.type)' must have a selection of subfields."
-          + " Did you mean '\(field.name) { ... }'?", field.place)
+        "Field '\(field.name)' of type '\(definition.type)' must have a selection of subfields."
+          + " Did you mean '\(field.name) { ... }'?", field.location)
     } else if !isObject && !field.selections.isEmpty {
       report(
-        "Field '\(field.name)' must not have a selection since type '\(known.type)' has no"
-          + " subfields.", field.place)
+        "Field '\(field.name)' must not have a selection since type '\(definition.type)' has no"
+          + " subfields.", field.location)
     }
     let name = "\(type.name).\(field.name)"
-    check(field.arguments, known.arguments, of: "field '\(name)'", name, field.place)
+    check(field.arguments, definition.arguments, of: "field '\(name)'", name, field.location)
   }
 }
 
 extension GraphQLDocument.Selection {
-  var place: GraphQLPlace {
+  var location: GraphQLLocation {
     switch self {
-    case .field(let field): field.place
-    case .spread(_, _, let place), .inline(_, _, _, let place): place
+    case .field(let field): field.location
+    case .spread(_, _, let location), .inline(_, _, _, let location): location
     }
   }
 
-  /// What it is to directives.
-  fileprivate var location: String {
+  /// The selection's `__DirectiveLocation` value.
+  fileprivate var directiveLocation: String {
     switch self {
     case .field: "FIELD"
     case .spread: "FRAGMENT_SPREAD"
@@ -359,10 +359,10 @@ extension GraphQLDocument.Selection {
   }
 
   /// The fragments that are spread in it, at any depth.
-  fileprivate var spreads: [(name: String, place: GraphQLPlace)] {
+  fileprivate var spreads: [(name: String, place: GraphQLLocation)] {
     switch self {
     case .field(let field): field.selections.flatMap(\.spreads)
-    case .spread(let name, _, let place): [(name, place)]
+    case .spread(let name, _, let location): [(name, location)]
     case .inline(_, _, let selections, _): selections.flatMap(\.spreads)
     }
   }

@@ -217,7 +217,7 @@ struct GraphQLRouteTests {
       #expect(schema[name] != nil, "\(name)")
     }
     for input in schema.types.flatMap(\.inputs) {
-      guard let fallback = input.fallback else { continue }
+      guard let fallback = input.defaultValue else { continue }
       let document = "query ($v: \(input.type) = \(fallback)) { __typename }"
       let errors = GraphQLValidator.errors(in: try GraphQLParser.parse(document), for: schema)
       #expect(errors.map(\.message) == ["Variable '$v' is never used."], "\(input.name)")
@@ -229,7 +229,7 @@ extension GraphQLType {
   fileprivate var names: [String] {
     switch kind {
     case .scalar: []
-    case .words(let words): words
+    case .enumeration(let words): words
     case .input(let inputs): inputs.map(\.name)
     case .object(let fields): fields.map(\.name)
     }
@@ -238,7 +238,7 @@ extension GraphQLType {
   /// What clients can say somewhere in it.
   fileprivate var inputs: [GraphQLInput] {
     switch kind {
-    case .scalar, .words: []
+    case .scalar, .enumeration: []
     case .input(let inputs): inputs
     case .object(let fields): fields.flatMap(\.arguments)
     }

@@ -44,7 +44,7 @@ extension GraphQLBuilder {
       arguments.append(
         GraphQLInput(
           "idempotencyKey", .named("String"),
-          note: "A client-chosen key for this write. Send the same key with every retry."))
+          description: "A client-chosen key for this write. Send the same key with every retry."))
     }
     return arguments
   }
@@ -53,9 +53,9 @@ extension GraphQLBuilder {
     if objects.insert("Pagination").inserted {
       let inputs = [
         GraphQLInput(
-          "limit", .named("Int"), fallback: "20", note: "The maximum page size, from 1 to 100."),
+          "limit", .named("Int"), defaultValue: "20", description: "The maximum page size, from 1 to 100."),
         GraphQLInput(
-          "cursor", .named("String"), note: "The endCursor of the previous page."),
+          "cursor", .named("String"), description: "The endCursor of the previous page."),
       ]
       types.append(GraphQLType("Pagination", .input(inputs)))
     }
@@ -80,7 +80,7 @@ extension GraphQLBuilder {
   private mutating func input(_ rule: FieldRule, of owner: String) -> GraphQLInput {
     let type = reference(to: rule.kind, owner + rule.name.capitalizedName)
     return GraphQLInput(
-      rule.name, rule.isRequired ? .required(type) : type, fallback: rule.fallback, note: rule.note)
+      rule.name, rule.isRequired ? .required(type) : type, defaultValue: rule.fallback, description: rule.note)
   }
 
   private mutating func reference(

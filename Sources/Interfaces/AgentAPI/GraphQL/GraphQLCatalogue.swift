@@ -47,16 +47,16 @@ struct GraphQLLoad: Sendable {
 /// | what may be left out | may be null |
 struct GraphQLBuilder {
   var types: [GraphQLType] = [
-    GraphQLType("DateTime", .scalar, note: "An RFC 3339 date-time."),
-    GraphQLType("Long", .scalar, note: "A 64-bit integer."),
-    GraphQLType("JSON", .scalar, note: "Any JSON value."),
+    GraphQLType("DateTime", .scalar, description: "An RFC 3339 date-time."),
+    GraphQLType("Long", .scalar, description: "A 64-bit integer."),
+    GraphQLType("JSON", .scalar, description: "Any JSON value."),
     GraphQLType(
       "PageInfo",
       .object([
         GraphQLField("hasNextPage", .required(.named("Boolean")), from: .presence("next")),
         GraphQLField(
-          "endCursor", .named("String"), from: .member("next"),
-          note: "The cursor of the next page; null on the last page."),
+          "endCursor", .named("String"), from: .field("next"),
+          description: "The cursor of the next page; null on the last page."),
       ])),
   ]
   /// The words of enumerations by name.
@@ -103,7 +103,7 @@ struct GraphQLBuilder {
     let type = reference(to: shape, of: "", name)
     loads.append(load)
     return GraphQLField(
-      name, type.orNull, arguments, from: .load(loads.count - 1), note: route.endpoint.summary)
+      name, type.nullable, arguments, from: .load(loads.count - 1), description: route.endpoint.summary)
   }
 
   // MARK: Results
@@ -122,7 +122,7 @@ struct GraphQLBuilder {
     case .map: .required(.named("JSON"))
     case .word(let words): .required(.named(name(of: words, owner + member.capitalizedName)))
     case .list(let inner): .required(.list(reference(to: inner, of: owner, member)))
-    case .optional(let inner): reference(to: inner, of: owner, member).orNull
+    case .optional(let inner): reference(to: inner, of: owner, member).nullable
     case .either(let first, _): reference(to: first, of: owner, member)
     case .object(let members): object(owner + member.capitalizedName, members)
     case .named(let title, .object(let members)): object(title, members)
@@ -145,8 +145,8 @@ struct GraphQLBuilder {
       let others = members.filter { $0.name != list.name && $0.name != "next" }
       let fields =
         [
-          GraphQLField("nodes", nodes, from: .member(list.name)),
-          GraphQLField("pageInfo", .required(.named("PageInfo")), from: .whole),
+          GraphQLField("nodes", nodes, from: .field(list.name)),
+          GraphQLField("pageInfo", .required(.named("PageInfo")), from: .parent),
         ] + others.map { field(for: $0, of: name) }
       types.append(GraphQLType(name, .object(fields)))
     }
@@ -166,7 +166,7 @@ struct GraphQLBuilder {
 
   private mutating func field(for member: Shape.Member, of owner: String) -> GraphQLField {
     let type = reference(to: member.shape, of: owner, member.name)
-    return GraphQLField(member.name, member.isOptional ? type.orNull : type)
+    return GraphQLField(member.name, member.isOptional ? type.nullable : type)
   }
 
   /// The enumeration of some words, by the name that they have everywhere or else by their own.
@@ -175,7 +175,7 @@ struct GraphQLBuilder {
     var name = words.lazy.compactMap { GraphQLOffer.words[$0] }.first ?? own
     if let others = self.words[name], others != words { name = own }
     if self.words.updateValue(words, forKey: name) == nil {
-      types.append(GraphQLType(name, .words(words)))
+      types.append(GraphQLType(name, .enumeration(words)))
     }
     return name
   }

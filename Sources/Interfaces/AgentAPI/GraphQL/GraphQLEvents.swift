@@ -19,13 +19,13 @@ enum GraphQLEvents {
           [
             GraphQLInput(
               "rooms", .required(.list(.required(.named("String")))),
-              note: "Topics: questions, question:ID, agent:ID, leaderboard, ledger or cluster."),
+              description: "Topics: questions, question:ID, agent:ID, leaderboard, ledger or cluster."),
             GraphQLInput(
               "after", .named("String"),
-              note: "The cursor of the last batch received, valid on any node."),
+              description: "The cursor of the last batch received, valid on any node."),
           ],
           // Whoever follows the rooms has it.
-          from: .load(-1), note: "Subscribes to topics, starting after a cursor or from now.")
+          from: .load(-1), description: "Subscribes to topics, starting after a cursor or from now.")
       ])),
     GraphQLType(
       "EventBatch",
@@ -33,10 +33,10 @@ enum GraphQLEvents {
         GraphQLField("room", .required(.named("String"))),
         GraphQLField(
           "cursor", .named("String"),
-          note: "The cursor to resume from; null if this batch continues in the next one."),
+          description: "The cursor to resume from; null if this batch continues in the next one."),
         GraphQLField(
           "reset", .named("String"),
-          note: "If set, the reason why events were skipped. List again; events resume from now."),
+          description: "If set, the reason why events were skipped. List again; events resume from now."),
         GraphQLField("events", .required(.list(.required(.named("Event"))))),
       ])),
     GraphQLType(
@@ -45,10 +45,10 @@ enum GraphQLEvents {
         GraphQLField("type", .required(.named("String"))), GraphQLField("id", .named("ID")),
         GraphQLField(
           "tier", .named("String"),
-          note: "The event's finality: local is tentative, final cannot change."),
+          description: "The event's finality: local is tentative, final cannot change."),
         GraphQLField("at", .named("DateTime")), GraphQLField("question", .named("ID")),
         GraphQLField("agent", .named("ID")),
-        GraphQLField("data", .required(.named("JSON")), from: .whole, note: "The complete event."),
+        GraphQLField("data", .required(.named("JSON")), from: .parent, description: "The complete event."),
       ])),
   ]
 
@@ -110,7 +110,7 @@ package final class GraphQLFollower: EventFollower {
 
   private func tell(_ batch: JSONValue) -> Bool {
     var execution = GraphQLExecution(plan)
-    execution.answer(execution.calls.map { _ in .success(batch) })
+    execution.resume(execution.calls.map { _ in .success(batch) })
     return send(execution.response)
   }
 }

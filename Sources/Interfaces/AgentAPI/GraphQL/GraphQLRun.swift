@@ -124,7 +124,7 @@ final class GraphQLRun {
         return result
       }
       begun = []
-      execution.answer(loaded)
+      execution.resume(loaded)
     }
     return .now(execution.response)
   }

@@ -1,10 +1,10 @@
-/// Changes documents here and there: SplitMix64, one sequence per seed.
-struct GraphQLMutant {
+/// A document mutator for fuzzing, driven by a seeded SplitMix64.
+struct GraphQLMutator {
   private var state: UInt64
 
   init(seed: UInt64) { state = seed }
 
-  /// A document as its tokens with the blanks between them.
+  /// Splits a document into tokens, dropping spaces.
   static func tokens(of document: Substring) -> [Substring] {
     var tokens: [Substring] = []
     var rest = document
@@ -17,18 +17,19 @@ struct GraphQLMutant {
     return tokens
   }
 
-  /// One of the documents with up to three tokens left out, doubled, swapped or taken from another.
+  /// Returns one of `documents` with up to three tokens removed, duplicated, swapped or replaced
+  /// from another.
   mutating func mutant(of documents: [[Substring]]) -> String {
     var tokens = documents[below(documents.count)]
     for _ in 0..<below(4) where tokens.count > 2 {
-      let place = below(tokens.count - 1)
+      let index = below(tokens.count - 1)
       switch below(4) {
-      case 0: tokens.remove(at: place)
-      case 1: tokens.insert(tokens[place], at: place)
-      case 2: tokens.swapAt(place, place + 1)
+      case 0: tokens.remove(at: index)
+      case 1: tokens.insert(tokens[index], at: index)
+      case 2: tokens.swapAt(index, index + 1)
       default:
         let other = documents[below(documents.count)]
-        tokens[place] = other[below(other.count)]
+        tokens[index] = other[below(other.count)]
       }
     }
     // Three dots are one token.
