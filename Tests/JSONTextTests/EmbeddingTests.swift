@@ -11,20 +11,20 @@ struct EmbeddingTests {
     return writer.bytes
   }
 
-  @Test func `a compact text is copied, and white space is dropped`() {
+  @Test func `compact JSON is copied, and whitespace is dropped`() {
     #expect(embedded(Self.sample) == Array(Self.sample.utf8))
     #expect(embedded("[1,\n 2]") == Array("[1,2]".utf8))
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `a damaged text becomes its value, or else a string`(seed: UInt64) throws {
+  func `mutated input is embedded as JSON if valid, and otherwise as a string`(seed: UInt64) throws {
     var random = Xoshiro256(seed: seed)
     let noise = Array("{}[]\",:\\u0d9e-+. \nt")
     for _ in 0..<2_000 {
       var characters = Array(Self.sample)
-      let place = random.next(below: characters.count)
+      let index = random.next(below: characters.count)
       let inserted = (0..<random.next(below: 3)).map { _ in noise[random.next(below: noise.count)] }
-      characters.replaceSubrange(place..<place + random.next(below: 2), with: inserted)
+      characters.replaceSubrange(index..<index + random.next(below: 2), with: inserted)
       let text = String(characters)
       let expected = (try? JSONValue.parse(Array(text.utf8))) ?? .string(text)
       #expect(try JSONValue.parse(embedded(text)) == expected, "\(text)")

@@ -2,7 +2,7 @@ import Foundation
 import JSONText
 import Testing
 
-/// SplitMix64: the tests' own source of numbers, one sequence per seed.
+/// A seeded SplitMix64 generator.
 private struct SplitMix: RandomNumberGenerator {
   var state: UInt64
 
@@ -51,11 +51,12 @@ private func write(_ value: JSONValue) -> [UInt8] {
   return writer.bytes
 }
 
-/// Whether Foundation's reading of a text is the same value; decimals compare as it holds them.
+/// Returns whether Foundation parsed the same value. Decimals are compared in Foundation's
+/// representation.
 private func agrees(_ value: JSONValue, with oracle: Any) -> Bool {
   switch value {
   case .null: return oracle is NSNull
-  case .bool(let truth): return oracle as? Bool == truth
+  case .bool(let flag): return oracle as? Bool == flag
   case .integer(let number): return (oracle as? NSNumber)?.int64Value == number
   case .decimal(let decimal):
     let text = String(decoding: decimal.text, as: UTF8.self)
@@ -69,10 +70,10 @@ private func agrees(_ value: JSONValue, with oracle: Any) -> Bool {
   case .array(let elements):
     guard let others = oracle as? [Any], others.count == elements.count else { return false }
     return zip(elements, others).allSatisfy { agrees($0, with: $1) }
-  case .object(let members):
+  case .object(let fields):
     guard let others = oracle as? [String: Any] else { return false }
-    return members.allSatisfy { member in
-      others[member.key].map { agrees(member.value, with: $0) } ?? false
+    return fields.allSatisfy { field in
+      others[field.key].map { agrees(field.value, with: $0) } ?? false
     }
   }
 }
@@ -83,7 +84,7 @@ private func foundation(_ bytes: [UInt8]) throws -> Any {
 
 struct JSONPropertyTests {
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `what the writer writes, the reader reads back`(seed: UInt64) throws {
+  func `values round-trip through the writer and the parser`(seed: UInt64) throws {
     var random = SplitMix(state: seed)
     let value = randomValue(depth: 3, &random)
     let bytes = write(value)
@@ -93,30 +94,30 @@ struct JSONPropertyTests {
   }
 
   @Test(arguments: 0..<64 as Range<UInt64>)
-  func `Foundation reads the writer's text as the same value`(seed: UInt64) throws {
+  func `Foundation parses the writer's output as the same value`(seed: UInt64) throws {
     var random = SplitMix(state: seed)
     let value = randomValue(depth: 3, &random)
     #expect(agrees(value, with: try foundation(write(value))))
   }
 
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `a damaged text that is accepted means the same to Foundation`(seed: UInt64) throws {
+  func `mutated input that parses has the same value in Foundation`(seed: UInt64) throws {
     var random = SplitMix(state: seed)
     let bytes = write(randomValue(depth: 2, &random))
     for _ in 0..<200 {
-      var damaged = bytes
-      let index = Int.random(in: 0..<damaged.count, using: &random)
-      damaged[index] = Array("\"\\{}[]:,0 1aeu-.".utf8).randomElement(using: &random) ?? 0
+      var mutated = bytes
+      let index = Int.random(in: 0..<mutated.count, using: &random)
+      mutated[index] = Array("\"\\{}[]:,0 1aeu-.".utf8).randomElement(using: &random) ?? 0
       // A number beyond a double's range is valid JSON, but Foundation cannot hold it.
-      guard let value = try? JSONValue.parse(damaged), !damaged.contains(UInt8(ascii: "e")) else {
+      guard let value = try? JSONValue.parse(mutated), !mutated.contains(UInt8(ascii: "e")) else {
         continue
       }
-      #expect(agrees(value, with: try foundation(damaged)))
+      #expect(agrees(value, with: try foundation(mutated)))
     }
   }
 
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `every proper prefix of a container is refused`(seed: UInt64) {
+  func `every proper prefix of a container is rejected`(seed: UInt64) {
     var random = SplitMix(state: seed)
     let bytes = write(.array([randomValue(depth: 2, &random)]))
     for count in 0..<bytes.count {
@@ -125,7 +126,7 @@ struct JSONPropertyTests {
   }
 
   @Test(arguments: 0..<32 as Range<UInt64>)
-  func `fixed-point numbers survive writing and reading`(seed: UInt64) throws {
+  func `fixed-point numbers round-trip`(seed: UInt64) throws {
     var random = SplitMix(state: seed)
     let number = Int64.random(in: .min ... .max, using: &random)
     let scale = Int.random(in: 0...18, using: &random)

@@ -33,7 +33,7 @@ struct JSONReaderTests {
       ])
     ),
   ])
-  func `a valid text reads as its value`(text: String, value: JSONValue) throws {
+  func `valid JSON parses to its value`(text: String, value: JSONValue) throws {
     #expect(try parse(text) == value)
   }
 
@@ -75,7 +75,7 @@ struct JSONReaderTests {
     ("\u{FEFF}", .unexpectedEnd, 3), ("\u{FEFF}\u{FEFF}1", .unexpectedByte(0xEF), 3),
     ("1\u{FEFF}", .trailingBytes, 1),
   ])
-  func `a malformed text is refused where it breaks`(
+  func `malformed JSON is rejected at the offset of the error`(
     text: String, reason: JSONError.Reason, offset: Int
   ) {
     #expect(throws: JSONError(offset: offset, reason: reason)) { try parse(text) }
@@ -86,7 +86,7 @@ struct JSONReaderTests {
       [0x80], [0xC0, 0xAF], [0xE0, 0x80, 0xAF], [0xED, 0xA0, 0x80], [0xF4, 0x90, 0x80, 0x80],
       [0xF8, 0x88, 0x80, 0x80, 0x80], [0xC3], [0xE2, 0x82], [0xFF],
     ] as [[UInt8]])
-  func `a string that is not UTF-8 is refused`(bytes: [UInt8]) {
+  func `a string that is not UTF-8 is rejected`(bytes: [UInt8]) {
     let quote = UInt8(ascii: "\"")
     #expect(reason([quote] + bytes + [quote]) == .invalidUTF8)
     #expect(reason([quote] + bytes + Array("\\n".utf8) + [quote]) == .invalidUTF8)
@@ -99,7 +99,7 @@ struct JSONReaderTests {
     #expect(value["e\u{301}"] == .integer(2))
   }
 
-  @Test func `a repeated key among many is found at its second place`() {
+  @Test func `a duplicate key among many is reported at its second occurrence`() {
     let keys = (0..<100).map { "\"k\($0)\":0" }
     let text = "{" + (keys + ["\"k7\":0"]).joined(separator: ",") + "}"
     #expect(throws: JSONError(offset: text.utf8.count - 7, reason: .duplicateKey)) {
@@ -108,7 +108,7 @@ struct JSONReaderTests {
     #expect(throws: Never.self) { try parse("{" + keys.joined(separator: ",") + "}") }
   }
 
-  @Test func `each limit admits its own value and refuses one more`() {
+  @Test func `each limit accepts its maximum and rejects one more`() {
     var limits = JSONLimits()
     limits.depth = 3
     limits.bytesMax = 40
@@ -131,7 +131,7 @@ struct JSONReaderTests {
     #expect(outcome("-123456") == .numberTooLong(limit: 6))
   }
 
-  @Test func `nesting as deep as the text is long is refused without overflow`() {
+  @Test func `extremely deep nesting is rejected without a stack overflow`() {
     let text = [UInt8](repeating: UInt8(ascii: "["), count: 1 << 20)
     #expect(reason(text) == .tooDeep(limit: 80))
   }
@@ -153,7 +153,7 @@ struct JSONReaderTests {
     #expect(try parse(text).fixedPoint(scale: scale) == expected)
   }
 
-  @Test func `accessors answer only for their own kind`() throws {
+  @Test func `accessors return a value only for their own type`() throws {
     let value = try parse(#"{"s":"x","i":7,"b":true,"a":[1],"n":null,"d":1.5}"#)
     #expect(value["s"]?.string == "x")
     #expect(value["i"]?.integer == 7)

@@ -8,7 +8,7 @@ struct JSONWriterTests {
     return String(decoding: writer.bytes, as: UTF8.self)
   }
 
-  @Test func `containers place commas and colons`() {
+  @Test func `objects and arrays are written with commas and colons`() {
     let written = text { writer in
       writer.beginObject()
       writer.key("a")
@@ -32,7 +32,7 @@ struct JSONWriterTests {
     #expect(written == #"{"a":[1,{},[]],"b":false,"c":null,"d":[2],"e":"009fab"}"#)
   }
 
-  @Test func `strings escape quotes, backslashes and controls only`() {
+  @Test func `strings escape only quotes, backslashes and control characters`() {
     let written = text { $0.string("a\"b\\c/\u{8}\u{C}\n\r\t\u{1}\u{1F}\u{7F}é𝄞") }
     #expect(written == #""a\"b\\c/\b\f\n\r\t\u0001\u001f"# + "\u{7F}é𝄞\"")
   }
@@ -53,7 +53,7 @@ struct JSONWriterTests {
     #expect(text { $0.fixedPoint(number, scale: scale) } == expected)
   }
 
-  @Test func `a reset writer starts an independent text`() {
+  @Test func `a reset writer starts a new document`() {
     var writer = JSONWriter()
     writer.beginArray()
     writer.integer(1)
@@ -62,7 +62,7 @@ struct JSONWriterTests {
     #expect(writer.bytes == Array("\"x\"".utf8))
   }
 
-  @Test func `a key outside an object stops the program`() async {
+  @Test func `a key outside an object traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.beginArray()
@@ -70,7 +70,7 @@ struct JSONWriterTests {
     }
   }
 
-  @Test func `a value in an object without its key stops the program`() async {
+  @Test func `an object value without a key traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.beginObject()
@@ -78,7 +78,7 @@ struct JSONWriterTests {
     }
   }
 
-  @Test func `a key without value stops the program`() async {
+  @Test func `a key without a value traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.beginObject()
@@ -87,7 +87,7 @@ struct JSONWriterTests {
     }
   }
 
-  @Test func `an end of the other container stops the program`() async {
+  @Test func `closing the wrong kind of container traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.beginObject()
@@ -95,7 +95,7 @@ struct JSONWriterTests {
     }
   }
 
-  @Test func `a second value stops the program`() async {
+  @Test func `a second top-level value traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.integer(1)
@@ -103,7 +103,7 @@ struct JSONWriterTests {
     }
   }
 
-  @Test func `reading an unfinished text stops the program`() async {
+  @Test func `reading an incomplete document traps`() async {
     await #expect(processExitsWith: .failure) {
       var writer = JSONWriter()
       writer.beginArray()

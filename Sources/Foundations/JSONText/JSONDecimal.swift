@@ -15,7 +15,7 @@ package struct JSONDecimal: Equatable, Sendable {
     var magnitude: UInt64 = 0
     var isNegative = false
     var isFraction = false
-    var zerosHeld = 0
+    var pendingZeros = 0
     var exponent = scale
     var index = 0
     scan: while index < text.count {
@@ -27,19 +27,19 @@ package struct JSONDecimal: Equatable, Sendable {
       case UInt8(ascii: "e"), UInt8(ascii: "E"): break scan
       default:
         if isFraction { exponent -= 1 }
-        // Zeros wait until a later digit needs them, so trailing ones cannot overflow.
+        // Zeros are deferred until a nonzero digit follows, so trailing zeros cannot overflow.
         if byte == UInt8(ascii: "0") {
-          if magnitude != 0 { zerosHeld += 1 }
+          if magnitude != 0 { pendingZeros += 1 }
           continue
         }
-        guard let shifted = Self.shifted(magnitude, by: zerosHeld + 1) else { return nil }
+        guard let shifted = Self.shifted(magnitude, by: pendingZeros + 1) else { return nil }
         let (sum, overflow) = shifted.addingReportingOverflow(UInt64(byte - UInt8(ascii: "0")))
         guard !overflow else { return nil }
         magnitude = sum
-        zerosHeld = 0
+        pendingZeros = 0
       }
     }
-    exponent += zerosHeld + Self.exponent(in: text[index...])
+    exponent += pendingZeros + Self.exponent(in: text[index...])
     return Self.scaled(magnitude: magnitude, isNegative: isNegative, exponent: exponent)
   }
 
@@ -77,7 +77,7 @@ package struct JSONDecimal: Equatable, Sendable {
     return value
   }
 
-  /// Reads the digits behind `e`, held within ±1,000,000, far beyond what 64 bits can scale.
+  /// Parses the digits after `e`, clamped to ±1,000,000, far beyond what 64 bits can scale.
   package static func exponent(in digits: ArraySlice<UInt8>) -> Int {
     var value = 0
     var isNegative = false

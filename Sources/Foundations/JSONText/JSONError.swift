@@ -1,12 +1,12 @@
-/// Why and where a text is not acceptable JSON.
+/// A JSON parse error with its location.
 package struct JSONError: Error, Sendable, CustomStringConvertible {
-  /// The rule that the text breaks.
+  /// The rule that the input violates.
   package enum Reason: Equatable, Sendable {
-    /// The text ends inside a value.
+    /// The input ends inside a value.
     case unexpectedEnd
     /// A byte that the grammar does not allow here.
     case unexpectedByte(UInt8)
-    /// Bytes behind the value other than white space.
+    /// Bytes other than white space follow the value.
     case trailingBytes
     /// A string holds bytes that are not UTF-8.
     case invalidUTF8
@@ -16,7 +16,7 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
     case loneSurrogate
     /// A string holds an unescaped byte below 0x20.
     case controlCharacter(UInt8)
-    /// A digit or the text around it breaks the number grammar.
+    /// A malformed number.
     case invalidNumber
     /// An object names the same key twice.
     case duplicateKey
@@ -26,9 +26,9 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
     case compressed
     /// More containers are open than `JSONLimits.depth`.
     case tooDeep(limit: Int)
-    /// The text is longer than `JSONLimits.bytesMax`.
+    /// The input is longer than `JSONLimits.bytesMax`.
     case tooLong(limit: Int)
-    /// More elements and members than `JSONLimits.membersMax`.
+    /// More elements and fields than `JSONLimits.membersMax`.
     case tooManyMembers(limit: Int)
     /// A string longer than `JSONLimits.stringBytesMax`.
     case stringTooLong(limit: Int)
@@ -36,43 +36,42 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
     case numberTooLong(limit: Int)
   }
 
-  /// What the grammar asks for where a text breaks it.
-  enum Wanted: Sendable {
+  /// The token that the grammar expects at the error.
+  enum ExpectedToken: Sendable {
     case value
     case key
     case colon
-    /// A comma, or the end of the object or list.
+    /// A comma, or the end of the object or array.
     case comma
   }
 
-  /// The byte offset into the text where the rule is broken.
+  /// The byte offset of the error.
   package let offset: Int
-  /// The broken rule.
   package let reason: Reason
-  /// The line in which that is, from 1.
+  /// The 1-based line number.
   package var line = 1
-  /// The character of the line, from 1.
+  /// The 1-based column, in Unicode scalars.
   package private(set) var column = 1
-  /// What would have been right, as far as the reader knows.
-  let wanted: Wanted?
-  /// What is wrong, in words about the text; `nil` until the text has been looked at.
-  private var finding: String?
+  /// The expected token, if known.
+  let expected: ExpectedToken?
+  /// The input-specific message; `nil` until `located(in:)` sets it.
+  private var diagnostic: String?
 
   package init(offset: Int, reason: Reason) {
-    self.init(offset: offset, reason: reason, wanted: nil)
+    self.init(offset: offset, reason: reason, expected: nil)
   }
 
-  init(offset: Int, reason: Reason, wanted: Wanted?) {
+  init(offset: Int, reason: Reason, expected: ExpectedToken?) {
     self.offset = offset
     self.reason = reason
-    self.wanted = wanted
+    self.expected = expected
   }
 
-  /// The same error with its line and column, and in words about the text that was read.
+  /// Returns the error with the line, column and diagnostic derived from the input.
   func located(in bytes: Span<UInt8>) -> JSONError {
     var error = self
-    // The mark in front of a text is no character of its first line.
-    var index = JSONReader.markCount(bytes)
+    // A byte-order mark does not count as a column.
+    var index = JSONReader.bomLength(bytes)
     while index < min(offset, bytes.count) {
       let byte = bytes[index]
       let endsLine =
@@ -88,18 +87,18 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
       }
       index += 1
     }
-    error.finding = JSONFinding.words(for: self, in: bytes)
+    error.diagnostic = JSONDiagnostic.message(for: self, in: bytes)
     return error
   }
 
-  /// What is wrong and where, such as ``a comma before `}` (line 3, column 14)``.
+  /// The message and location, such as ``a comma before `}` (line 3, column 14)``.
   package var description: String {
-    "\(finding ?? JSONFinding.words(for: reason)) (line \(line), column \(column))"
+    "\(diagnostic ?? JSONDiagnostic.message(for: reason)) (line \(line), column \(column))"
   }
 }
 
 extension JSONError: Equatable {
-  /// Errors are equal when one rule is broken at one byte; the rest follows from the text.
+  /// Compares offset and reason only; the other fields derive from the input.
   package static func == (left: JSONError, right: JSONError) -> Bool {
     left.offset == right.offset && left.reason == right.reason
   }

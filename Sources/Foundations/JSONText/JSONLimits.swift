@@ -1,23 +1,23 @@
-/// What a JSON text may cost its reader; a text beyond any limit is refused with `JSONError`.
+/// Resource limits for parsing. Input that exceeds one is rejected with `JSONError`.
 package struct JSONLimits: Equatable, Sendable {
-  /// How deep a JSON value that a client stores may be nested.
+  /// The maximum nesting depth of a value that a client stores.
   package static let valueDepth = 32
-  /// The same where it may be a JSON Schema, each level of which takes `properties` and a name.
+  /// The maximum depth of a JSON Schema, in which each level nests `properties` and a name.
   package static let schemaDepth = 2 * valueDepth + 8
 
-  /// Containers that may be open at once; 0 admits scalars only. The default leaves room for the
-  /// deepest message around a stored value.
+  /// The maximum nesting depth; 0 allows only scalars. The default allows for the deepest message
+  /// that wraps a stored value.
   package var depth = schemaDepth + 8
-  /// Bytes of the whole text.
+  /// The maximum input size.
   package var bytesMax = 1 << 20
-  /// Array elements and object members, summed over the whole text.
+  /// The maximum total number of array elements and object fields.
   package var membersMax = 65_536
-  /// UTF-8 bytes of one string or key after its escapes are resolved.
+  /// The maximum UTF-8 length of a string or key after unescaping.
   package var stringBytesMax = 1 << 18
-  /// Bytes of one number as written.
+  /// The maximum length of a number literal.
   package var numberBytesMax = 128
 
-  /// Whether half of a surrogate pair reads as U+FFFD instead of being refused.
+  /// Whether a lone surrogate is replaced with U+FFFD instead of being rejected.
   package var replacesLoneSurrogates = false
 
   package init() {}

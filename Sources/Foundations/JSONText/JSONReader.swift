@@ -1,11 +1,10 @@
-/// A strict recursive-descent reader of RFC 8259 texts.
+/// A strict recursive-descent JSON parser (RFC 8259).
 ///
-/// Stricter than the grammar asks where the RFC leaves a choice: repeated keys and lone surrogates
-/// are refused. A byte-order mark in front is passed over, as the RFC allows, since editors write
-/// it unasked. Cost is linear in the text, except that the keys of an object with many members are
-/// sorted once to find repetitions.
+/// Rejects duplicate keys and lone surrogates, which the RFC leaves to the implementation. Skips a
+/// leading byte-order mark, as the RFC allows, since some editors add one. Runs in linear time,
+/// except that the keys of a large object are sorted once to find duplicates.
 struct JSONReader {
-  /// Objects up to this size look for repeated keys pairwise, which needs no memory.
+  /// Objects up to this size are checked for duplicate keys pairwise, without allocating.
   private static let pairwiseMembersMax = 16
 
   private let limits: JSONLimits
@@ -18,13 +17,13 @@ struct JSONReader {
     self.limits = limits
   }
 
-  /// Reads the one value that `bytes` must hold.
+  /// Parses `bytes` as exactly one value.
   mutating func document(_ bytes: Span<UInt8>) throws(JSONError) -> JSONValue {
     guard bytes.count <= limits.bytesMax else {
       throw JSONError(offset: limits.bytesMax, reason: .tooLong(limit: limits.bytesMax))
     }
-    offset = JSONReader.markCount(bytes)
-    if let foreign = JSONReader.foreignForm(bytes) { throw failure(foreign) }
+    offset = JSONReader.bomLength(bytes)
+    if let reason = JSONReader.unsupportedEncoding(bytes) { throw failure(reason) }
     skipSpace(bytes)
     let value = try value(bytes)
     skipSpace(bytes)
@@ -32,13 +31,13 @@ struct JSONReader {
     return value
   }
 
-  /// How many bytes the byte-order mark in front of a text has.
-  static func markCount(_ bytes: Span<UInt8>) -> Int {
+  /// Returns the length of the leading byte-order mark, or 0.
+  static func bomLength(_ bytes: Span<UInt8>) -> Int {
     bytes.count >= 3 && bytes[0] == 0xEF && bytes[1] == 0xBB && bytes[2] == 0xBF ? 3 : 0
   }
 
-  /// What else the first two bytes show a text to be, which no JSON text in UTF-8 begins with.
-  private static func foreignForm(_ bytes: Span<UInt8>) -> JSONError.Reason? {
+  /// Detects UTF-16 or gzip by the first two bytes, which cannot start UTF-8 JSON.
+  private static func unsupportedEncoding(_ bytes: Span<UInt8>) -> JSONError.Reason? {
     guard bytes.count >= 2 else { return nil }
     switch (bytes[0], bytes[1]) {
     case (0xFF, 0xFE), (0xFE, 0xFF): return .utf16
@@ -67,7 +66,7 @@ struct JSONReader {
     try enter()
     var result: [JSONMember] = []
     var keyOffsets: [Int] = []
-    if !take(UInt8(ascii: "}"), bytes) {
+    if !accept(UInt8(ascii: "}"), bytes) {
       repeat {
         skipSpace(bytes)
         try countMember()
@@ -78,11 +77,11 @@ struct JSONReader {
         try require(UInt8(ascii: ":"), bytes, consume: true, .colon)
         skipSpace(bytes)
         result.append(JSONMember(key: key, value: try value(bytes)))
-      } while take(UInt8(ascii: ","), bytes)
+      } while accept(UInt8(ascii: ","), bytes)
       try require(UInt8(ascii: "}"), bytes, consume: true, .comma)
     }
-    if let repeated = Self.repeatedKey(result) {
-      throw JSONError(offset: keyOffsets[repeated], reason: .duplicateKey)
+    if let duplicate = Self.duplicateKeyIndex(result) {
+      throw JSONError(offset: keyOffsets[duplicate], reason: .duplicateKey)
     }
     depth -= 1
     return result
@@ -91,20 +90,20 @@ struct JSONReader {
   private mutating func array(_ bytes: Span<UInt8>) throws(JSONError) -> [JSONValue] {
     try enter()
     var result: [JSONValue] = []
-    if !take(UInt8(ascii: "]"), bytes) {
+    if !accept(UInt8(ascii: "]"), bytes) {
       repeat {
         skipSpace(bytes)
         try countMember()
         result.append(try value(bytes))
-      } while take(UInt8(ascii: ","), bytes)
+      } while accept(UInt8(ascii: ","), bytes)
       try require(UInt8(ascii: "]"), bytes, consume: true, .comma)
     }
     depth -= 1
     return result
   }
 
-  /// Returns the index of a member whose key an earlier member has too.
-  private static func repeatedKey(_ members: [JSONMember]) -> Int? {
+  /// Returns the index of a field that repeats an earlier key.
+  private static func duplicateKeyIndex(_ members: [JSONMember]) -> Int? {
     if members.count <= pairwiseMembersMax {
       for index in members.indices.dropFirst() {
         let key = members[index].key
@@ -169,7 +168,7 @@ extension JSONReader {
     }
   }
 
-  /// Copies the bytes from `start` to the offset as a string, refusing what is not UTF-8.
+  /// Copies the bytes from `start` to the offset as a string, rejecting invalid UTF-8.
   private func text(_ bytes: Span<UInt8>, from start: Int) throws(JSONError) -> String {
     do {
       return String(copying: try UTF8Span(validating: bytes.extracting(start..<offset)))
@@ -178,7 +177,7 @@ extension JSONReader {
     }
   }
 
-  /// Appends the bytes from `start` to the offset to the scratch, refusing what is not UTF-8.
+  /// Appends the bytes from `start` to the offset to `scratch`, rejecting invalid UTF-8.
   private mutating func appendRun(_ bytes: Span<UInt8>, from start: Int) throws(JSONError) {
     let run = bytes.extracting(start..<offset)
     do {
@@ -308,12 +307,12 @@ extension JSONReader {
 
 extension JSONReader {
   private func failure(
-    _ reason: JSONError.Reason, _ wanted: JSONError.Wanted? = nil
+    _ reason: JSONError.Reason, _ expected: JSONError.ExpectedToken? = nil
   ) -> JSONError {
-    JSONError(offset: offset, reason: reason, wanted: wanted)
+    JSONError(offset: offset, reason: reason, expected: expected)
   }
 
-  /// Steps over an opening bracket, counting one more open container.
+  /// Consumes an opening bracket and increments the depth.
   private mutating func enter() throws(JSONError) {
     guard depth < limits.depth else { throw failure(.tooDeep(limit: limits.depth)) }
     depth += 1
@@ -341,7 +340,7 @@ extension JSONReader {
   }
 
   /// Skips space, then consumes `byte` if it is next.
-  private mutating func take(_ byte: UInt8, _ bytes: Span<UInt8>) -> Bool {
+  private mutating func accept(_ byte: UInt8, _ bytes: Span<UInt8>) -> Bool {
     skipSpace(bytes)
     guard peek(byte, bytes) else { return false }
     offset += 1
@@ -349,10 +348,10 @@ extension JSONReader {
   }
 
   private mutating func require(
-    _ byte: UInt8, _ bytes: Span<UInt8>, consume: Bool, _ wanted: JSONError.Wanted? = nil
+    _ byte: UInt8, _ bytes: Span<UInt8>, consume: Bool, _ expected: JSONError.ExpectedToken? = nil
   ) throws(JSONError) {
     guard offset < bytes.count else { throw failure(.unexpectedEnd) }
-    guard bytes[offset] == byte else { throw failure(.unexpectedByte(bytes[offset]), wanted) }
+    guard bytes[offset] == byte else { throw failure(.unexpectedByte(bytes[offset]), expected) }
     if consume { offset += 1 }
   }
 
@@ -365,7 +364,7 @@ extension JSONReader {
 }
 
 extension JSONValue {
-  /// Reads the one JSON value that `bytes` must hold, refusing everything beyond `limits`.
+  /// Parses `bytes` as exactly one JSON value within `limits`.
   package static func parse(
     _ bytes: Span<UInt8>, limits: JSONLimits = JSONLimits()
   ) throws(JSONError) -> JSONValue {
@@ -377,7 +376,7 @@ extension JSONValue {
     }
   }
 
-  /// Reads the one JSON value that `bytes` must hold, refusing everything beyond `limits`.
+  /// Parses `bytes` as exactly one JSON value within `limits`.
   package static func parse(
     _ bytes: [UInt8], limits: JSONLimits = JSONLimits()
   ) throws(JSONError) -> JSONValue {

@@ -3,15 +3,15 @@ extension JSONValue {
   /// The compact form as a string.
   package var compactText: String { String(decoding: compact, as: UTF8.self) }
 
-  /// Makes an object of the members that have a value other than `null`.
+  /// Creates an object, omitting fields that are `nil` or `null`.
   package static func present(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
     JSONValue.object([]).merging(members)
   }
 
-  /// The value of a member, unless it is missing or `null`.
-  package func given(_ key: String) -> JSONValue? { self[key].flatMap { $0.isNull ? nil : $0 } }
+  /// Returns a field's value, unless it is missing or `null`.
+  package func nonNull(_ key: String) -> JSONValue? { self[key].flatMap { $0.isNull ? nil : $0 } }
 
-  /// The object with some members replaced or appended; `nil` and `null` remove a member.
+  /// Returns the object with fields replaced or appended; `nil` and `null` remove a field.
   package func merging(_ changes: KeyValuePairs<String, JSONValue?>) -> JSONValue {
     var members = object ?? []
     for (key, value) in changes {
@@ -38,9 +38,9 @@ extension JSONValue {
     }
   }
 
-  /// Parses a text that may or may not be JSON.
+  /// Parses a string; `nil` if it is not JSON.
   package init?(parsing text: some StringProtocol) {
-    // Callers only need to know that it is none.
+    // Callers only need to know that parsing failed.
     guard let value = try? JSONValue.parse(Array(text.utf8), limits: .request) else { return nil }
     self = value
   }

@@ -15,7 +15,7 @@ package enum JSONValue: Equatable, Sendable {
   case string(String)
   /// The elements in order.
   case array([JSONValue])
-  /// The members in written order; keys are unique by their bytes.
+  /// The fields in written order; keys are unique by their bytes.
   case object([JSONMember])
 }
 
@@ -23,7 +23,6 @@ package enum JSONValue: Equatable, Sendable {
 package struct JSONMember: Equatable, Sendable {
   /// The key with its escapes resolved.
   package var key: String
-  /// The value behind the key.
   package var value: JSONValue
 
   package init(key: String, value: JSONValue) {
@@ -43,7 +42,7 @@ package struct JSONMember: Equatable, Sendable {
 }
 
 extension JSONValue {
-  /// The value behind `key` when this is an object that has it; keys are compared by bytes.
+  /// The value for `key`, if this is an object that has it. Keys are compared by bytes.
   package subscript(_ key: String) -> JSONValue? {
     guard case .object(let members) = self else { return nil }
     for member in members where member.hasKey(key) { return member.value }
@@ -60,9 +59,9 @@ extension JSONValue {
     if case .integer(let number) = self { number } else { nil }
   }
 
-  /// The truth value when this is `true` or `false`.
+  /// The Boolean when this is `true` or `false`.
   package var bool: Bool? {
-    if case .bool(let truth) = self { truth } else { nil }
+    if case .bool(let flag) = self { flag } else { nil }
   }
 
   /// The elements when this is an array.
@@ -70,7 +69,7 @@ extension JSONValue {
     if case .array(let elements) = self { elements } else { nil }
   }
 
-  /// The members when this is an object.
+  /// The fields when this is an object.
   package var object: [JSONMember]? {
     if case .object(let members) = self { members } else { nil }
   }

@@ -1,8 +1,8 @@
-/// A writer of compact JSON into one buffer that is kept between texts.
+/// A compact JSON writer with a reusable buffer.
 ///
-/// Commas and colons are the writer's work. Calls out of order are programmer errors and stop the
-/// program: a key outside an object, a value without its key, an unbalanced end, more than 127
-/// open containers, or reading the bytes of an unfinished text.
+/// The writer inserts commas and colons. Out-of-order calls are programmer errors and trap: a key
+/// outside an object, a value without its key, an unbalanced end, more than 127 open containers, or
+/// reading the bytes of an incomplete document.
 package struct JSONWriter: Sendable {
   /// Whether `embed` leaves its text unparsed, for a reader that may not need it; see
   /// `JSONValue.embedded`.
@@ -16,25 +16,25 @@ package struct JSONWriter: Sendable {
   private var hasKey = false
   var buffer: [UInt8]
 
-  /// Makes a writer with room for `capacity` bytes.
+  /// Reserves `capacity` bytes.
   package init(capacity: Int = 256) {
     buffer = []
     buffer.reserveCapacity(capacity)
   }
 
-  /// The finished text.
+  /// The complete document.
   package var bytes: [UInt8] {
     precondition(depth == 0, "\(depth) containers are still open")
     return buffer
   }
 
-  /// Ends the line of a finished text, as terminals like it.
+  /// Appends a newline to a complete document, for terminal output.
   package mutating func endLine() {
     precondition(depth == 0, "\(depth) containers are still open")
     buffer.append(UInt8(ascii: "\n"))
   }
 
-  /// Starts the next text in the same memory.
+  /// Starts a new document, reusing the buffer.
   package mutating func reset() {
     buffer.removeAll(keepingCapacity: true)
     objectBits = 0
@@ -65,7 +65,7 @@ package struct JSONWriter: Sendable {
     end(UInt8(ascii: "]"), objectBit: 0)
   }
 
-  /// Writes the key of the next value; keeping keys unique is the caller's duty.
+  /// Writes the key of the next value. The caller must keep keys unique.
   package mutating func key(_ name: String) {
     precondition(depth > 0 && objectBits & 1 == 1, "key \(name) outside an object")
     precondition(!hasKey, "key \(name) follows a key without value")
@@ -76,7 +76,7 @@ package struct JSONWriter: Sendable {
     needsComma = false
   }
 
-  /// Writes a key that was quoted before.
+  /// Writes a pre-encoded key.
   package mutating func key(_ key: JSONKey) {
     precondition(depth > 0 && objectBits & 1 == 1, "a key outside an object")
     precondition(!hasKey, "a key follows a key without value")
@@ -113,9 +113,9 @@ package struct JSONWriter: Sendable {
   }
 
   /// Writes `true` or `false`.
-  package mutating func bool(_ truth: Bool) {
+  package mutating func bool(_ flag: Bool) {
     prepare()
-    buffer.append(contentsOf: (truth ? "true" : "false").utf8)
+    buffer.append(contentsOf: (flag ? "true" : "false").utf8)
   }
 
   /// Writes `null`.
@@ -135,11 +135,11 @@ package struct JSONWriter: Sendable {
     if number < 0 { buffer.append(UInt8(ascii: "-")) }
     var unit: UInt64 = 1
     for _ in 0..<scale { unit *= 10 }
-    let (whole, rest) = number.magnitude.quotientAndRemainder(dividingBy: unit)
+    let (whole, fraction) = number.magnitude.quotientAndRemainder(dividingBy: unit)
     appendDecimal(whole, width: 1)
     guard scale > 0 else { return }
     buffer.append(UInt8(ascii: "."))
-    appendDecimal(rest, width: scale)
+    appendDecimal(fraction, width: scale)
   }
 
   /// Writes bytes as a string of lowercase hexadecimal digits.
@@ -164,12 +164,12 @@ package struct JSONWriter: Sendable {
     buffer.append(contentsOf: json)
   }
 
-  /// Writes the value that a stored text is, or the text as a string if it is no JSON.
+  /// Writes stored JSON as a value, or as a string if it is not valid JSON.
   package mutating func embed(_ text: String) {
     if defersEmbedded { return value(JSONValue(embedding: text)) }
     let bytes = Array(text.utf8)
     if CompactJSON.matches(bytes.span) { return raw(bytes) }
-    // A text that cannot be parsed is shown as it is.
+    // Unparsable input falls back to a string.
     value((try? JSONValue.parse(bytes)) ?? .string(text))
   }
 
@@ -177,7 +177,7 @@ package struct JSONWriter: Sendable {
   package mutating func value(_ value: JSONValue) {
     switch value {
     case .null: null()
-    case .bool(let truth): bool(truth)
+    case .bool(let flag): bool(flag)
     case .integer(let number): integer(number)
     case .decimal(let decimal): raw(decimal.text)
     case .string(let text): string(text)
@@ -215,7 +215,7 @@ package struct JSONWriter: Sendable {
     needsComma = true
   }
 
-  /// Checks that a value may stand here and writes the comma it needs.
+  /// Checks that a value is allowed here and writes a comma if needed.
   mutating func prepare() {
     if depth == 0 {
       precondition(buffer.isEmpty, "a text holds one value")
@@ -290,6 +290,6 @@ extension JSONValue {
     self = .object([JSONMember(key: JSONValue.embeddingKey, value: .string(text))])
   }
 
-  /// The text that a writer with `defersEmbedded` has left unparsed, if this stands for one.
+  /// The text that a writer with `defersEmbedded` has left unparsed, if this is its placeholder.
   package var embedded: String? { self[JSONValue.embeddingKey]?.string }
 }

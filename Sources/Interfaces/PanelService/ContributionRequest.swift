@@ -126,7 +126,7 @@ struct ContributionRequest: Request {
         throw APIProblem(field: "toolCalls", rule: "choice", "calls a tool that is not offered")
       }
       // OpenAI's protocol has them as a JSON text, which some servers leave empty.
-      var arguments: JSONValue? = call.given("arguments") ?? [:]
+      var arguments: JSONValue? = call.nonNull("arguments") ?? [:]
       if let text = arguments?.string { arguments = text.isEmpty ? [:] : JSONValue(parsing: text) }
       let data = try Self.data(arguments, of: tool["parameters"], field: "toolCalls.arguments")
       return .present(["name": call["name"], "arguments": data])

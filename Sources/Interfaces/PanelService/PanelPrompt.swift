@@ -107,7 +107,7 @@ extension PanelPrompt {
       throw APIProblem(
         field: place + ".role", rule: "choice", "must be one of: " + roles.joined(separator: ", "))
     }
-    let content = given.given("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
+    let content = given.nonNull("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
     let texts = try (content.array ?? [content]).map { part throws(APIProblem) in
       guard let text = (part["text"] ?? part["refusal"] ?? part).string else {
         throw APIProblem(
@@ -118,7 +118,7 @@ extension PanelPrompt {
     }
     let calls = (given["tool_calls"]?.array ?? []).map { call -> JSONValue in
       let function = call["function"]
-      let arguments = function?.given("arguments") ?? ""
+      let arguments = function?.nonNull("arguments") ?? ""
       return .present([
         "id": call["id"], "type": "function",
         "function": .present([
@@ -134,10 +134,10 @@ extension PanelPrompt {
   }
 
   private static func tools(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {
-    guard chat.given("functions") ?? [] == [] else {
+    guard chat.nonNull("functions") ?? [] == [] else {
       throw APIProblem(field: "functions", rule: "not-offered", "is not supported; use tools")
     }
-    guard let tools = chat.given("tools"), tools != [] else { return nil }
+    guard let tools = chat.nonNull("tools"), tools != [] else { return nil }
     guard tools.array?.allSatisfy({ $0["function"]?["name"]?.string != nil }) == true else {
       throw APIProblem(
         field: "tools", rule: "type", "must be a list of named functions; no tool is built in")
@@ -146,7 +146,7 @@ extension PanelPrompt {
   }
 
   private static func format(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {
-    guard let format = chat.given("response_format"), format["type"] != "text" else { return nil }
+    guard let format = chat.nonNull("response_format"), format["type"] != "text" else { return nil }
     let hasSchema = format["type"] == "json_schema" && format["json_schema"]?.object != nil
     guard hasSchema || format["type"] == "json_object" else {
       throw APIProblem(
@@ -158,7 +158,7 @@ extension PanelPrompt {
 
   private static func tokenLimit(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {
     // Clients of local servers write -1 for no limit.
-    guard let limit = chat.given("max_completion_tokens") ?? chat.given("max_tokens"),
+    guard let limit = chat.nonNull("max_completion_tokens") ?? chat.nonNull("max_tokens"),
       limit.integer != -1
     else { return nil }
     guard let count = limit.fixedPoint(scale: 0), count > 0 else {

@@ -7,7 +7,7 @@ struct ChatFormat: CompletionFormat {
   let request: JSONValue
 
   static func chat(of request: JSONValue) throws(APIProblem) -> JSONValue {
-    guard request.given("n") ?? .integer(1) == .integer(1) else {
+    guard request.nonNull("n") ?? .integer(1) == .integer(1) else {
       throw APIProblem(field: "n", rule: "range", "must be 1; swarm.dissent has the other answers")
     }
     return request

@@ -76,7 +76,7 @@ enum OpenAIHandler: ProtocolHandler {
       throw APIProblem(field: "model", rule: "required", "must be the name of a panel")
     }
     let (panel, rule) = try split(model: model)
-    let extras = body.given("swarm") ?? [:]
+    let extras = body.nonNull("swarm") ?? [:]
     guard extras.object?.allSatisfy({ options.contains($0.key) }) == true else {
       throw APIProblem(
         field: "swarm", rule: "unknown", "can have " + options.joined(separator: ", "))

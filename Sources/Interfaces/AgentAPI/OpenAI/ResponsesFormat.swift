@@ -13,12 +13,12 @@ struct ResponsesFormat: CompletionFormat {
 
   static func chat(of request: JSONValue) throws(APIProblem) -> JSONValue {
     for field in ["previous_response_id", "conversation", "prompt", "background"]
-    where request.given(field) ?? .bool(false) != .bool(false) {
+    where request.nonNull(field) ?? .bool(false) != .bool(false) {
       throw APIProblem(
         field: field, rule: "not-offered", "is not supported; send the whole conversation in input")
     }
     let system: [JSONValue] =
-      request.given("instructions").map { [["role": "system", "content": $0]] } ?? []
+      request.nonNull("instructions").map { [["role": "system", "content": $0]] } ?? []
     let (format, choice) = (request["text"]?["format"], request["tool_choice"])
     return .present([
       "messages": .array(system + (try messages(request["input"]))),
@@ -93,10 +93,10 @@ struct ResponsesFormat: CompletionFormat {
       "id": .string("resp_" + reply.id), "object": "response", "created_at": reply.created,
       "model": request["model"] ?? .null, "status": "in_progress", "error": .null,
       "incomplete_details": .null, "instructions": request["instructions"] ?? .null,
-      "metadata": request.given("metadata") ?? [:], "store": .bool(false),
-      "parallel_tool_calls": request.given("parallel_tool_calls") ?? .bool(true),
-      "text": ["format": request["text"]?.given("format") ?? ["type": "text"]],
-      "tool_choice": request.given("tool_choice") ?? "auto", "tools": request.given("tools") ?? [],
+      "metadata": request.nonNull("metadata") ?? [:], "store": .bool(false),
+      "parallel_tool_calls": request.nonNull("parallel_tool_calls") ?? .bool(true),
+      "text": ["format": request["text"]?.nonNull("format") ?? ["type": "text"]],
+      "tool_choice": request.nonNull("tool_choice") ?? "auto", "tools": request.nonNull("tools") ?? [],
       "output": [],
     ]
   }

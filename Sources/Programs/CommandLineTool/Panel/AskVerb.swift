@@ -111,7 +111,7 @@ enum AskVerb {
     }
     let dissent = (view["dissent"]?.array ?? []).map { group in
       (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
-        + excerpt(group.given("text") ?? group["value"])
+        + excerpt(group.nonNull("text") ?? group["value"])
     }
     let facts: [(String, String?)] =
       [

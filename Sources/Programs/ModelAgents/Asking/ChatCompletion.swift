@@ -25,7 +25,7 @@ struct ChatCompletion {
     }
     let choice = json["choices"]?.array?.first
     // A gateway that has sent its header reports a later failure in the body.
-    if let error = (json.array?.first ?? json).given("error") ?? choice?.given("error") {
+    if let error = (json.array?.first ?? json).nonNull("error") ?? choice?.nonNull("error") {
       let message = ServerMessage.text((["error": error] as JSONValue).compact, hiding: secret)
       let code = error["code"]?.integer ?? error["code"]?.string.flatMap { Int64($0) } ?? 0
       guard (400...599).contains(code) else { throw .garbled(message) }

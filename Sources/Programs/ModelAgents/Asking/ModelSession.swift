@@ -71,7 +71,7 @@ package final class ModelSession {
       "stream": .bool(false),
     ])
     var dialect = model.dialect.value.subtracting(limit == nil ? [] : .noTokenLimit)
-    if options.given("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
+    if options.nonNull("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
     // A deviation that only this request's length or schema needs is not remembered.
     var lasting: ServerDialect = []
     while true {

@@ -1,9 +1,9 @@
 import JSONText
 import Testing
 
-/// What people are told of a text that is refused.
-struct JSONFindingTests {
-  private static func words(_ bytes: [UInt8]) -> String {
+/// Tests of the error messages for invalid JSON.
+struct JSONDiagnosticTests {
+  private static func message(_ bytes: [UInt8]) -> String {
     do {
       _ = try JSONValue.parse(bytes)
       return "nothing"
@@ -47,27 +47,27 @@ struct JSONFindingTests {
     ("{\"a\": 1, \"a\": 2}", "duplicate key `a` (line 1, column 10)"),
     ("\"a\nb\"", "unescaped line break in a string; write \\n (line 1, column 3)"),
   ])
-  func `name the cause and its place`(text: String, words: String) {
-    #expect(Self.words(Array(text.utf8)) == words)
+  func `errors name the cause and its location`(text: String, message: String) {
+    #expect(Self.message(Array(text.utf8)) == message)
   }
 
-  @Test func `name a form that is no text in UTF-8`() {
+  @Test func `errors identify UTF-16 and gzip input`() {
     let object = Array(#"{"a":1}"#.utf8)
     let utf16: [UInt8] = object.flatMap { byte -> [UInt8] in [byte, 0] }
-    let forms: [[UInt8]] = [[0xFF, 0xFE] + utf16, utf16, [0xFE, 0xFF, 0] + utf16.dropLast()]
-    for bytes in forms {
-      #expect(Self.words(bytes) == "the input is UTF-16, not UTF-8 (line 1, column 1)")
+    let encodings: [[UInt8]] = [[0xFF, 0xFE] + utf16, utf16, [0xFE, 0xFF, 0] + utf16.dropLast()]
+    for bytes in encodings {
+      #expect(Self.message(bytes) == "the input is UTF-16, not UTF-8 (line 1, column 1)")
     }
     #expect(
-      Self.words([0x1F, 0x8B, 8, 0]) == "the input is compressed with gzip (line 1, column 1)")
+      Self.message([0x1F, 0x8B, 8, 0]) == "the input is compressed with gzip (line 1, column 1)")
   }
 
-  @Test func `quote nothing long and nothing that a terminal obeys`() {
+  @Test func `errors quote no long input and no terminal control characters`() {
     let long = String(repeating: "a", count: 1_000)
-    #expect(Self.words(Array(long.utf8)).utf8.count < 80)
+    #expect(Self.message(Array(long.utf8)).utf8.count < 80)
     let key = "\"\u{9B}2J\(long)\""
-    let words = Self.words(Array("{\(key):1,\(key):2}".utf8))
-    #expect(words.hasPrefix("duplicate key `2Jaaa"))
-    #expect(words.utf8.count < 100)
+    let message = Self.message(Array("{\(key):1,\(key):2}".utf8))
+    #expect(message.hasPrefix("duplicate key `2Jaaa"))
+    #expect(message.utf8.count < 100)
   }
 }

@@ -1,15 +1,14 @@
 internal import Primitives
 
-/// Words for what is wrong with a text, for whoever wrote it.
+/// Human-readable messages for parse errors.
 ///
-/// Looks at the text around the place only when it has been refused, so that reading costs nothing
-/// more.
-enum JSONFinding {
-  /// The most bytes that are quoted.
+/// The input around an error is inspected only after parsing fails, so valid input pays nothing.
+enum JSONDiagnostic {
+  /// The maximum number of input bytes quoted in a message.
   private static let quotedMax = 40
 
-  /// Words for a broken rule of which nothing more is known.
-  static func words(for reason: JSONError.Reason) -> String {
+  /// Returns the generic message for a reason.
+  static func message(for reason: JSONError.Reason) -> String {
     switch reason {
     case .unexpectedEnd: "unexpected end of input"
     case .unexpectedByte(let byte): "unexpected byte 0x\(String(byte, radix: 16))"
@@ -34,30 +33,30 @@ enum JSONFinding {
     }
   }
 
-  /// Words for an error in the text in which it was found.
-  static func words(for error: JSONError, in bytes: Span<UInt8>) -> String {
+  /// Returns the message for an error, using the input for context.
+  static func message(for error: JSONError, in bytes: Span<UInt8>) -> String {
     switch error.reason {
     case .unexpectedByte, .trailingBytes:
-      return unexpected(error, bytes) ?? words(for: error.reason)
+      return unexpected(error, bytes) ?? message(for: error.reason)
     case .invalidNumber:
-      // The reader stops behind the last character that was right.
-      return word(at: error.offset - 1, bytes).map(noNumber) ?? words(for: error.reason)
-    case .unexpectedEnd where before(bytes.count, bytes) == nil:
+      // The reader stops after the last valid character.
+      return word(at: error.offset - 1, bytes).map(invalidNumber) ?? message(for: error.reason)
+    case .unexpectedEnd where lastNonSpace(bytes.count, bytes) == nil:
       return "the input is empty"
     case .duplicateKey:
       let key = quoted(bytes, from: error.offset + 1) { $0 != UInt8(ascii: "\"") }
       return "duplicate key `\(key)`"
     case .unexpectedEnd, .invalidUTF8, .invalidEscape, .loneSurrogate, .controlCharacter, .utf16,
       .compressed, .tooDeep, .tooLong, .tooManyMembers, .stringTooLong, .numberTooLong:
-      return words(for: error.reason)
+      return message(for: error.reason)
     }
   }
 
-  /// Words for a character that does not belong where it is; `nil` when nothing is known of it.
+  /// Describes an unexpected character; `nil` if no specific message applies.
   private static func unexpected(_ error: JSONError, _ bytes: Span<UInt8>) -> String? {
     let byte = bytes[error.offset]
     let next = error.offset + 1 < bytes.count ? bytes[error.offset + 1] : 0
-    let last = before(error.offset, bytes)
+    let last = lastNonSpace(error.offset, bytes)
     switch (byte, next) {
     case (UInt8(ascii: "#"), _), (UInt8(ascii: "/"), UInt8(ascii: "/")),
       (UInt8(ascii: "/"), UInt8(ascii: "*")):
@@ -66,15 +65,15 @@ enum JSONFinding {
       let end = Character(Unicode.Scalar(byte))
       if last == UInt8(ascii: ",") { return "trailing comma before `\(end)`" }
     case (UInt8(ascii: "'"), _): return "JSON requires double quotes, not single quotes"
-    case (0x80..., _): return foreign(scalar(at: error.offset, bytes))
+    case (0x80..., _): return nonASCII(scalar(at: error.offset, bytes))
     default: break
     }
-    return word(at: error.offset, bytes).flatMap { words(for: $0, error) }
-      ?? misplaced(byte, error.wanted)
+    return word(at: error.offset, bytes).flatMap { message(for: $0, error) }
+      ?? misplaced(byte, error.expected)
   }
 
-  /// Words for a character beyond ASCII, which may only stand between quotes.
-  private static func foreign(_ scalar: Unicode.Scalar) -> String {
+  /// Describes a non-ASCII character outside a string.
+  private static func nonASCII(_ scalar: Unicode.Scalar) -> String {
     if (0x2018...0x201F).contains(scalar.value) {
       return "JSON requires plain quotes, not typographic quotes"
     }
@@ -82,43 +81,43 @@ enum JSONFinding {
     return "unexpected character U+\(code.zeroPadded(to: 4)) outside a string"
   }
 
-  /// Words for a word or number that does not belong where it is.
-  private static func words(for word: String, _ error: JSONError) -> String? {
-    let plain = word.lowercased()
-    switch plain.drop(while: { $0 == "-" || $0 == "+" }) {
-    case "nan", "inf", "infinity": return noNumber(word)
-    case "true", "false", "null": return "`\(word)` is written `\(plain)` in JSON"
+  /// Describes an unexpected bare word or number.
+  private static func message(for word: String, _ error: JSONError) -> String? {
+    let lowercased = word.lowercased()
+    switch lowercased.drop(while: { $0 == "-" || $0 == "+" }) {
+    case "nan", "inf", "infinity": return invalidNumber(word)
+    case "true", "false", "null": return "`\(word)` is written `\(lowercased)` in JSON"
     case "none", "nil", "undefined": return "`\(word)` is written `null` in JSON"
     default: break
     }
     if word.utf8.allSatisfy({ $0 < UInt8(ascii: "A") }) || word.utf8.first.map(isDigit) == true {
-      // A number where a key belongs: the comma before it was meant as a decimal one.
-      if error.wanted == .key {
+      // A number in place of a key: the preceding comma was meant as a decimal separator.
+      if error.expected == .key {
         return "expected a key, found a number; the decimal separator is a point"
       }
-      return isNumber(word) ? nil : noNumber(word)
+      return isNumber(word) ? nil : invalidNumber(word)
     }
-    switch error.wanted {
+    switch error.expected {
     case .key: return "the key `\(word)` must be quoted"
     case .value: return "the string `\(word)` must be quoted"
     case .colon, .comma, nil: return nil
     }
   }
 
-  private static func noNumber(_ word: String) -> String { "`\(word)` is not a JSON number" }
+  private static func invalidNumber(_ word: String) -> String { "`\(word)` is not a JSON number" }
 
   private static func isNumber(_ word: String) -> Bool {
     var reader = JSONReader(limits: JSONLimits())
-    // Only whether it can be read is asked.
+    // Only success or failure matters.
     return (try? reader.document(Array(word.utf8).span)) != nil
   }
 
-  /// Words for what belongs where a character of ASCII stands.
-  private static func misplaced(_ byte: UInt8, _ wanted: JSONError.Wanted?) -> String? {
+  /// Describes the token expected in place of an ASCII character.
+  private static func misplaced(_ byte: UInt8, _ expected: JSONError.ExpectedToken?) -> String? {
     guard (0x21...0x7E).contains(byte) else { return nil }
     let found = Character(Unicode.Scalar(byte))
     let startsValue = found == "\"" || found == "{" || found == "[" || isWord(byte)
-    return switch wanted {
+    return switch expected {
     case .value where found == "," || found == ":" || found == "}" || found == "]":
       "missing value before `\(found)`"
     case .value: "expected a value, found `\(found)`"
@@ -130,12 +129,12 @@ enum JSONFinding {
     }
   }
 
-  // MARK: The text around the place
+  // MARK: Input context
 
-  /// The last byte before an offset that is no white space.
-  private static func before(_ offset: Int, _ bytes: Span<UInt8>) -> UInt8? {
+  /// Returns the last byte before `offset` that is not white space.
+  private static func lastNonSpace(_ offset: Int, _ bytes: Span<UInt8>) -> UInt8? {
     var index = offset
-    while index > JSONReader.markCount(bytes) {
+    while index > JSONReader.bomLength(bytes) {
       index -= 1
       if bytes[index] > 0x20 { return bytes[index] }
     }
@@ -151,7 +150,7 @@ enum JSONFinding {
       ? word : nil
   }
 
-  /// A short part of the text, without what a terminal would obey.
+  /// Returns a short excerpt of the input without terminal control characters.
   private static func quoted(
     _ bytes: Span<UInt8>, from start: Int, while isPart: (UInt8) -> Bool
   ) -> String {

@@ -1,10 +1,9 @@
 package import Primitives
 
-/// A key that is written again and again, with its quotes and its colon.
+/// A frequently written key, pre-encoded with its quotes and colon.
 package struct JSONKey: Sendable {
   let quoted: [UInt8]
 
-  /// Quotes a key.
   package init(_ name: String) {
     var writer = JSONWriter(capacity: name.utf8.count + 8)
     writer.string(name)
@@ -12,7 +11,7 @@ package struct JSONKey: Sendable {
   }
 }
 
-/// Names and times, written without a text in between.
+/// Identifiers and timestamps, written without an intermediate `String`.
 extension JSONWriter {
   /// Writes a digest as a string of 64 hexadecimal digits.
   package mutating func digest(_ digest: Digest) {
@@ -32,20 +31,20 @@ extension JSONWriter {
     Self.write(high, to: &digits, at: 0)
     Self.write(low, to: &digits, at: 16)
     var text = InlineArray<38, UInt8>(repeating: UInt8(ascii: "\""))
-    var place = 1
+    var offset = 1
     for index in digits.indices {
       if index == 8 || index == 12 || index == 16 || index == 20 {
-        text[place] = UInt8(ascii: "-")
-        place += 1
+        text[offset] = UInt8(ascii: "-")
+        offset += 1
       }
-      text[place] = digits[index]
-      place += 1
+      text[offset] = digits[index]
+      offset += 1
     }
     prepare()
     append(text.span)
   }
 
-  /// Writes milliseconds since 1970 as a string of RFC 3339.
+  /// Writes milliseconds since 1970 as an RFC 3339 string.
   package mutating func timestamp(_ milliseconds: UInt64) {
     let characters = CalendarTime.characters(milliseconds: milliseconds)
     prepare()
